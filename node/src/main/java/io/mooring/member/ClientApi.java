@@ -6,7 +6,11 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
 import io.mooring.auth.Logins;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.control.CatalogueService;
@@ -42,9 +46,9 @@ import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
-import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.net.http.ClientHandlers;
 import io.mooring.net.http.HttpRouter;
@@ -52,7 +56,6 @@ import io.mooring.net.http.PrometheusPage;
 import io.mooring.net.http.StatusPages;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
-import io.mooring.read.ReplyBudget;
 import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.service.ClusterService;
@@ -61,10 +64,8 @@ import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.WatchService;
 import io.mooring.service.inquiry.Inquiries;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -98,7 +99,7 @@ final class ClientApi {
   private final Admission.Shared admission;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
-  private final RequestBudget requests;
+  private final LargeRequests requests;
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
   private final @Nullable DnsServer dns;
@@ -140,7 +141,12 @@ final class ClientApi {
     this.consensus = core.raft();
     this.leases = background.leases();
     this.readers = readers;
-    this.requests = RequestBudget.ofHeap(core.resources(), core.limits().maxMessageBytes());
+    this.requests =
+        new LargeRequests(
+            core.limits().maxMessageBytes(),
+            core.resources().streamWindowBytes(),
+            core.ledger().account(MemoryUse.LARGE_REQUESTS),
+            core.ledger().account(MemoryUse.WAITING_REQUESTS));
     this.grpcStats = grpcStats;
     NodeConfig.Logs.Slow slow = core.config().logs().slow();
     ServiceStats serviceStats =
@@ -213,7 +219,11 @@ final class ClientApi {
       Router router, VertxLoop loop, GrpcHandler grpc, WatchHub hub, ServiceFactory.Services own) {
     NodeConfig.Http http = core.config().http();
     if (http.gateway()) {
-      new JsonGateway(grpc.calls(), () -> consensus.view().auth().enabled()).addTo(router);
+      new JsonGateway(
+              grpc.calls(),
+              core.ledger().account(MemoryUse.GATEWAY_REQUESTS),
+              () -> consensus.view().auth().enabled())
+          .addTo(router);
     }
     CatalogueService access = registry.catalogueService(hub, own);
     new CatalogueRoutes(
@@ -338,16 +348,17 @@ final class ClientApi {
   }
 
   private ServiceFactory.Memory memory() {
-    Resources resources = core.resources();
+    MemoryLedger ledger = core.ledger();
+    long chunkBytes =
+        Math.min(
+            Limits.REPLY_POOL_BYTES, MemoryUse.REPLIES.limitBytes(core.resources().heapBytes()));
     return new ServiceFactory.Memory(
-        ReplyBudget.ofHeap(resources),
+        ledger.account(MemoryUse.REPLIES),
+        new ChunkPool(chunkBytes),
         WatchLimits.of(
-            resources,
-            WatcherMemory.ofHeap(resources),
-            core.limits().maxRequestBytes(),
-            timing.progressNotifyNs()),
-        WatchService.Bounds.of(resources, timing.electionTimeoutNs()),
-        ResponseMemory.ofHeap(resources));
+            core.resources(), ledger, core.limits().maxRequestBytes(), timing.progressNotifyNs()),
+        WatchService.Bounds.of(timing.electionTimeoutNs()),
+        ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
   private ServiceFactory.Administration administration(Logins logins) {
@@ -355,7 +366,12 @@ final class ClientApi {
     NodeConfig.Rules rules = core.config().rules();
     return new ServiceFactory.Administration(
         new StoreCapacity(core.quota(), core.disk()::spareBytes, resources),
-        new StoreScans(resources, readers, core.storage().pins(), core.storage().temporaryFiles()),
+        new StoreScans(
+            resources,
+            core.ledger().account(MemoryUse.STORE_SCANS),
+            readers,
+            core.storage().pins(),
+            core.storage().temporaryFiles()),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),

@@ -13,6 +13,8 @@ import io.mooring.base.Check;
 import io.mooring.base.Dangers;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
@@ -26,6 +28,7 @@ import io.mooring.member.datadir.Identity;
 import io.mooring.member.peers.ClusterNetwork;
 import io.mooring.metrics.ApplyMetrics;
 import io.mooring.metrics.LeaseMetrics;
+import io.mooring.metrics.MemoryMetrics;
 import io.mooring.metrics.PeerMetrics;
 import io.mooring.metrics.RaftMetrics;
 import io.mooring.metrics.Registrar;
@@ -62,6 +65,7 @@ public final class MemberCore {
   private final Exclusion exclusion;
   private final MemberInfo info;
   private final SpaceQuota quota;
+  private final MemoryLedger ledger;
   private final ClusterCapacity capacity;
   private final DiskSpace disk;
   private final MemberNames names;
@@ -103,16 +107,18 @@ public final class MemberCore {
             Version.MOORING,
             storage.engineName());
     quota = storage.quota(config.limits().quotaBytes());
+    ledger = MemberMemory.ledger(config, host.resources(), storage);
     raft = new RaftVerticle(fatal, this::build);
     apply =
         new ApplyDriver(
             applySettings(), loops.apply(), storage.engine(), storage.pins(), raft, fatal);
     capacity =
         new ClusterCapacity(
-            info.memberId(), host.resources().ofHeap(Limits.REVISION_BYTES_HEAP_PART), apply::view);
+            info.memberId(), ledger.account(MemoryUse.REVISION).capacityBytes(), apply::view);
     disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     storage.engineEvents().bind(apply);
+    MemberMemory.lendIdleStore(ledger, apply::view);
     ServerMetrics.register(metrics, info, loops.acceptor());
     ServerMetrics.registerDangers(metrics, dangers);
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
@@ -123,6 +129,7 @@ public final class MemberCore {
         storage.engineEvents().writesNs(),
         storage.pins());
     StoreMetrics.registerDisk(metrics, disk);
+    MemoryMetrics.register(metrics, ledger);
     ApplyMetrics.register(metrics, apply);
     LeaseMetrics.registerApplied(metrics, apply);
   }
@@ -217,6 +224,7 @@ public final class MemberCore {
     RaftDriver driver =
         new RaftDriver(
             ConsensusSettings.of(config, host.resources(), info.memberId()),
+            ledger.account(MemoryUse.RAFT_INBOX),
             raftLoop,
             recovery,
             peers,
@@ -339,6 +347,10 @@ public final class MemberCore {
   }
 
   /** The member's share of the process. */
+  MemoryLedger ledger() {
+    return ledger;
+  }
+
   Resources resources() {
     return host.resources();
   }
@@ -425,7 +437,14 @@ public final class MemberCore {
 
   /** Creates what the admission of all loops shares. To be called once, after the start. */
   Admission.Shared newAdmission(ReaderPool readers) {
-    return new Admission.Shared(info.memberId(), raft(), readers, capacity, quota, disk::isFull);
+    return new Admission.Shared(
+        info.memberId(),
+        raft(),
+        readers,
+        capacity,
+        quota,
+        ledger.account(MemoryUse.TRANSACTIONS),
+        disk::isFull);
   }
 
   /** The event loop of Raft, once started. */

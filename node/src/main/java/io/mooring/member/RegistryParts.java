@@ -19,6 +19,7 @@ import io.mooring.dialect.DialectServer;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.CheckMeter;
 import io.mooring.health.ProbePolicy;
@@ -35,8 +36,8 @@ import io.mooring.registry.api.Registrations;
 import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.MemberSurvey;
 import io.mooring.registry.leader.RegistrySettings;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpPipeline;
-import io.mooring.registry.web.MemoryBudget;
 import io.mooring.registry.web.WebApi;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.PasswordLogins;
@@ -61,7 +62,7 @@ final class RegistryParts {
   private final MemberCore core;
 
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
-  private final MemoryBudget budget;
+  private final HttpMemory budget;
   private final Duties duties;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
   private final Map<String, Consumer<Draft>> undrainers = Dialect.undrainers();
@@ -85,7 +86,7 @@ final class RegistryParts {
             () -> core.apply().view().members(),
             HostResolver.ofSystem()); // so that silent names of instances delay no peer
     this.logins = new PasswordLogins(core.raft(), logins.passwords());
-    this.budget = MemoryBudget.ofHeap(core.resources());
+    this.budget = new HttpMemory(core.ledger());
     this.duties = new Duties(core.info().memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
     MemberSurvey.Cluster cluster =
@@ -163,7 +164,8 @@ final class RegistryParts {
 
   /** Returns what the APIs over HTTP share on a client loop. */
   HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
-    return new HttpPipeline.Parts(loop, own.access(), logins, budget, own.auditor());
+    return new HttpPipeline.Parts(
+        loop, own.access(), logins, budget, new SlowReaders(loop), own.auditor());
   }
 
   /** Creates what the catalogue's API needs on the loop of a hub. */

@@ -12,8 +12,8 @@ import io.mooring.auth.Logins;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberUrl;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
-import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.config.CatalogueSettings;
@@ -117,7 +117,10 @@ public final class RunningMember implements AutoCloseable {
     this.core = core;
     this.config = core.config();
     this.loops = core.loops();
-    this.readers = Readers.of(core.resources(), Math.max(2, core.resources().processors()));
+    this.readers =
+        new Readers(
+            Math.max(2, core.resources().processors()),
+            core.ledger().account(MemoryUse.WAITING_READS));
   }
 
   /**
@@ -155,7 +158,7 @@ public final class RunningMember implements AutoCloseable {
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
     Loops loops =
         Loops.start(
-            new ClientConnections(connectionSettings(config, host.resources())),
+            new ClientConnections(connectionSettings(config)),
             !config.catalogue().probedNetworks().isEmpty(),
             host,
             fatal);
@@ -278,7 +281,11 @@ public final class RunningMember implements AutoCloseable {
 
   private void listenForClients(ClientApi api) {
     List<ClientListener> listeners = clientListeners();
-    loops.connections().limit(core.resources(), reservedFiles());
+    loops.connections().limitFiles(reservedFiles());
+    loops
+        .connections()
+        .limitMemory(
+            core.ledger().account(MemoryUse.CONNECTIONS), core.ledger().account(MemoryUse.CALLS));
     // Already now: after a restart all clients connect as soon as the first loop listens.
     loops.connections().guard(listeners.stream().map(each -> each.address().port()).toList());
     ClientServer clients =
@@ -312,7 +319,12 @@ public final class RunningMember implements AutoCloseable {
     if (path == null) {
       return null;
     }
-    AuditFile file = AuditFile.open(path, System::currentTimeMillis, core.threadPrefix() + "audit");
+    AuditFile file =
+        AuditFile.open(
+            path,
+            core.ledger().account(MemoryUse.AUDIT),
+            System::currentTimeMillis,
+            core.threadPrefix() + "audit");
     parts.push(new Part("closing the audit log", file::close));
     AuditMetrics.register(core.metrics(), file);
     return new Auditor.Log(file, config.audit().leasedKeys());
@@ -320,12 +332,18 @@ public final class RunningMember implements AutoCloseable {
 
   private Catalogue newCatalogue() {
     CatalogueSettings settings = config.catalogue();
-    return new Catalogue(
-        new Catalogue.Settings(
-            settings.sources(), settings.maxBytes(core.resources()), settings.orphanRetentionNs()),
-        core.apply()::view,
-        core.clock()::unixMs,
-        core.threadPrefix() + "catalogue");
+    Catalogue catalogue =
+        new Catalogue(
+            new Catalogue.Settings(
+                settings.sources(),
+                settings.maxBytes(core.resources()),
+                settings.orphanRetentionNs()),
+            core.ledger().account(MemoryUse.EVENTS),
+            core.apply()::view,
+            core.clock()::unixMs,
+            core.threadPrefix() + "catalogue");
+    core.ledger().lendIdle(MemoryUse.CATALOGUE, () -> catalogue.view().bytes());
+    return catalogue;
   }
 
   private DnsServer startDns(Catalogue catalogue) {
@@ -341,7 +359,7 @@ public final class RunningMember implements AutoCloseable {
               catalogue,
               () -> core.apply().view().auth().enabled(),
               labels,
-              core.resources(),
+              core.ledger(),
               core.threadPrefix() + "dns");
     } catch (RuntimeException | LinkageError e) {
       labels.close(); // otherwise the server does
@@ -356,19 +374,24 @@ public final class RunningMember implements AutoCloseable {
     Logins.Clocks clocks = new Logins.Clocks(core.clock()::nowNs, core.clock()::unixMs);
     Logins logins =
         Logins.start(
-            config.auth(), tokenKeys, core.resources(), core.raft(), readers, clocks, core.fatal());
+            config.auth(),
+            tokenKeys,
+            core.resources(),
+            core.ledger(),
+            core.raft(),
+            readers,
+            clocks,
+            core.fatal());
     core.metrics()
         .gauge("mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
     return logins;
   }
 
   /** Returns the limits of client connections. */
-  private static ClientConnections.Settings connectionSettings(
-      NodeConfig config, Resources resources) {
+  private static ClientConnections.Settings connectionSettings(NodeConfig config) {
     NodeConfig.Keepalive keepalive = config.keepalive();
     return new ClientConnections.Settings(
         config.limits().maxConnections(),
-        ClientConnections.Settings.streamsOfHeap(resources),
         keepalive.minTimeNs(),
         keepalive.intervalNs(),
         keepalive.timeoutNs());

@@ -6,7 +6,7 @@ import io.mooring.catalogue.Problem;
 import io.mooring.catalogue.Selection;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.health.CheckMeter;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +89,7 @@ public final class CatalogueMetrics {
   }
 
   /** Registers the metrics of the memory that the APIs over HTTP share. */
-  public static void registerMemory(Registrar metrics, MemoryBudget budget) {
+  public static void registerMemory(Registrar metrics, HttpMemory budget) {
     metrics.gauges(
         "mooring_http_memory_bytes",
         "Heap that the catalogue, the console and the dialects hold for requests, or as cache.",

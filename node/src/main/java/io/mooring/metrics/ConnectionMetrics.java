@@ -1,6 +1,6 @@
 package io.mooring.metrics;
 
-import io.mooring.net.grpc.RequestBudget;
+import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.http.ClientConnections;
 
 /** Client connections, and the large requests that they are sending. */
@@ -10,7 +10,7 @@ public final class ConnectionMetrics {
 
   /** Registers the metrics. */
   public static void register(
-      Registrar metrics, ClientConnections connections, RequestBudget requests) {
+      Registrar metrics, ClientConnections connections, LargeRequests requests) {
     metrics.gauge("mooring_client_connections", "Client connections.", connections::open);
     metrics.gauge(
         "mooring_client_streams",

@@ -2,9 +2,9 @@ package io.mooring.metrics;
 
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.DurationsByResult;
+import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.read.Readers;
-import io.mooring.read.ReplyBudget;
 import java.util.List;
 import java.util.Locale;
 
@@ -23,7 +23,7 @@ public final class RequestMetrics {
 
   /** Registers the metrics of all services together. */
   public static void register(
-      Registrar metrics, ServiceStats services, Readers readers, ReplyBudget replies) {
+      Registrar metrics, ServiceStats services, Readers readers, MemoryAccount replies) {
     RequestMetrics requests = new RequestMetrics(metrics, services);
     requests.durations();
     requests.results();
@@ -32,7 +32,7 @@ public final class RequestMetrics {
     metrics.gauge(
         "mooring_replies_in_flight_bytes",
         "Bytes of replies that are being built or written.",
-        replies::inFlight);
+        replies::usedBytes);
   }
 
   private void durations() {

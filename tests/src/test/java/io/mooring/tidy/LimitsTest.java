@@ -3,6 +3,8 @@ package io.mooring.tidy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.config.Flag;
 import io.mooring.config.FlagCatalogue;
 import io.mooring.dialect.consul.http.ConsulLimits;
@@ -14,9 +16,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -91,6 +95,46 @@ class LimitsTest {
         rows.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, row -> row.getValue().value()));
     assertThat(documented).containsExactlyInAnyOrderEntriesOf(limits());
+  }
+
+  @Test
+  void thePageHasEachAccountOfMemory() {
+    String page = Sources.read(Sources.root().resolve("docs/limits.md"));
+    for (MemoryUse use : MemoryUse.values()) {
+      String kind = use.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      assertThat(page)
+          .contains(
+              "| `%s` | %s | %s | %s |"
+                  .formatted(use.label(), kind, use.describeGuarantee(), use.describeLimit()));
+    }
+  }
+
+  @Test
+  void theSizesOfTheManualFollowFromTheLedger() {
+    List<MemoryLedger> ledgers =
+        Stream.of(256L << 20, 1L << 30, 4L << 30).map(MemoryLedger::new).toList();
+    assertThat(Sources.read(Sources.root().resolve("docs/sizing.md")))
+        .contains(
+            cells("the pool", ledgers, MemoryLedger::poolBytes),
+            cells(
+                "one revision",
+                ledgers,
+                ledger -> ledger.account(MemoryUse.REVISION).capacityBytes()),
+            cells(
+                "watchers alone, at about 450 bytes each",
+                ledgers,
+                ledger -> ledger.account(MemoryUse.WATCHERS).capacityBytes()),
+            cells(
+                "connections alone, at 8 KiB each",
+                ledgers,
+                ledger -> ledger.account(MemoryUse.CONNECTIONS).capacityBytes()));
+  }
+
+  private static String cells(
+      String title, List<MemoryLedger> ledgers, ToLongFunction<MemoryLedger> bytes) {
+    return ledgers.stream()
+        .map(ledger -> String.format(Locale.ROOT, "%,d MiB", bytes.applyAsLong(ledger) >> 20))
+        .collect(Collectors.joining(" | ", "| " + title + " | ", " |"));
   }
 
   @Test

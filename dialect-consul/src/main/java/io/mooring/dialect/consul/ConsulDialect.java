@@ -31,7 +31,7 @@ import io.mooring.dialect.consul.session.SessionChecks;
 import io.mooring.dialect.consul.session.SessionRoutes;
 import io.mooring.dialect.consul.session.SessionSweeper;
 import io.mooring.dialect.consul.session.Sessions;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +47,7 @@ public final class ConsulDialect implements Dialect {
       ConsulSettings settings,
       CatalogRoutes.Caches caches,
       JsonParts json,
-      MemoryBudget budget,
+      HttpMemory budget,
       AgentTable agents,
       AtomicInteger waitingQueries) {}
 
@@ -74,9 +74,9 @@ public final class ConsulDialect implements Dialect {
     Shared shared =
         new Shared(
             ConsulSettings.of(flags),
-            new CatalogRoutes.Caches(flags.budget()),
-            new JsonParts(flags.budget()),
-            flags.budget(),
+            new CatalogRoutes.Caches(flags.memory()),
+            new JsonParts(flags.memory()),
+            flags.memory(),
             new AgentTable(),
             new AtomicInteger());
     return (registry, loop) -> createApi(registry, loop, shared);

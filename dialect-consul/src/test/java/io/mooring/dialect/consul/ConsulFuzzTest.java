@@ -136,7 +136,7 @@ class ConsulFuzzTest {
           String text = new String(mutator.damage(mutator.pick(valid), valid), UTF_8);
           takenOrInvalid(
               () -> {
-                Predicate<JsonObject> filter = Filter.parse(text, sample);
+                Predicate<JsonObject> filter = Filter.parse(text, sample, bytes -> {});
                 assertThat(filter.test(sample.copy())).isEqualTo(filter.test(sample));
               });
         });

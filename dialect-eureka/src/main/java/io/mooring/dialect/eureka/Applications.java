@@ -10,8 +10,8 @@ import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ final class Applications {
   private final Encodings<EncodedApplication> applications;
   private final Encodings<Set<String>> vipsOfApplications;
 
-  Applications(Namespace namespace, MemoryBudget budget) {
+  Applications(Namespace namespace, HttpMemory budget) {
     this.namespace = namespace;
     this.lists = new Encodings<>(budget, HttpReply::sizeBytes);
     this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);

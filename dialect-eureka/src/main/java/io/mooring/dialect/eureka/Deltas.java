@@ -13,8 +13,8 @@ import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.RegistryAccess.Version;
 import io.mooring.dialect.eureka.Documents.ActionType;
 import io.mooring.dialect.eureka.Format.EncodedApplication;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ final class Deltas {
   private final Encodings<HttpReply> replies;
   private final Encodings<EncodedApplication> applications;
 
-  Deltas(Namespace namespace, MemoryBudget budget) {
+  Deltas(Namespace namespace, HttpMemory budget) {
     this.namespace = namespace;
     this.replies = new Encodings<>(budget, HttpReply::sizeBytes);
     this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);

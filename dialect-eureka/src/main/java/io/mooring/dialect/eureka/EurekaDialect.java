@@ -42,8 +42,8 @@ public final class EurekaDialect implements Dialect {
             namespace, peers.isEmpty() ? FirstCopy.State.DONE : FirstCopy.State.UNDER_WAY);
     ReadRoutes.Shared lists =
         new ReadRoutes.Shared(
-            new Applications(namespace, settings.budget()),
-            new Deltas(namespace, settings.budget()),
+            new Applications(namespace, settings.memory()),
+            new Deltas(namespace, settings.memory()),
             new DeltaCoverage(),
             firstCopy);
     return (registry, loop) -> {

@@ -10,8 +10,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache with a limit in bytes. A put that exceeds it evicts the least recently used entries, so
- * many that the next puts need not. Any thread; nothing waits.
+ * A cache within the capacity of an account. A put that exceeds it evicts the least recently used
+ * entries, so many that the next puts need not. It also shrinks when other accounts need what it
+ * has borrowed. Any thread; nothing waits.
  */
 public final class BoundedCache {
 
@@ -36,15 +37,16 @@ public final class BoundedCache {
   /** An entry with its last use at one moment, since that must not change during a sort. */
   private record Candidate(Object key, Entry entry, long lastUse) {}
 
-  private final long maxBytes;
+  private final MemoryAccount memory;
   private final Map<Object, Entry> entries = new ConcurrentHashMap<>();
-  private final AtomicLong bytes = new AtomicLong();
 
   /** Only puts advance it, so that gets share no write. Its even values are the times of gets. */
   private final AtomicLong clock = new AtomicLong();
 
-  public BoundedCache(long maxBytes) {
-    this.maxBytes = maxBytes;
+  /** Creates a cache that has an account to itself. */
+  public BoundedCache(MemoryAccount memory) {
+    this.memory = memory;
+    memory.onShrink(this::evictTo);
   }
 
   /** Returns the value of a key; null if it has none. */
@@ -83,13 +85,15 @@ public final class BoundedCache {
 
   /** Returns the heap that its entries hold. */
   public long bytes() {
-    return bytes.get();
+    return memory.usedBytes();
   }
 
   private @Nullable Entry update(
       Object key, Predicate<@Nullable Entry> replace, Object value, long heldBytes) {
     Entry added = new Entry(value, heldBytes + ENTRY_OVERHEAD_BYTES, clock.addAndGet(2) - 1);
-    boolean fits = added.bytes <= bytesAfterEviction();
+    long capacityBytes = memory.capacityBytes();
+    long bytesAfterEviction = capacityBytes - capacityBytes / EVICTED_PART;
+    boolean fits = added.bytes <= bytesAfterEviction;
     Entry current =
         entries.compute(
             key,
@@ -97,29 +101,26 @@ public final class BoundedCache {
               if (!replace.test(old)) {
                 return old;
               }
-              bytes.addAndGet((fits ? added.bytes : 0) - (old == null ? 0 : old.bytes));
+              memory.acquire(fits ? added.bytes : 0);
+              memory.release(old == null ? 0 : old.bytes);
               return fits ? added : null;
             });
-    if (bytes.get() > maxBytes) {
-      evict();
+    if (bytes() > capacityBytes) {
+      evictTo(bytesAfterEviction);
     }
     return current;
   }
 
-  private long bytesAfterEviction() {
-    return maxBytes - maxBytes / EVICTED_PART;
-  }
-
-  private void evict() {
+  private void evictTo(long maxBytes) {
     List<Candidate> candidates = new ArrayList<>();
     entries.forEach((key, entry) -> candidates.add(new Candidate(key, entry, entry.lastUse)));
     candidates.sort(Comparator.comparingLong(Candidate::lastUse));
     for (Candidate oldest : candidates) {
-      if (bytes.get() <= bytesAfterEviction()) {
+      if (bytes() <= maxBytes) {
         return;
       }
       if (entries.remove(oldest.key, oldest.entry)) {
-        bytes.addAndGet(-oldest.entry.bytes);
+        memory.release(oldest.entry.bytes);
       }
     }
   }

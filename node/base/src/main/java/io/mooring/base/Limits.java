@@ -2,7 +2,7 @@ package io.mooring.base;
 
 /**
  * The limits that a client or an operator can reach, each with its reason and its effect. Those of
- * a single route, field or dialect stand beside it. Each constant ends with its unit. {@code
+ * a single route, field or dialect stand beside it, and the accounts of memory in {@link MemoryUse}. Each constant ends with its unit. {@code
  * HEAP_PART} is a divisor of the heap; where a limit has both a size and a part, the smaller one
  * holds.
  *
@@ -15,9 +15,6 @@ public final class Limits {
 
   /** Client connections of a member. A further one is closed when it is accepted. */
   public static final int CONNECTIONS = 20_000;
-
-  /** See {@link #CONNECTIONS}; an idle connection takes 8 KiB. */
-  public static final int CONNECTIONS_HEAP_PART = 4;
 
   /**
    * File descriptors that connections leave to the log, to temporary files and to other members.
@@ -33,12 +30,6 @@ public final class Limits {
 
   /** Open calls of a connection; HTTP/2 clients let further ones wait. etcd allows 2^32 - 1. */
   public static final int STREAMS_PER_CONNECTION = 10_000;
-
-  /**
-   * Open calls of all connections, of 6 KiB each. A further one is refused with HTTP/2's code for
-   * calls that may be repeated, which clients see as UNAVAILABLE.
-   */
-  public static final int STREAMS_HEAP_PART = 4;
 
   /**
    * Headers of a request, uncompressed, and its first line. Larger ones get status 431 or 414. An
@@ -81,14 +72,8 @@ public final class Limits {
 
   // Logins
 
-  /** Logins that wait for a hash or a signature. Beyond it one gets "too many requests". */
-  public static final int WAITING_LOGINS_HEAP_PART = 16;
-
   /** Different passwords that wait to be checked for one user name; equal ones are checked once. */
   public static final int PASSWORDS_PER_USER = 64;
-
-  /** Simple tokens. Beyond it those end that were not used for the longest time. */
-  public static final int TOKENS_HEAP_PART = 16;
 
   /**
    * The name of a new user or role. It is a key in the file of a snapshot, whose format allows no
@@ -123,34 +108,13 @@ public final class Limits {
   /** etcd's longest time to live of a lease, about 285 years. */
   public static final long LEASE_TTL_SECONDS = 9_000_000_000L;
 
-  /**
-   * Request messages above 16 KiB that are being received or handled. Clients with further ones
-   * wait, which HTTP/2 does by flow control. The limit is below {@link #UNCOMMITTED_BYTES}, so that
-   * large writes wait here instead of being refused there.
-   */
-  public static final long LARGE_REQUEST_BYTES = 48L << 20;
-
-  /**
-   * See {@link #LARGE_REQUEST_BYTES}. Such a request exists about four times while it is served.
-   */
-  public static final int LARGE_REQUEST_BYTES_HEAP_PART = 24;
-
-  /**
-   * What clients may send of requests that wait for {@link #LARGE_REQUEST_BYTES}. Beyond it a
-   * request gets "mooring: too many large requests are waiting".
-   */
-  public static final int WAITING_REQUEST_BYTES_HEAP_PART = 16;
-
   /** Time in which a client must send a large request, once the server has room for it. */
   public static final int REQUEST_ARRIVAL_SECONDS = 60;
 
   // Replies
 
-  /**
-   * Replies that are being built or sent. Beyond it a read gets "mooring: too many bytes of replies
-   * are in flight". A write is carried out, and its reply says if it leaves something out.
-   */
-  public static final int REPLY_BYTES_HEAP_PART = 4;
+  /** Time in which a client must take a reply, or its next MiB, while others lack that memory. */
+  public static final int SLOW_READER_SECONDS = 5;
 
   /** Memory outside the heap that large replies use first, and that is kept for the next ones. */
   public static final long REPLY_POOL_BYTES = 64L << 20;
@@ -160,9 +124,6 @@ public final class Limits {
    * that, since its reply occupies memory.
    */
   public static final int UNREAD_REPLY_SECONDS = 30;
-
-  /** Reads that wait for a disk. A further one gets "etcdserver: too many requests". */
-  public static final int WAITING_READS_HEAP_PART = 8;
 
   /**
    * Calls that read the whole store at the same time: hashes, snapshots and defragmentations. A
@@ -187,24 +148,11 @@ public final class Limits {
 
   // Watches
 
-  /** Watchers of all clients. A further one gets "mvcc: too many watchers on this member". */
-  public static final int WATCHERS_HEAP_PART = 4;
-
   /** Responses queued for one watch stream. Its watchers wait, and catch up from the engine. */
   public static final int WATCH_RESPONSES = 1_024;
 
   /** The same limit in bytes. */
   public static final long WATCH_RESPONSE_BYTES = 8L << 20;
-
-  /** Responses queued for all watch streams together; above it, 64 KiB for each stream. */
-  public static final int WATCH_RESPONSE_BYTES_HEAP_PART = 8;
-
-  /**
-   * Watch responses above 64 KiB that wait for clients. Further ones wait in the engine, and a
-   * stream that takes none of its own for {@link #UNREAD_REPLY_SECONDS} is reset. The JSON gateway
-   * needs a response as a whole, so there a watcher with a larger one is canceled.
-   */
-  public static final int LARGE_WATCH_RESPONSES_HEAP_PART = 4;
 
   /** Events of one revision that are kept in memory. More are read and sent in parts. */
   public static final long WATCH_REVISION_BYTES = 4L << 20;
@@ -213,9 +161,6 @@ public final class Limits {
   public static final int WATCH_REVISION_BYTES_HEAP_PART = 128;
 
   // The catalogue of services
-
-  /** The catalogue. Beyond it further instances are left out, and it says that it is incomplete. */
-  public static final int CATALOGUE_BYTES_HEAP_PART = 8;
 
   /** What the catalogue keeps of one instance or control key. A larger one is skipped. */
   public static final int CATALOGUE_ENTRY_BYTES = 32 << 10;
@@ -231,15 +176,6 @@ public final class Limits {
 
   /** Streams of the catalogue's changes. A further one gets "too many requests". */
   public static final int CATALOGUE_STREAMS = 1_000;
-
-  /**
-   * Bodies, replies and cached encodings of the catalogue's API, the console and the dialects. A
-   * request that does not fit gets "too many requests".
-   */
-  public static final int HTTP_BYTES_HEAP_PART = 4;
-
-  /** The time for which a slow reader may hold a reply while other requests do not fit. */
-  public static final int SLOW_READER_SECONDS = 5;
 
   /** Nesting of objects and arrays in a body for those APIs. */
   public static final int JSON_DEPTH = 32;
@@ -306,22 +242,13 @@ public final class Limits {
   public static final long WAITING_WRITE_BYTES = 64L << 20;
 
   /** See {@link #WAITING_WRITE_BYTES}. */
-  public static final int WAITING_WRITE_BYTES_HEAP_PART = 8;
-
-  /** Transactions of many operations that wait for their outcome, as they are parsed. */
-  public static final int TRANSACTION_BYTES_HEAP_PART = 8;
+  public static final int WAITING_WRITE_BYTES_HEAP_PART = 16;
 
   /** Writes that wait for a majority. Beyond it a write gets "etcdserver: too many requests". */
   public static final long UNCOMMITTED_BYTES = 64L << 20;
 
   /** See {@link #UNCOMMITTED_BYTES}. */
   public static final int UNCOMMITTED_BYTES_HEAP_PART = 16;
-
-  /**
-   * Heap for the changes of one revision, about 200 bytes for each deleted key. A larger delete,
-   * revocation or transaction is refused, and so is a further key for a lease that is close to it.
-   */
-  public static final int REVISION_BYTES_HEAP_PART = 3;
 
   /**
    * Minimum number of keys for a delete, a transaction or the end of a lease to run in the
@@ -345,9 +272,6 @@ public final class Limits {
   /** TCP connections. A further one closes that which has been idle for longest. */
   public static final int DNS_CONNECTIONS = 128;
 
-  /** See {@link #DNS_CONNECTIONS}; one whose client does not read takes 128 KiB. */
-  public static final int DNS_CONNECTIONS_HEAP_PART = 16;
-
   /** Time without a whole query after which a TCP connection closes. */
   public static final int DNS_IDLE_SECONDS = 10;
 
@@ -357,17 +281,8 @@ public final class Limits {
   /** Instances of a service from which one response is made. Of more, a sample is taken. */
   public static final int DNS_INSTANCES = 10_000;
 
-  /** Encoded answers for tags and schemes. The least recently used are evicted. */
-  public static final long DNS_CACHE_BYTES = 32L << 20;
-
-  /** See {@link #DNS_CACHE_BYTES}. */
-  public static final int DNS_CACHE_BYTES_HEAP_PART = 32;
-
   /** Services without an instance that keep their labels. */
   public static final int DNS_ABSENT_SERVICES = 10_000;
-
-  /** Lines that wait for the disk of the audit log. Further ones are dropped and counted. */
-  public static final long AUDIT_QUEUE_BYTES = 4L << 20;
 
   /** Failed logins that get a line in the audit log within a minute. Further ones are counted. */
   public static final int AUDIT_FAILED_LOGINS = 60;

@@ -4,7 +4,7 @@ package io.mooring.base;
  * The memory and the processors from which a member derives its limits and the number of its
  * threads. The server has those of its process; a member inside another program has a share.
  *
- * @param heapBytes the heap that the member regards as its own; {@link Limits} has its parts
+ * @param heapBytes the heap that the member regards as its own; {@link MemoryLedger} divides it
  * @param processors number of event loops for clients; the thread pools follow it
  */
 public record Resources(long heapBytes, int processors) {

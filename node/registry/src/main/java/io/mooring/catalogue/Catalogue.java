@@ -7,6 +7,7 @@ import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
@@ -84,14 +85,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final Sources sources;
   private final long maxBytes;
   private final long orphanRetentionNs;
-  private final long maxQueuedBytes;
+  private final MemoryAccount queueMemory;
   private final Supplier<View> store;
   private final LongSupplier unixMs;
   private final ScheduledThreadPoolExecutor thread;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   private final Queue<Work> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicLong queuedBytes = new AtomicLong();
+
   private final AtomicBoolean reloadWanted = new AtomicBoolean();
 
   /** Whether a turn is waiting or running. */
@@ -116,12 +117,16 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * @param unixMs the time of changes
    */
   public Catalogue(
-      Settings settings, Supplier<View> store, LongSupplier unixMs, String threadName) {
+      Settings settings,
+      MemoryAccount eventMemory,
+      Supplier<View> store,
+      LongSupplier unixMs,
+      String threadName) {
     this.configured = settings.sources();
     this.sources = new Sources(Stream.concat(configured.stream(), Nodes.SOURCES.stream()).toList());
     this.maxBytes = settings.maxBytes();
     this.orphanRetentionNs = settings.orphanRetentionNs();
-    this.maxQueuedBytes = Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4);
+    this.queueMemory = eventMemory.subaccount(Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4));
     this.store = store;
     this.unixMs = unixMs;
     this.index =
@@ -241,7 +246,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       ChangeEvent event = all.get(i);
       if (sources.of(event.key()) != null) {
         bytes += event.sizeBytes();
-        if (queuedBytes.get() + bytes > maxQueuedBytes) {
+        if (!queueMemory.requestCapacity(bytes)) {
           reloadSoon();
           return;
         }
@@ -250,7 +255,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
       }
     }
     if (followed != null) {
-      queuedBytes.addAndGet(bytes);
+      queueMemory.acquire(bytes);
       queue.add(new Events(revisionEvents.revision(), followed, bytes));
       wake();
     }
@@ -287,7 +292,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     List<Work> taken = new ArrayList<>();
     for (Work next; taken.size() < REVISIONS_PER_TURN && (next = queue.poll()) != null; ) {
       taken.add(next);
-      queuedBytes.addAndGet(next instanceof Events events ? -events.bytes() : 0);
+      queueMemory.release(next instanceof Events events ? events.bytes() : 0);
     }
     try {
       update(taken);

@@ -5,7 +5,7 @@ import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Namespace;
 import io.mooring.config.DialectSettings;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
 import java.util.HashMap;
 import java.util.List;
@@ -37,11 +37,11 @@ public interface Dialect {
   /** What a member's flags say about the protocol, and the memory that it may use. */
   final class Settings {
     private final DialectSettings flags;
-    private final MemoryBudget budget;
+    private final HttpMemory memory;
 
-    public Settings(DialectSettings flags, MemoryBudget budget) {
+    public Settings(DialectSettings flags, HttpMemory memory) {
       this.flags = flags;
-      this.budget = budget;
+      this.memory = memory;
     }
 
     /** Returns the namespace of requests that name none. */
@@ -54,9 +54,9 @@ public interface Dialect {
       return flags.option(name);
     }
 
-    /** Returns the member's budget, for {@link Encodings}. */
-    public MemoryBudget budget() {
-      return budget;
+    /** Returns the member's memory, for {@link Encodings}. */
+    public HttpMemory memory() {
+      return memory;
     }
   }
 

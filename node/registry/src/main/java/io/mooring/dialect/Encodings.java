@@ -1,7 +1,7 @@
 package io.mooring.dialect;
 
 import io.mooring.base.BoundedCache;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import io.vertx.core.Future;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the newest encoding of each part of a list, so that a change costs only the encoding of its
  * service. An entry is used only for the version that it was made from, so it delays nothing.
  *
- * <p>Entries live in the cache of the member's {@link MemoryBudget}, and count with their keys and
+ * <p>Entries live in the cache of the member's {@link HttpMemory}, and count with their keys and
  * versions. These are texts, numbers, or records and lists of them: they are compared with {@code
  * equals}, and their size is estimated from {@code toString}. Any thread.
  */
@@ -37,7 +37,7 @@ public final class Encodings<V> {
    *
    * @param sizeBytes returns the heap that an encoding holds
    */
-  public Encodings(MemoryBudget budget, ToLongFunction<V> sizeBytes) {
+  public Encodings(HttpMemory budget, ToLongFunction<V> sizeBytes) {
     this.cache = budget.cache();
     this.sizeBytes = sizeBytes;
   }

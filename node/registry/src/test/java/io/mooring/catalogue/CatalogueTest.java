@@ -13,6 +13,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.apply.EventBatch;
+import io.mooring.base.MemoryAccount;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.machine.View;
@@ -56,7 +57,11 @@ class CatalogueTest {
   private void start(long maxBytes, Supplier<View> views) {
     catalogue =
         new Catalogue(
-            new Catalogue.Settings(Source.DEFAULTS, maxBytes, 0), views, () -> 0, "catalogue");
+            new Catalogue.Settings(Source.DEFAULTS, maxBytes, 0),
+            new MemoryAccount(64 << 20),
+            views,
+            () -> 0,
+            "catalogue");
     catalogue.start(store.driver::addEventSink);
   }
 

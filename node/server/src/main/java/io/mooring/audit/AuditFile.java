@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.StartException;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -61,7 +61,7 @@ public final class AuditFile implements AutoCloseable {
   private final LongSupplier unixMillis;
   private final Thread writer;
   private final Queue<byte[]> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicLong queuedBytes = new AtomicLong();
+  private final MemoryAccount memory;
   private final AtomicLong written = new AtomicLong();
   private final AtomicLong dropped = new AtomicLong();
   private volatile boolean closing;
@@ -74,8 +74,9 @@ public final class AuditFile implements AutoCloseable {
   private boolean mayBeTorn = true;
 
   /** Prepares a file, whose lines wait in the queue until {@link #start}. */
-  AuditFile(Path path, LongSupplier unixMillis, String threadName) {
+  AuditFile(Path path, MemoryAccount memory, LongSupplier unixMillis, String threadName) {
     this.path = path;
+    this.memory = memory;
     this.unixMillis = unixMillis;
     this.writer = new Thread(this::writeUntilClosed, threadName);
     writer.setDaemon(true);
@@ -86,8 +87,9 @@ public final class AuditFile implements AutoCloseable {
    *
    * @throws StartException if the file cannot be opened
    */
-  public static AuditFile open(Path path, LongSupplier unixMillis, String threadName) {
-    AuditFile file = new AuditFile(path, unixMillis, threadName);
+  public static AuditFile open(
+      Path path, MemoryAccount memory, LongSupplier unixMillis, String threadName) {
+    AuditFile file = new AuditFile(path, memory, unixMillis, threadName);
     try {
       file.openChannel().close();
     } catch (IOException e) {
@@ -111,14 +113,13 @@ public final class AuditFile implements AutoCloseable {
   /** Queues a line, or drops it if the queue is full. */
   void add(JsonObject line) {
     byte[] bytes = encode(line);
-    long bytesBefore = queuedBytes.getAndAdd(bytes.length);
-    if (bytesBefore >= Limits.AUDIT_QUEUE_BYTES) {
-      queuedBytes.addAndGet(-bytes.length);
+    if (!memory.requestCapacity(1)) { // so the last line that fits may be of any length
       dropped.incrementAndGet();
       return;
     }
+    boolean wasEmpty = memory.acquire(bytes.length) == bytes.length;
     queue.add(bytes);
-    if (bytesBefore == 0) {
+    if (wasEmpty) {
       LockSupport.unpark(writer);
     }
   }
@@ -150,7 +151,7 @@ public final class AuditFile implements AutoCloseable {
 
   private void writeUntilClosed() {
     while (!closing) {
-      if (queuedBytes.get() > 0) {
+      if (memory.usedBytes() > 0) {
         LockSupport.parkNanos(GATHER_NS);
       } else if (dropped.get() > droppedAndReported) {
         LockSupport.parkNanos(RETRY_NS);
@@ -178,7 +179,7 @@ public final class AuditFile implements AutoCloseable {
     int lineCount = 0;
     while (batch.size() < BATCH_BYTES && !queue.isEmpty()) {
       byte[] line = queue.remove();
-      queuedBytes.addAndGet(-line.length);
+      memory.release(line.length);
       batch.writeBytes(line);
       lineCount++;
     }

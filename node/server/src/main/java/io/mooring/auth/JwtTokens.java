@@ -3,6 +3,7 @@ package io.mooring.auth;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.BoundedCache;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
@@ -40,9 +41,6 @@ public final class JwtTokens implements Tokens {
   /** Longer texts are not even parsed. */
   private static final int MAX_CHARS = 16_384;
 
-  /** Enough for about 30,000 tokens. */
-  private static final long CACHE_BYTES = 12 << 20;
-
   /** The heap of a token's hash and content, without the name of its user. */
   private static final int SIGNED_BYTES = 128;
 
@@ -68,21 +66,16 @@ public final class JwtTokens implements Tokens {
    * @param signers sign new tokens
    * @param checkers check the signatures of tokens that are seen for the first time
    * @param epochMs the wall clock, since 1970; all members and clients share it
+   * @param memory counts the cache of verified tokens
    */
   public JwtTokens(
-      JwtKeys keys, long ttlNs, LoginPool signers, ReaderPool checkers, LongSupplier epochMs) {
-    this(keys, ttlNs, signers, checkers, epochMs, CACHE_BYTES);
-  }
-
-  /** Creates tokens with another size of the cache. */
-  JwtTokens(
       JwtKeys keys,
       long ttlNs,
       LoginPool signers,
       ReaderPool checkers,
       LongSupplier epochMs,
-      long cacheBytes) {
-    this.verified = new BoundedCache(cacheBytes);
+      MemoryAccount memory) {
+    this.verified = new BoundedCache(memory);
     this.keys = keys;
     this.ttlSeconds = TimeUnit.NANOSECONDS.toSeconds(ttlNs);
     this.signers = signers;

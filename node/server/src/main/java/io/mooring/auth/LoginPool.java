@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
@@ -44,16 +45,16 @@ public final class LoginPool implements AutoCloseable {
   private static final int MAX_THREADS = 8;
 
   /** Heap that a waiting caller takes, including its gRPC call. */
-  private static final int CALLER_BYTES = 2048;
+  static final int CALLER_BYTES = 2048;
 
   /** Callers that are answered on an event loop before it turns to other work. */
   private static final int GROUP = 32;
 
   private static final long PAUSE_NS = 1_000_000;
 
-  private final int maxCallers;
+  private final MemoryAccount memory;
   private final int threadCount;
-  private final AtomicInteger callers = new AtomicInteger();
+
   private final ExecutorService threads;
 
   /** Owns all fields below. */
@@ -104,22 +105,20 @@ public final class LoginPool implements AutoCloseable {
   private record Caller(Loop loop, long deadlineNs, Promise<Object> promise) {}
 
   /** Creates the pool of a member, with one thread less than there are cores, and at most 8. */
-  public static LoginPool of(Resources resources, FatalHandler fatal) {
+  public static LoginPool of(Resources resources, MemoryAccount memory, FatalHandler fatal) {
     return new LoginPool(
-        Math.max(1, Math.min(MAX_THREADS, resources.processors() - 1)),
-        resources.countInHeap(Limits.WAITING_LOGINS_HEAP_PART, CALLER_BYTES),
-        fatal);
+        Math.max(1, Math.min(MAX_THREADS, resources.processors() - 1)), memory, fatal);
   }
 
   /**
    * Creates a pool.
    *
    * @param threadCount tasks that run at the same time, 1 or more
-   * @param maxCallers callers that may wait; more are refused
+   * @param memory counts the callers that wait; those that do not fit are refused
    */
-  LoginPool(int threadCount, int maxCallers, FatalHandler fatal) {
+  LoginPool(int threadCount, MemoryAccount memory, FatalHandler fatal) {
     this.threadCount = threadCount;
-    this.maxCallers = maxCallers;
+    this.memory = memory;
     this.queue = new ThreadLoop("logins", fatal);
     AtomicInteger next = new AtomicInteger();
     this.threads =
@@ -148,8 +147,7 @@ public final class LoginPool implements AutoCloseable {
    */
   @SuppressWarnings("unchecked") // equal keys belong to work of the same kind
   <T> Future<T> run(Loop loop, long deadlineNs, String user, Object key, Supplier<T> work) {
-    if (callers.incrementAndGet() > maxCallers) {
-      callers.decrementAndGet();
+    if (!memory.tryAcquire(CALLER_BYTES)) {
       return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     Promise<T> promise = loop.promise();
@@ -160,7 +158,7 @@ public final class LoginPool implements AutoCloseable {
 
   /** Number of callers that wait for a result, for metrics. */
   public int waiting() {
-    return callers.get();
+    return (int) (memory.usedBytes() / CALLER_BYTES);
   }
 
   private void add(String user, Task task, Caller caller) {
@@ -216,7 +214,7 @@ public final class LoginPool implements AutoCloseable {
   }
 
   private void fail(Caller caller, EtcdError error) {
-    callers.decrementAndGet();
+    memory.release(CALLER_BYTES);
     caller.promise.fail(error.exception());
   }
 
@@ -241,7 +239,7 @@ public final class LoginPool implements AutoCloseable {
       turns.add(account);
     }
     startNext();
-    callers.addAndGet(-task.callers.size());
+    memory.release((long) task.callers.size() * CALLER_BYTES);
     IdentityHashMap<Loop, List<Caller>> byLoop = new IdentityHashMap<>();
     for (Caller caller : task.callers) {
       byLoop.computeIfAbsent(caller.loop, loop -> new ArrayList<>()).add(caller);

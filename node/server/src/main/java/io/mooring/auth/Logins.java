@@ -1,5 +1,7 @@
 package io.mooring.auth;
 
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
@@ -61,18 +63,26 @@ public final class Logins implements AutoCloseable {
       NodeConfig.Auth settings,
       @Nullable JwtKeys keys,
       Resources resources,
+      MemoryLedger ledger,
       Consensus consensus,
       ReaderPool readers,
       Clocks clocks,
       FatalHandler fatal) {
     NodeConfig.Jwt jwt = settings.jwt();
-    LoginPool pool = LoginPool.of(resources, fatal);
+    LoginPool pool = LoginPool.of(resources, ledger.account(MemoryUse.WAITING_LOGINS), fatal);
     return new Logins(
         pool,
         new PasswordHasher(pool, settings.bcryptCost()),
         jwt == null || keys == null
-            ? new SimpleTokens(resources, consensus, settings.tokenTtlNs(), clocks.nowNs())
-            : new JwtTokens(keys, jwt.ttlNs(), pool, readers, clocks.unixMs()));
+            ? new SimpleTokens(
+                ledger.account(MemoryUse.TOKENS), consensus, settings.tokenTtlNs(), clocks.nowNs())
+            : new JwtTokens(
+                keys,
+                jwt.ttlNs(),
+                pool,
+                readers,
+                clocks.unixMs(),
+                ledger.account(MemoryUse.TOKENS)));
   }
 
   /** Logins that wait for a computation. */

@@ -8,8 +8,7 @@ import io.mooring.api.internalpb.IssueToken;
 import io.mooring.api.internalpb.IssuedToken;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.base.Check;
-import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -54,14 +53,14 @@ public final class SimpleTokens implements Tokens {
   private static final int SWEPT_AT_ONCE = 8;
 
   /** Heap that a session takes. */
-  private static final int SESSION_BYTES = 320;
+  static final int SESSION_BYTES = 320;
 
   /** Cloned for each token, which is faster than to look the algorithm up. */
   private static final MessageDigest SHA256 = sha256();
 
   private final Consensus consensus;
   private final long ttlNs;
-  private final int maxSessions;
+  private final MemoryAccount memory;
   private final LongSupplier nowNs;
   private final SecureRandom random = new SecureRandom();
   private final ConcurrentMap<ByteString, Session> sessions = new ConcurrentHashMap<>();
@@ -83,20 +82,16 @@ public final class SimpleTokens implements Tokens {
   }
 
   /**
-   * Creates the tokens of a member, which may take a sixteenth of the heap.
+   * Creates the tokens of a member.
    *
+   * @param memory counts the tokens that it knows
    * @param ttlNs how long a token lives without being used
    * @param nowNs a monotonic clock
    */
-  public SimpleTokens(Resources resources, Consensus consensus, long ttlNs, LongSupplier nowNs) {
-    this(consensus, ttlNs, resources.countInHeap(Limits.TOKENS_HEAP_PART, SESSION_BYTES), nowNs);
-  }
-
-  /** Creates the tokens of a member that knows at most {@code maxSessions} at a time. */
-  SimpleTokens(Consensus consensus, long ttlNs, int maxSessions, LongSupplier nowNs) {
+  public SimpleTokens(MemoryAccount memory, Consensus consensus, long ttlNs, LongSupplier nowNs) {
     this.consensus = consensus;
     this.ttlNs = ttlNs;
-    this.maxSessions = maxSessions;
+    this.memory = memory;
     this.nowNs = nowNs;
   }
 
@@ -114,7 +109,7 @@ public final class SimpleTokens implements Tokens {
     long now = nowNs.getAsLong();
     if (isExpired(session, now)
         || session.authRevision < view.auth().credentialRevision(session.user)) {
-      sessions.remove(digest);
+      forget(digest);
       return null;
     }
     session.lastUsedNs = now;
@@ -167,7 +162,17 @@ public final class SimpleTokens implements Tokens {
   public void issued(long index, IssueToken token, long authRevision) {
     long now = nowNs.getAsLong();
     sweep(now);
-    sessions.put(token.getDigest(), new Session(token.getUser(), index, authRevision, now));
+    memory.acquire(SESSION_BYTES);
+    Session session = new Session(token.getUser(), index, authRevision, now);
+    if (sessions.put(token.getDigest(), session) != null) {
+      memory.release(SESSION_BYTES);
+    }
+  }
+
+  private void forget(ByteString digest) {
+    if (sessions.remove(digest) != null) {
+      memory.release(SESSION_BYTES);
+    }
   }
 
   /**
@@ -185,17 +190,17 @@ public final class SimpleTokens implements Tokens {
       }
       Map.Entry<ByteString, Session> next = sweep.next();
       if (isExpired(next.getValue(), now)) {
-        sweep.remove();
+        forget(next.getKey());
       } else if (oldest == null || next.getValue().lastUsedNs - oldest.getValue().lastUsedNs < 0) {
         oldest = next;
       }
     }
-    if (oldest != null && sessions.size() >= maxSessions) {
-      sessions.remove(oldest.getKey());
+    if (oldest != null && !memory.requestCapacity(SESSION_BYTES)) {
+      forget(oldest.getKey());
       LOG.warn(
           "{} tokens are in use, as many as fit into this heap: clients that were idle for the"
               + " longest time must log in again",
-          maxSessions);
+          sessions.size() + 1);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.config;
 
-import io.mooring.base.Limits;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.client.internal.NamespaceKeys;
 import io.mooring.config.catalogue.Layout;
@@ -108,6 +108,6 @@ public record CatalogueSettings(
 
   /** Returns the limit of the catalogue's heap in a member with these resources. */
   public long maxBytes(Resources resources) {
-    return maxBytes > 0 ? maxBytes : resources.ofHeap(Limits.CATALOGUE_BYTES_HEAP_PART);
+    return maxBytes > 0 ? maxBytes : MemoryUse.CATALOGUE.limitBytes(resources.heapBytes());
   }
 }

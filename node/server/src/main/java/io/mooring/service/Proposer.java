@@ -7,13 +7,13 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.audit.Auditor;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.mooring.read.HeaderWriter;
-import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Proposer {
 
+  /** Once replies hold this part of their memory, a write with a large reply does not begin. */
+  static final double SCARCE_FRACTION = 0.75;
+
   /**
    * etcd measures a request together with its own header, which has 13 or 14 bytes depending on the
    * request id. The same allowance here makes the limit the same for clients.
@@ -40,7 +43,7 @@ public final class Proposer {
   private final HeaderWriter headers;
   private final ServiceLimits limits;
   private final ServiceStats stats;
-  private final ReplyBudget budget;
+  private final MemoryAccount budget;
   private final Admission admission;
   private final @Nullable Auditor auditor;
 
@@ -55,7 +58,7 @@ public final class Proposer {
       HeaderWriter headers,
       ServiceLimits limits,
       ServiceStats stats,
-      ReplyBudget budget,
+      MemoryAccount budget,
       Admission admission,
       @Nullable Auditor auditor) {
     this.auditor = auditor;
@@ -158,7 +161,9 @@ public final class Proposer {
       // etcd reports a backlog before the size. Consensus does so for commands that fit.
       return consensus.backlogged() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE;
     }
-    return budget.scarce() && returnsManyValues(command) ? ReplyBudget.REFUSAL : null;
+    return returnsManyValues(command) && budget.exceeds(SCARCE_FRACTION)
+        ? ReplyBuffer.REFUSAL
+        : null;
   }
 
   /** Other commands return one value or none, and must succeed whatever is being read. */
@@ -184,14 +189,14 @@ public final class Proposer {
   /**
    * Encodes the response of an applied command.
    *
-   * @throws io.mooring.api.error.EtcdException with {@link ReplyBudget#WRITTEN} when the response
+   * @throws io.mooring.api.error.EtcdException with {@link ReplyBuffer#WRITTEN} when the response
    *     does not fit the reply budget; the command stays applied
    */
   public ReplyBuffer reply(Outcome outcome) {
     MessageLite response = Check.present(outcome.response(), "outcome with neither form");
     ReplyBuffer reply = ReplyBuffer.toWrite(headers.encode(response, outcome.revision()), budget);
     if (!reply.reserve()) {
-      throw ReplyBudget.WRITTEN.exception();
+      throw ReplyBuffer.WRITTEN.exception();
     }
     return reply;
   }

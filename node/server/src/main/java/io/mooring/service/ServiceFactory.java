@@ -8,7 +8,9 @@ import io.mooring.audit.Auditor;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.Tokens;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.ChunkPool;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.Probes;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
@@ -21,14 +23,12 @@ import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
-import io.mooring.read.ReplyBudget;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.service.leader.LeaseClient;
 import io.mooring.service.local.KeyQueue;
 import io.mooring.service.local.LocalClient;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.mooring.watch.WatchResponses;
@@ -83,10 +83,11 @@ public final class ServiceFactory {
 
   /** The limits on what clients may keep on the heap, for all loops together. */
   public record Memory(
-      ReplyBudget replies,
+      MemoryAccount replies,
+      ChunkPool replyChunks,
       WatchLimits watchers,
       WatchService.Bounds watchStreams,
-      ResponseMemory watchResponses) {}
+      MemoryAccount watchResponses) {}
 
   /**
    * What only the services Maintenance, Cluster and Auth need.
@@ -305,7 +306,13 @@ public final class ServiceFactory {
 
   private RangeReader reader(Loop loop) {
     return new RangeReader(
-        loop, store.readers(), memory.replies(), headers, consensus::view, store.pins());
+        loop,
+        store.readers(),
+        memory.replies(),
+        memory.replyChunks(),
+        headers,
+        consensus::view,
+        store.pins());
   }
 
   private long term() {

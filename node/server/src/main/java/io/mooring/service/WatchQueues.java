@@ -4,39 +4,38 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.watch.JoinedResponse;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchStream;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the watch responses that wait for the clients of one loop: those of each stream, those of
- * all streams, and the large ones of the whole member. Confined to the loop, except where a
- * response is reported as sent.
+ * Limits the watch responses that wait for the clients of one loop: those of each stream, and all
+ * together by their account. Confined to the loop, except where a response is reported as sent.
  */
 final class WatchQueues {
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchQueues.class);
 
-  /**
-   * A stream may have so much queued even when all streams together exceed their limit. A larger
-   * response needs {@link ResponseMemory}.
-   */
-  private static final long GUARANTEED_BYTES = 64 << 10;
+  /** A stream may queue more than this only while the account has memory to spare. */
+  private static final long SHORT_QUEUE_BYTES = 64 << 10;
 
   /** Pause between two looks at the memory, which other loops release too. */
   private static final long MEMORY_POLL_NS = TimeUnit.MILLISECONDS.toNanos(5);
-
-  private static final long STALL_NS = TimeUnit.SECONDS.toNanos(Limits.UNREAD_REPLY_SECONDS);
 
   /** Clients open a new stream after this code, and learn there what was compacted. */
   private static final WireError OVERTAKEN =
@@ -45,23 +44,27 @@ final class WatchQueues {
 
   private final Loop loop;
   private final WatchService.Bounds bounds;
-  private final ResponseMemory memory;
-  private final AtomicLong queuedBytes = new AtomicLong();
+  private final MemoryAccount memory;
+  private final MemoryAccount loopMemory;
+  private final SlowReaders slowReaders;
 
   /** Streams that wait for memory, in the order of their arrival. */
   private final ArrayDeque<Queue> starved = new ArrayDeque<>();
 
-  private boolean pollScheduled;
+  private final CoalescingTask nextPoll;
 
-  WatchQueues(Loop loop, WatchService.Bounds bounds, ResponseMemory memory) {
+  WatchQueues(Loop loop, WatchService.Bounds bounds, MemoryAccount memory) {
     this.loop = loop;
     this.bounds = bounds;
+    this.nextPoll = CoalescingTask.after(loop, MEMORY_POLL_NS, this::poll);
     this.memory = memory;
+    this.loopMemory = memory.subaccount(Long.MAX_VALUE);
+    this.slowReaders = new SlowReaders(loop);
   }
 
   /** Bytes that wait for the clients of this loop. Any thread. */
   long queuedBytes() {
-    return queuedBytes.get();
+    return loopMemory.usedBytes();
   }
 
   /**
@@ -73,30 +76,39 @@ final class WatchQueues {
     return new Queue(replies, onDrain);
   }
 
-  private void schedulePoll() {
-    if (!pollScheduled && !starved.isEmpty()) {
-      pollScheduled = true;
-      loop.timer(MEMORY_POLL_NS, this::poll);
+  /** Resumes as many streams as the free memory can serve; the others would read in vain. */
+  private void poll() {
+
+    long promisedBytes = 0;
+    List<Queue> resumed = new ArrayList<>();
+    while (!starved.isEmpty()) {
+      Queue queue = starved.remove();
+      if (!queue.replies.isClosed()) {
+        if (!fits(queue.awaitedBytes, promisedBytes)) {
+          starved.add(queue); // the next poll begins with another, whose response may be smaller
+          break;
+        }
+        promisedBytes += queue.awaitedBytes;
+      }
+      queue.awaitedBytes = 0;
+      resumed.add(queue);
+    }
+    resumed.forEach(queue -> queue.onDrain.run());
+    if (!starved.isEmpty()) {
+      nextPoll.schedule();
     }
   }
 
-  /** Resumes as many streams as the free memory can serve; the others would read in vain. */
-  private void poll() {
-    pollScheduled = false;
-    long promisedBytes = 0;
-    for (int left = starved.size(); left > 0; left--) {
-      Queue queue = starved.remove();
-      boolean closed = queue.replies.isClosed();
-      if (closed || memory.fits(queue.awaitedBytes, promisedBytes)) {
-        promisedBytes += closed ? 0 : queue.awaitedBytes;
-        queue.awaitedBytes = 0;
-        memory.addWaiting(-1);
-        queue.onDrain.run();
-      } else {
-        starved.add(queue);
-      }
-    }
-    schedulePoll();
+  /**
+   * Returns whether a response fits now; a single one of an ordinary size always does. Each loop
+   * may exceed the capacity by the one response that it has just asked about.
+   *
+   * @param promisedBytes of other responses that are about to be written
+   */
+  private boolean fits(long responseBytes, long promisedBytes) {
+    boolean alone = promisedBytes == 0 && memory.usedBytes() == 0;
+    return (alone && responseBytes <= Limits.WATCH_RESPONSE_BYTES)
+        || loopMemory.requestCapacity(promisedBytes + responseBytes);
   }
 
   /** The responses that wait for one client. */
@@ -107,15 +119,17 @@ final class WatchQueues {
     private final AtomicInteger responses = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
 
-    /** This stream's share of {@link #memory}. */
-    private final AtomicLong largeBytes = new AtomicLong();
-
     private volatile boolean wasFull;
 
-    /** Whether that share has changed since the last {@link #resetIfStalled}. */
-    private volatile boolean progressed;
+    /** Not null while the client has more than a little to read. */
+    private SlowReaders.@Nullable Reader reader;
 
-    private long progressNs;
+    // All bytes that were ever queued: now, and when the client last made progress.
+    private long writtenBytes;
+    private long writtenAtProgressBytes;
+
+    /** What the client had taken of them at that time. */
+    private long takenAtProgressBytes;
 
     /** Size of the response for which the stream waits in {@link #starved}; otherwise 0. */
     private long awaitedBytes;
@@ -144,7 +158,7 @@ final class WatchQueues {
       long queued = bytes.get();
       return responses.get() >= bounds.streamResponses() / divisor
           || queued >= bounds.streamBytes() / divisor
-          || (queued >= GUARANTEED_BYTES / divisor && queuedBytes.get() >= bounds.totalBytes());
+          || (queued >= SHORT_QUEUE_BYTES / divisor && !memory.canSpare(0));
     }
 
     /** Has {@code onDrain} run after the next response, although the queue may not be full. */
@@ -154,13 +168,13 @@ final class WatchQueues {
 
     @Override
     public boolean admits(long responseBytes) {
-      if (responseBytes <= GUARANTEED_BYTES || memory.fits(responseBytes, 0)) {
+      if (bytes.get() + responseBytes <= ReplyBuffer.FREE_BYTES || fits(responseBytes, 0)) {
         return true;
       }
       if (awaitedBytes == 0) {
         starved.add(this);
-        memory.addWaiting(1);
-        schedulePoll();
+
+        nextPoll.schedule();
       }
       awaitedBytes = responseBytes;
       return false;
@@ -174,10 +188,10 @@ final class WatchQueues {
     private ReplyBuffer queued(WireBuffer response) {
       int size = response.size();
       responses.incrementAndGet();
-      bytes.addAndGet(size);
-      queuedBytes.addAndGet(size);
-      if (size > GUARANTEED_BYTES) {
-        addLarge(size);
+      loopMemory.acquire(size);
+      writtenBytes += size;
+      if (bytes.addAndGet(size) > ReplyBuffer.FREE_BYTES && reader == null) {
+        watchReader();
       }
       return ReplyBuffer.of(response, () -> sent(size));
     }
@@ -186,45 +200,50 @@ final class WatchQueues {
     private void sent(int size) {
       responses.decrementAndGet();
       bytes.addAndGet(-size);
-      queuedBytes.addAndGet(-size);
-      if (size > GUARANTEED_BYTES) {
-        addLarge(-size);
-      }
+      loopMemory.release(size);
       if (wasFull && !over(2)) {
         wasFull = false;
         loop.execute(onDrain);
       }
     }
 
-    private void addLarge(long size) {
-      memory.add(size);
-      largeBytes.addAndGet(size);
-      progressed = true;
+    private void watchReader() {
+      SlowReaders.Reader watched = slowReaders.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
+      watched.beforeCheck(() -> reportProgress(watched));
+      reader = watched;
+      markProgress();
     }
 
-    /**
-     * Resets the stream if its client has long taken nothing of the memory that others wait for.
-     * Called every few seconds.
-     */
-    void resetIfStalled() {
-      if (progressed || largeBytes.get() == 0) {
-        progressed = false;
-        progressNs = loop.nowNs();
-      } else if (loop.nowNs() - progressNs >= STALL_NS && memory.contended()) {
-        LOG.warn(
-            "reset a watch stream: its client has not read {} bytes for {} s, and other watchers"
-                + " need the memory",
-            largeBytes.get(),
-            Limits.UNREAD_REPLY_SECONDS);
-        replies.reset();
+    private void reportProgress(SlowReaders.Reader watched) {
+      long queued = bytes.get();
+      long takenBytes = writtenBytes - queued;
+      if (queued <= ReplyBuffer.FREE_BYTES) {
+        watched.end();
+        reader = null;
+      } else if (takenBytes >= writtenAtProgressBytes
+          || takenBytes - takenAtProgressBytes >= SlowReaders.PROGRESS_BYTES) {
+        watched.progress();
+        markProgress();
       }
+    }
+
+    private void markProgress() {
+      writtenAtProgressBytes = writtenBytes;
+      takenAtProgressBytes = writtenBytes - bytes.get();
+    }
+
+    private void reset() {
+      LOG.warn(
+          "reset a watch stream: its client does not read {} bytes, and others need the memory",
+          bytes.get());
+      replies.reset();
     }
 
     @Override
     public int maxResponseBytes() {
       return (int)
           Math.min(
-              Integer.MAX_VALUE, replies.takesParts() ? Long.MAX_VALUE : memory.capacityBytes());
+              Integer.MAX_VALUE, replies.takesParts() ? Long.MAX_VALUE : memory.maxCapacityBytes());
     }
 
     @Override
@@ -276,13 +295,13 @@ final class WatchQueues {
           if (!admits(responseBytes)) {
             return false;
           }
-          addLarge(responseBytes);
+          loopMemory.acquire(responseBytes);
         }
-        progressed = true;
+
         joinedBytes += part.size();
         parts.tryWrite(part);
         if (joinedBytes == responseBytes) {
-          addLarge(-responseBytes); // the queued response counts from here on
+          loopMemory.release(responseBytes); // the queued response counts from here on
         }
         return true;
       }
@@ -290,7 +309,7 @@ final class WatchQueues {
       @Override
       public void abandon() {
         if (joinedBytes < responseBytes) {
-          addLarge(-responseBytes);
+          loopMemory.release(responseBytes);
         }
       }
     }

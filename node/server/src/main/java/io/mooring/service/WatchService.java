@@ -7,7 +7,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
@@ -20,7 +20,6 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchClient;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchSession;
@@ -60,22 +59,13 @@ public final class WatchService {
    *
    * @param streamResponses responses queued for one stream
    * @param streamBytes bytes queued for one stream
-   * @param totalBytes bytes queued for all streams of the loop; above this, each stream is limited
-   *     to 64 KiB
    * @param leaderCheckNs between two checks for a leader: an election timeout
    */
-  public record Bounds(int streamResponses, long streamBytes, long totalBytes, long leaderCheckNs) {
+  public record Bounds(int streamResponses, long streamBytes, long leaderCheckNs) {
 
-    /** Divides an eighth of the heap between the client loops, and at least what two need. */
-    public static Bounds of(Resources resources, long leaderCheckNs) {
-      long heapBytes = resources.ofHeap(Limits.WATCH_RESPONSE_BYTES_HEAP_PART);
-      long twoStreamsBytes = 2 * Limits.WATCH_RESPONSE_BYTES;
-      long leastBytes = Math.min(2, resources.processors()) * twoStreamsBytes;
-      return new Bounds(
-          Limits.WATCH_RESPONSES,
-          Limits.WATCH_RESPONSE_BYTES,
-          Math.max(leastBytes, heapBytes) / resources.processors(),
-          leaderCheckNs);
+    /** Returns the limits of a member in production. */
+    public static Bounds of(long leaderCheckNs) {
+      return new Bounds(Limits.WATCH_RESPONSES, Limits.WATCH_RESPONSE_BYTES, leaderCheckNs);
     }
   }
 
@@ -85,7 +75,7 @@ public final class WatchService {
       AccessControl access,
       WatchHub hub,
       Bounds bounds,
-      ResponseMemory memory) {
+      MemoryAccount memory) {
     this.consensus = consensus;
     this.access = access;
     this.hub = hub;
@@ -105,18 +95,15 @@ public final class WatchService {
   }
 
   /**
-   * Resets stalled streams, and cancels the watchers whose users may not read their keys any more.
-   * This differs from etcd, where both go on for ever.
+   * Cancels the watchers whose users may not read their keys any more. This differs from etcd,
+   * where they go on for ever.
    */
   private void checkStreams() {
     AuthTable auth = consensus.view().auth();
     boolean authChanged = auth != checkedAuth;
     checkedAuth = auth;
-    for (Stream stream : List.copyOf(streams)) { // a stream may close meanwhile
-      stream.queue.resetIfStalled();
-      if (authChanged) {
-        stream.cancelDenied();
-      }
+    if (authChanged) {
+      List.copyOf(streams).forEach(Stream::cancelDenied); // a stream may close meanwhile
     }
     scheduleCheck();
   }

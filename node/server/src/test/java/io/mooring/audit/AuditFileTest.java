@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.StartException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AuditFileTest {
 
+  private static final int QUEUE_BYTES = 4 << 20;
   private static final String TIME = "\"time\":\"1970-01-01T00:00:01.000Z\"";
 
   @TempDir Path directory;
@@ -60,8 +61,8 @@ class AuditFileTest {
 
   @Test
   void aFullQueueDropsLinesInsteadOfWaiting() throws IOException {
-    AuditFile file = new AuditFile(path, () -> 1000, "audit");
-    String quarter = "x".repeat((int) Limits.AUDIT_QUEUE_BYTES / 4);
+    AuditFile file = new AuditFile(path, new MemoryAccount(QUEUE_BYTES), () -> 1000, "audit");
+    String quarter = "x".repeat(QUEUE_BYTES / 4);
     for (int i = 0; i < 7; i++) {
       file.add(file.newLine().put("n", i).put("padding", quarter));
     }
@@ -92,7 +93,7 @@ class AuditFileTest {
   }
 
   private AuditFile open() {
-    return AuditFile.open(path, () -> 1000, "audit");
+    return AuditFile.open(path, new MemoryAccount(QUEUE_BYTES), () -> 1000, "audit");
   }
 
   private static void addAndWait(AuditFile file, int number) {

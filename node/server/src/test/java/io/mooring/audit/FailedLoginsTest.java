@@ -3,6 +3,7 @@ package io.mooring.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -20,7 +21,7 @@ class FailedLoginsTest {
     Path log = directory.resolve("audit.log");
     SimScheduler sim = new SimScheduler(1);
     SimScheduler.SimLoop loop = sim.loop("client");
-    try (AuditFile file = AuditFile.open(log, () -> 0, "audit")) {
+    try (AuditFile file = AuditFile.open(log, new MemoryAccount(1 << 20), () -> 0, "audit")) {
       FailedLogins logins = new FailedLogins(file);
       for (int beyond : new int[] {500, 0, 7}) {
         IntStream failures = IntStream.range(0, Limits.AUDIT_FAILED_LOGINS + beyond);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.base.MemoryAccount;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.net.tls.CertifiedKey;
@@ -46,7 +47,8 @@ class JwtTokensTest {
 
   private final AtomicLong nowMs = new AtomicLong(NOW_SECONDS * 1000);
   private final AtomicInteger signatureChecks = new AtomicInteger();
-  private final LoginPool pool = new LoginPool(1, 100_000, Accounts::fatal);
+  private final LoginPool pool =
+      new LoginPool(1, new MemoryAccount(100_000L * LoginPool.CALLER_BYTES), Accounts::fatal);
   private Accounts accounts;
   private KeyFiles files;
 
@@ -73,7 +75,7 @@ class JwtTokensTest {
           return true;
         },
         nowMs::get,
-        CACHE_BYTES);
+        new MemoryAccount(CACHE_BYTES));
   }
 
   private JwtTokens hmac() throws Exception {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ThreadLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -23,7 +24,9 @@ class LoginPoolTest {
   private static final int MAX_CALLERS = 2_000;
 
   private final ThreadLoop loop = new ThreadLoop("caller", Accounts::fatal);
-  private final LoginPool pool = new LoginPool(1, MAX_CALLERS, Accounts::fatal);
+  private final LoginPool pool =
+      new LoginPool(
+          1, new MemoryAccount((long) MAX_CALLERS * LoginPool.CALLER_BYTES), Accounts::fatal);
   private final CountDownLatch busy = new CountDownLatch(1);
   private final CountDownLatch released = new CountDownLatch(1);
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ThreadLoop;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -26,7 +27,8 @@ class PasswordHasherTest {
   private static final String GO_PASSWORD = "Pässword 1";
 
   private final ThreadLoop loop = new ThreadLoop("caller", Accounts::fatal);
-  private final LoginPool pool = new LoginPool(1, 100, Accounts::fatal);
+  private final LoginPool pool =
+      new LoginPool(1, new MemoryAccount(100L * LoginPool.CALLER_BYTES), Accounts::fatal);
   private final PasswordHasher hasher = new PasswordHasher(pool, 4);
 
   @AfterEach

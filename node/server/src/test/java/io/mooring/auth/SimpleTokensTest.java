@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.base.MemoryAccount;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import java.nio.file.Path;
@@ -37,7 +38,12 @@ class SimpleTokensTest {
   @BeforeEach
   void start() throws Exception {
     accounts = new Accounts(directory);
-    tokens = new SimpleTokens(accounts.consensus, TTL_NS, MAX_SESSIONS, nowNs::get);
+    tokens =
+        new SimpleTokens(
+            new MemoryAccount((long) MAX_SESSIONS * SimpleTokens.SESSION_BYTES),
+            accounts.consensus,
+            TTL_NS,
+            nowNs::get);
     accounts.consensus.sendTokensTo(tokens::issued);
   }
 
@@ -166,7 +172,12 @@ class SimpleTokensTest {
     String token = issue("alice");
     assertThat(await(tokens.verifyNew(accounts.loop, NO_DEADLINE, token, before))).isNotNull();
 
-    SimpleTokens restarted = new SimpleTokens(accounts.consensus, TTL_NS, MAX_SESSIONS, nowNs::get);
+    SimpleTokens restarted =
+        new SimpleTokens(
+            new MemoryAccount((long) MAX_SESSIONS * SimpleTokens.SESSION_BYTES),
+            accounts.consensus,
+            TTL_NS,
+            nowNs::get);
     assertThat(restarted.verify(token, accounts.view())).isNull();
   }
 

@@ -278,7 +278,7 @@ class ElectionServiceTest {
       get(proclaim(leader, large + i));
     }
     // What does not fit into the flow-control windows waits in the store, which forgets it.
-    assertThat(member.budget.inFlight()).isLessThan(20L << 20);
+    assertThat(member.budget.usedBytes()).isLessThan(20L << 20);
     long revision = get(proclaim(leader, "last")).getHeader().getRevision();
     member.apply(
         Command.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(revision)));

@@ -38,7 +38,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.WireBuffer;
 import io.mooring.net.http.MemberFixture;
-import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -390,7 +390,7 @@ class KvServiceTest {
     for (int i = 0; i < 500; i++) {
       put(String.format("k%03d", i), "v".repeat(1_000));
     }
-    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBudget.REFUSAL);
+    assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.REFUSAL);
     TxnResponse few = txn(ranges(10, 50).build());
     assertThat(few.getResponses(9).getResponseRange().getKvsCount()).isEqualTo(50);
     assertThat(few.getResponses(9).getResponseRange().getCount()).isEqualTo(500);
@@ -407,7 +407,7 @@ class KvServiceTest {
     assertThat(seen.getHeader().getRevision()).isEqualTo(whole.getHeader().getRevision());
     // Beyond the budget, the write is applied and only its reply is replaced by an error.
     TxnRequest.Builder much = ranges(100, 0).addSuccess(0, write);
-    assertRefused("KV/Txn", much.build(), ReplyBudget.WRITTEN);
+    assertRefused("KV/Txn", much.build(), ReplyBuffer.WRITTEN);
     long modified = seen.getKvs(100).getModRevision();
     assertThat(range(RangeRequest.newBuilder().setKey(bytes("k100")).build()).getKvs(0))
         .matches(kv -> kv.getModRevision() == modified + 1);
@@ -419,7 +419,7 @@ class KvServiceTest {
     assertThat(deleted.getPrevKvsList())
         .isSortedAccordingTo(Comparator.comparing(kv -> kv.getKey().toStringUtf8()));
     assertThat(deleted.getPrevKvsCount()).isEqualTo(500);
-    Awaitility.await().until(() -> member.budget.inFlight() == 0);
+    Awaitility.await().until(() -> member.budget.usedBytes() == 0);
     assertThat(member.consensus.pins().count()).isZero();
   }
 
@@ -449,6 +449,6 @@ class KvServiceTest {
         catchThrowableOfType(StatusRuntimeException.class, () -> range(sorted.build())).getStatus();
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(range(sorted.setLimit(10).build()).getKvsCount()).isEqualTo(10);
-    Awaitility.await().until(() -> member.budget.inFlight() == 0);
+    Awaitility.await().until(() -> member.budget.usedBytes() == 0);
   }
 }

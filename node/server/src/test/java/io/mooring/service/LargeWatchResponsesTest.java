@@ -11,6 +11,8 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
@@ -20,9 +22,7 @@ import io.mooring.service.call.RequestHandler;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.watch.HubWorld;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatcherMemory;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ class LargeWatchResponsesTest {
 
   @TempDir Path directory;
 
-  private final ResponseMemory memory = new ResponseMemory(MEMORY_BYTES);
+  private final MemoryAccount memory = new MemoryAccount(MEMORY_BYTES);
   private final List<Client> clients = new ArrayList<>();
   private long mostQueuedBytes;
 
@@ -64,7 +64,10 @@ class LargeWatchResponsesTest {
     WatchLimits limits =
         ConfigBuilder.from(
                 WatchLimits.of(
-                    Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1, 600 * SECOND_NS))
+                    Resources.PROCESS,
+                    new MemoryLedger(Resources.PROCESS.heapBytes()),
+                    1,
+                    600 * SECOND_NS))
             .with(WatchLimits::fragmentBytes, PART_BYTES)
             .with(WatchLimits::sliceBytes, PART_BYTES)
             .with(WatchLimits::revisionBytes, PART_BYTES)
@@ -77,7 +80,7 @@ class LargeWatchResponsesTest {
             consensus,
             OpenAccess.over(consensus, world.client),
             world.hub,
-            new WatchService.Bounds(QUEUE, 2 * PART_BYTES, 64 << 20, SECOND_NS),
+            new WatchService.Bounds(QUEUE, 2 * PART_BYTES, SECOND_NS),
             memory);
   }
 
@@ -86,8 +89,10 @@ class LargeWatchResponsesTest {
     world.client.execute(() -> clients.forEach(Client::reset));
     world.sim.advance(SECOND_NS);
     assertThat(service.queuedBytes()).isZero();
-    assertThat(memory.fits(Long.MAX_VALUE, 0)).as("all memory is free").isTrue();
-    assertThat(memory.contended()).isFalse();
+    assertThat(memory.usedBytes()).isZero();
+    long shortages = memory.shortages();
+    world.sim.advance(SECOND_NS);
+    assertThat(memory.shortages()).as("no stream waits").isEqualTo(shortages);
     assertThat(world.hub.watcherCount()).isZero();
   }
 

@@ -13,7 +13,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.Commands;
 import io.mooring.net.http.MemberFixture;
-import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Users;
 import io.vertx.core.Future;
@@ -90,8 +90,8 @@ class LeaseServiceTest {
       assertThat(response.getKeysList()).map(ByteString::toStringUtf8).isEqualTo(keys);
       assertThat(response.getGrantedTTL()).isEqualTo(60);
       member.apply(Commands.put("c".repeat(40_000), new byte[0], 7).toBuilder());
-      assertThat(ask.get().status().getDescription()).isEqualTo(ReplyBudget.REFUSAL.text());
-      MemberFixture.await(() -> member.budget.inFlight() == 0);
+      assertThat(ask.get().status().getDescription()).isEqualTo(ReplyBuffer.REFUSAL.text());
+      MemberFixture.await(() -> member.budget.usedBytes() == 0);
     }
   }
 }

@@ -74,7 +74,7 @@ class RangeStreamTest {
     assertStreamed(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("none")));
     assertThat(stream(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("none")).build()))
         .hasSize(1);
-    Awaitility.await().until(() -> member.budget.inFlight() == 0);
+    Awaitility.await().until(() -> member.budget.usedBytes() == 0);
   }
 
   /** Merges the chunks of a stream and compares them with the plain range's answer. */

@@ -73,9 +73,9 @@ class UnreadRepliesTest {
       for (int i = 0; i < 50; i++) {
         callWithoutReading(notReading, put);
       }
-      assertThat(member.budget.scarce()).isTrue();
+      assertThat(member.budget.exceeds(Proposer.SCARCE_FRACTION)).isTrue();
       // Only replies that were in progress when the budget ran out may exceed it.
-      assertThat(member.budget.inFlight()).isLessThan(BUDGET_BYTES + 10 * VALUE_BYTES);
+      assertThat(member.budget.usedBytes()).isLessThan(BUDGET_BYTES + 10 * VALUE_BYTES);
       assertThat(status(member, put.toBuilder().setPrevKv(false).build()))
           .as("a write with a small reply")
           .isEqualTo(Status.Code.OK);
@@ -87,7 +87,7 @@ class UnreadRepliesTest {
           CompactionRequest.newBuilder().setRevision(2).build(),
           CompactionResponse.getDefaultInstance());
       notReading.shutdownNow();
-      Awaitility.await().until(() -> member.budget.inFlight() == 0);
+      Awaitility.await().until(() -> member.budget.usedBytes() == 0);
       assertThat(status(member, put)).isEqualTo(Status.Code.OK);
     }
   }
@@ -118,10 +118,10 @@ class UnreadRepliesTest {
         client.message(client.open("KV/Range"), Http2Bytes.END_STREAM, all);
         client.send();
       }
-      Awaitility.await().until(() -> member.budget.inFlight() > 2 * keys * VALUE_BYTES);
+      Awaitility.await().until(() -> member.budget.usedBytes() > 2 * keys * VALUE_BYTES);
       Awaitility.await()
           .atMost(Duration.ofSeconds(2 * Limits.UNREAD_REPLY_SECONDS))
-          .until(() -> member.budget.inFlight() == 0);
+          .until(() -> member.budget.usedBytes() == 0);
       for (RawHttp2 client : List.of(takesNothing, takesTheBegin)) {
         RawHttp2.Frame frame;
         do {

@@ -14,6 +14,8 @@ import io.mooring.api.internalpb.AuthState;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
@@ -26,9 +28,7 @@ import io.mooring.service.call.RequestHandler;
 import io.mooring.service.local.LocalClient;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.watch.HubWorld;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatcherMemory;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ class WatchServiceTest {
   @SuppressWarnings("NullAway.Init") // set before each
   private HubWorld world;
 
-  private final ResponseMemory memory = new ResponseMemory(8 << 20);
+  private final MemoryAccount memory = new MemoryAccount(8 << 20);
   private AuthTable auth = AuthTable.OFF;
   private final StatusOnly consensus = new StatusOnly(this::view);
 
@@ -79,7 +79,7 @@ class WatchServiceTest {
             directory,
             WatchLimits.of(
                 Resources.PROCESS,
-                WatcherMemory.ofHeap(Resources.PROCESS),
+                new MemoryLedger(Resources.PROCESS.heapBytes()),
                 1 << 20,
                 600 * CHECK_NS));
     world.compacts = false;
@@ -91,7 +91,7 @@ class WatchServiceTest {
   }
 
   private WatchService service() {
-    return service(new WatchService.Bounds(QUEUE, 8 << 20, 64 << 20, CHECK_NS));
+    return service(new WatchService.Bounds(QUEUE, 8 << 20, CHECK_NS));
   }
 
   /** A client that reads only when the test calls {@link #read}. */
@@ -254,9 +254,9 @@ class WatchServiceTest {
   @Covers("O1")
   @Tag("long")
   void allStreamsTogetherHaveALimit() {
-    long total = 1 << 20;
+    long total = memory.capacityBytes() / 2;
     WatchService service =
-        service(new WatchService.Bounds(Integer.MAX_VALUE, Long.MAX_VALUE, total, CHECK_NS));
+        service(new WatchService.Bounds(Integer.MAX_VALUE, Long.MAX_VALUE, CHECK_NS));
     List<Client> clients = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       Client client = client(service, false);
@@ -265,9 +265,9 @@ class WatchServiceTest {
     }
     for (int i = 0; i < 1_000; i++) {
       world.apply.execute(() -> world.writeBatch(10, 4));
-      world.sim.runReady();
+      world.sim.advance(CHECK_NS / 10);
     }
-    // Each stream may queue its guaranteed 64 KiB and the response that exceeded the limit.
+    // Each stream may queue its 64 KiB and the response that exceeded the limit.
     assertThat(service.queuedBytes()).isBetween(total / 2, total + clients.size() * (160L << 10));
     clients.get(0).close();
     for (Client client : clients.subList(1, clients.size())) {

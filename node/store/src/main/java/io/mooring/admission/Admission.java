@@ -12,6 +12,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Footprint;
 import io.mooring.machine.Machine;
@@ -40,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Reserve its disk space, and propose it.
  * </ol>
  *
- * <p>Before that, {@link OpenTransactions} and the {@link LeaseWindow} bound a burst of writes, and
- * a put above the default size of a request reserves disk space, since the floors of {@link
+ * <p>Before that, the memory for transactions and the {@link LeaseWindow} bound a burst of writes,
+ * and a put above the default size of a request reserves disk space, since the floors of {@link
  * DiskSpace} do not cover it. In a full store, a write with a claim on the {@link Reserve} is still
  * proposed.
  *
@@ -85,7 +86,7 @@ public final class Admission implements Proposals {
     private final BooleanSupplier diskFull;
     private final FullLeases fullLeases = new FullLeases();
     private final LeaseWindow leaseWindow = new LeaseWindow();
-    private final OpenTransactions transactions;
+    private final MemoryAccount transactionMemory;
     private final Reserve reserve;
 
     /**
@@ -99,6 +100,7 @@ public final class Admission implements Proposals {
         ReaderPool readers,
         ClusterCapacity capacity,
         SpaceQuota quota,
+        MemoryAccount transactionMemory,
         BooleanSupplier diskFull) {
       this.id = memberId;
       this.consensus = consensus;
@@ -106,7 +108,7 @@ public final class Admission implements Proposals {
       this.capacity = capacity;
       this.quota = quota;
       this.diskFull = diskFull;
-      this.transactions = new OpenTransactions(capacity.ownRevisionBytes());
+      this.transactionMemory = transactionMemory;
       this.reserve = new Reserve(consensus, capacity, quota);
     }
   }
@@ -228,10 +230,16 @@ public final class Admission implements Proposals {
     }
 
     private Future<Outcome> countOperations() {
-      int operationCount = footprint.operationCount();
-      return operationCount <= OpenTransactions.FREE_OPERATIONS
-          ? enterWindow()
-          : member.transactions.run(operationCount, this::enterWindow);
+      long bytes = footprint.parsedBytes();
+      if (bytes == 0) {
+        return enterWindow();
+      }
+      if (!member.transactionMemory.tryAcquireOrFirst(bytes)) {
+        return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+      }
+      return Future.succeededFuture(this)
+          .compose(Candidate::enterWindow)
+          .andThen(done -> member.transactionMemory.release(bytes));
     }
 
     private Future<Outcome> enterWindow() {

@@ -213,11 +213,6 @@ public final class ClusterCapacity {
         shownIndex);
   }
 
-  /** Returns the heap that the changes of one revision may take on this member. */
-  long ownRevisionBytes() {
-    return revisionBytes;
-  }
-
   /** Returns the number of members that admit writes, as far as they have reported. */
   int memberCount() {
     return reports.size();

@@ -4,6 +4,7 @@ import io.mooring.admission.ClusterCapacity.Smallest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Table;
+import io.mooring.machine.Footprint;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.LeaseRows;
 import java.util.HashSet;
@@ -63,7 +64,7 @@ final class FullLeases {
    * leases, which cannot fill a lease before a measurement finds it large.
    */
   long bytesInWindow(List<PutRequest> puts, Smallest smallest) {
-    boolean many = puts.size() > OpenTransactions.FREE_OPERATIONS;
+    boolean many = puts.size() > Footprint.FREE_OPERATIONS;
     if (!smallest.limitsDeletes() || (!many && large.isEmpty())) {
       return 0;
     }

@@ -9,7 +9,7 @@
  *   be too large for a heap               "too large"               Admission
  *   write more than a disk has left       "too little disk space"   Estimate
  *   give a lease too many keys to expire  "use another lease"       FullLeases
- *   join too many open transactions       "too many requests"       OpenTransactions
+ *   join too many open transactions       "too many requests"       Admission
  * </pre>
  *
  * <p>{@link io.mooring.admission.DiskSpace} measures this member, and {@link

@@ -8,6 +8,7 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
@@ -41,6 +42,7 @@ public final class StoreScans {
   private final ReaderPool readers;
   private final PinRegistry pins;
   private final Path directory;
+  private final MemoryAccount memory;
   private final int memoryBytes;
   private final AtomicInteger running = new AtomicInteger();
   private final ScanMeter meter = new ScanMeter();
@@ -48,11 +50,18 @@ public final class StoreScans {
   /**
    * Prepares the scans of a member.
    *
+   * @param memory counts what the scans sort; a single scan always runs
    * @param directory for temporary files, which only large stores need
    */
-  public StoreScans(Resources resources, ReaderPool readers, PinRegistry pins, Path directory) {
+  public StoreScans(
+      Resources resources,
+      MemoryAccount memory,
+      ReaderPool readers,
+      PinRegistry pins,
+      Path directory) {
     this.readers = readers;
     this.pins = pins;
+    this.memory = memory;
     this.directory = directory;
     this.memoryBytes =
         (int) resources.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
@@ -175,15 +184,20 @@ public final class StoreScans {
 
   /** Takes a place for a scan and pins its history; null if there is no place. */
   private @Nullable PinnedHistory open(Loop loop, View view, String owner) {
-    PinnedHistory history = null;
-    if (running.incrementAndGet() <= Limits.STORE_SCANS) {
-      long deadlineNs = loop.nowNs() + PIN_NS;
-      history = PinnedHistory.of(view, pins, owner, deadlineNs, running::decrementAndGet);
-    }
-    if (history == null) {
+    if (running.incrementAndGet() > Limits.STORE_SCANS || !memory.tryAcquireOrFirst(memoryBytes)) {
       running.decrementAndGet();
+      return null;
+    }
+    PinnedHistory history = PinnedHistory.of(view, pins, owner, loop.nowNs() + PIN_NS, this::leave);
+    if (history == null) {
+      leave();
     }
     return history;
+  }
+
+  private void leave() {
+    memory.release(memoryBytes);
+    running.decrementAndGet();
   }
 
   /** Runs slices until one returns a result, and closes the scan. */

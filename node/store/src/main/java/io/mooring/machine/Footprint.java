@@ -24,6 +24,12 @@ public record Footprint(
   /** Heap of one change without its key and value: the row, and its places in trees and lists. */
   public static final int CHANGE_BYTES = 180;
 
+  /** The memory of an open call allows for so many operations. */
+  public static final int FREE_OPERATIONS = 8;
+
+  /** The objects of one operation in the request, in the decoded entry and in the response. */
+  private static final int OPERATION_BYTES = 420;
+
   private static final Footprint NONE = ofLeases(List.of());
 
   /** Returns the footprint of a command. Reads nothing. */
@@ -64,6 +70,15 @@ public record Footprint(
   /** Returns the number of its compares and writes. */
   public int operationCount() {
     return compares.size() + puts.size() + deletes.size();
+  }
+
+  /**
+   * Returns the heap that a transaction of many operations takes while it is parsed, applied and
+   * answered, which is thirty times its encoding; 0 for one of few.
+   */
+  public long parsedBytes() {
+    int count = operationCount();
+    return count <= FREE_OPERATIONS ? 0 : (long) count * (OPERATION_BYTES + CHANGE_BYTES);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.Reply;
@@ -9,7 +10,6 @@ import io.mooring.machine.CommandCodec;
 import io.mooring.machine.MembershipChange;
 import io.mooring.machine.Outcome;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +26,16 @@ final class ProposalInbox {
   private final Loop loop;
   private final Mailbox<Proposal> ordinary;
   private final Mailbox<Proposal> privileged;
-  private final AtomicLong waitingBytes = new AtomicLong();
+  private final MemoryAccount memory;
 
-  ProposalInbox(DriverConfig config, Loop loop, Consumer<List<Proposal>> receiver) {
+  ProposalInbox(
+      DriverConfig config,
+      MemoryAccount inboxMemory,
+      Loop loop,
+      Consumer<List<Proposal>> receiver) {
     this.config = config;
     this.loop = loop;
+    this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
     this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
   }
@@ -58,8 +63,9 @@ final class ProposalInbox {
     if (bytes > config.maxEntryBytes()) {
       return EtcdError.REQUEST_TOO_LARGE;
     }
-    if (waitingBytes.addAndGet(bytes) > config.maxWaitingBytes() && !isPrivileged) {
-      waitingBytes.addAndGet(-bytes);
+    if (isPrivileged) {
+      memory.acquire(bytes);
+    } else if (!memory.tryAcquireOrFirst(bytes)) {
       return EtcdError.TOO_MANY_REQUESTS;
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
@@ -73,7 +79,7 @@ final class ProposalInbox {
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {
-      waitingBytes.addAndGet(-bytes);
+      memory.release(bytes);
       return EtcdError.TOO_MANY_REQUESTS;
     }
     return null;
@@ -95,7 +101,7 @@ final class ProposalInbox {
     for (Proposal proposal : proposals) {
       bytes += proposal.entry().length;
     }
-    waitingBytes.addAndGet(-bytes);
+    memory.release(bytes);
   }
 
   private static boolean isPrivileged(Command command) {

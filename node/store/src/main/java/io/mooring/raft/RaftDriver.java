@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
@@ -34,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,8 +82,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final LagGrace lagGrace;
   private final Mailbox<ReadQueue.Read> readInbox;
   private final Mailbox<ReceivedMessages> messageInbox;
-  private final AtomicLong messageInboxBytes = new AtomicLong();
-  private final long maxMessageInboxBytes;
+  private final MemoryAccount messageMemory;
   private final MembershipSync membership;
   private final AppliedViewSignal appliedView;
   private final CoalescingTask timeoutCheck;
@@ -138,6 +137,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   /**
    * Prepares a member; nothing runs before {@link #start}.
    *
+   * @param inboxMemory counts the writes and messages that wait for the loop
    * @param loop the raft loop
    * @param transport sends messages to other members
    * @param snapshots sends and installs whole states
@@ -145,6 +145,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   public RaftDriver(
       DriverConfig config,
+      MemoryAccount inboxMemory,
       Loop loop,
       Recovery recovery,
       RaftTransport transport,
@@ -167,14 +168,15 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);
     this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
-    this.proposalInbox = new ProposalInbox(config, loop, this::onProposals);
+    this.proposalInbox = new ProposalInbox(config, inboxMemory, loop, this::onProposals);
     this.lagGrace = new LagGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
-    this.maxMessageInboxBytes =
+    long maxMessageBytes =
         Math.max(
             Math.min(MOST_MESSAGE_INBOX_BYTES, config.core().limits().maxBacklogBytes()),
             2L * config.maxEntryBytes());
+    this.messageMemory = inboxMemory.subaccount(maxMessageBytes);
     this.messageInbox = new Mailbox<>(loop, MAX_MESSAGE_INBOX_BATCHES, this::onMessages);
   }
 
@@ -348,10 +350,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
    */
   public boolean received(List<Message> messages, long bytes) {
     // An empty queue takes any size: the leader may allow larger entries than this member.
-    long waitingBytes = messageInboxBytes.getAndAdd(bytes);
-    if ((waitingBytes > 0 && waitingBytes + bytes > maxMessageInboxBytes)
-        || !messageInbox.offer(new ReceivedMessages(messages, bytes))) {
-      messageInboxBytes.addAndGet(-bytes);
+    if (!messageMemory.tryAcquireOrFirst(bytes)) {
+      return false;
+    }
+    if (!messageInbox.offer(new ReceivedMessages(messages, bytes))) {
+      messageMemory.release(bytes);
       return false;
     }
     return true;
@@ -447,7 +450,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private void onMessages(List<ReceivedMessages> arrived) {
     for (ReceivedMessages each : arrived) {
-      messageInboxBytes.addAndGet(-each.bytes);
+      messageMemory.release(each.bytes);
     }
     guarded(
         () -> {

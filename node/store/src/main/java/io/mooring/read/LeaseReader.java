@@ -48,7 +48,7 @@ public final class LeaseReader {
             () -> {
               try (Snapshot snapshot = view.engine().snapshot()) {
                 if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))) {
-                  throw ReplyBudget.REFUSAL.exception();
+                  throw ReplyBuffer.REFUSAL.exception();
                 }
                 return reply;
               }

@@ -10,6 +10,8 @@ import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
@@ -75,7 +77,8 @@ public final class RangeReader {
 
   private final Loop loop;
   private final ReaderPool readers;
-  private final ReplyBudget budget;
+  private final MemoryAccount budget;
+  private final ChunkPool chunks;
   private final HeaderWriter headers;
   private final Supplier<View> newestView;
   private final PinRegistry pins;
@@ -115,20 +118,23 @@ public final class RangeReader {
    * Creates the reader of a loop.
    *
    * @param readers shared by all loops
-   * @param budget shared by all loops
+   * @param budget counts the replies of all loops
+   * @param chunks memory for large replies, which all loops reuse
    * @param newestView the newest view of this member; called on any thread, must not block
    * @param pins of the engine, for ranges that are answered in chunks
    */
   public RangeReader(
       Loop loop,
       ReaderPool readers,
-      ReplyBudget budget,
+      MemoryAccount budget,
+      ChunkPool chunks,
       HeaderWriter headers,
       Supplier<View> newestView,
       PinRegistry pins) {
     this.loop = loop;
     this.readers = readers;
     this.budget = budget;
+    this.chunks = chunks;
     this.headers = headers;
     this.newestView = newestView;
     this.pins = pins;
@@ -307,7 +313,7 @@ public final class RangeReader {
       // Bytes that wait for a reader thread count towards the budget too.
       if (!reply.reserve(reply.size() + scan.heldBytes())) {
         reply.close();
-        return Future.failedFuture(ReplyBudget.REFUSAL.exception());
+        return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
       }
       Promise<ReplyBuffer> promise = loop.promise();
       handedOver = readers.offer(() -> finishOnReader(request, snapshot, scan, reply, promise));
@@ -381,13 +387,13 @@ public final class RangeReader {
   private static boolean advance(RangeScan scan, ReplyBuffer reply, int maxKeys) {
     boolean done = scan.advance(maxKeys, READER_SLICE_BYTES);
     if (!reply.reserve(reply.size() + scan.heldBytes())) {
-      throw ReplyBudget.REFUSAL.exception();
+      throw ReplyBuffer.REFUSAL.exception();
     }
     return done;
   }
 
   private ReplyBuffer begin(Request request, int firstChunkBytes) {
-    WireBuffer bytes = new WireBuffer(firstChunkBytes, budget.chunks());
+    WireBuffer bytes = new WireBuffer(firstChunkBytes, chunks);
     ReplyBuffer reply = ReplyBuffer.toRead(bytes, budget);
     headers.write(reply.bytes(), request.view().revision());
     return reply;
@@ -398,7 +404,7 @@ public final class RangeReader {
       return Future.succeededFuture(reply);
     }
     reply.close();
-    return Future.failedFuture(ReplyBudget.REFUSAL.exception());
+    return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
   }
 
   private void refuseIfExpired(long deadlineNs) {
@@ -456,13 +462,13 @@ public final class RangeReader {
         throw Check.present(result.refusal(), "result with neither form").exception();
       }
       ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(POINT_CHUNK_BYTES), budget);
-      return encode(reply, view.revision(), reads, snapshot, ReplyBudget.REFUSAL);
+      return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REFUSAL);
     }
   }
 
   /**
    * Reads the key-values that the reply to an applied write still lacks. If that fails for want of
-   * budget, time or data, the client gets {@link ReplyBudget#WRITTEN}, because the write itself
+   * budget, time or data, the client gets {@link ReplyBuffer#WRITTEN}, because the write itself
    * stays applied.
    *
    * @param outcome has deferred reads and their pin, which is closed here
@@ -472,17 +478,17 @@ public final class RangeReader {
     DeferredReads reads = Check.present(outcome.deferred(), "the reply is complete already");
     PinRegistry.Pin pin = Check.present(outcome.pin(), "deferred reads without a pin");
     return readers
-        .submit(loop, () -> readPinned(reads, outcome.revision(), pin), ReplyBudget.WRITTEN)
+        .submit(loop, () -> readPinned(reads, outcome.revision(), pin), ReplyBuffer.WRITTEN)
         .onComplete(done -> pin.close());
   }
 
   private ReplyBuffer readPinned(DeferredReads reads, long revision, PinRegistry.Pin pin) {
     try (Snapshot snapshot = pin.engine().snapshot()) {
       ReplyBuffer reply = ReplyBuffer.toWrite(new WireBuffer(POINT_CHUNK_BYTES), budget);
-      encode(reply, revision, reads, snapshot, ReplyBudget.WRITTEN);
+      encode(reply, revision, reads, snapshot, ReplyBuffer.WRITTEN);
       if (pin.broken()) {
         reply.close();
-        throw ReplyBudget.WRITTEN.exception();
+        throw ReplyBuffer.WRITTEN.exception();
       }
       return reply;
     } catch (EngineException e) {
@@ -490,7 +496,7 @@ public final class RangeReader {
         throw e;
       }
       // The member has installed a snapshot from its leader and closed the engine of the write.
-      throw ReplyBudget.WRITTEN.exception();
+      throw ReplyBuffer.WRITTEN.exception();
     }
   }
 

@@ -1,7 +1,6 @@
 package io.mooring.read;
 
-import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -20,45 +19,44 @@ public final class Readers implements ReaderPool, AutoCloseable {
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   /** Heap that one waiting read takes, including its gRPC call. */
-  private static final int WAITING_READ_BYTES = 2048;
+  static final int WAITING_READ_BYTES = 2048;
+
+  /** A queue up to this length is not counted, which keeps ordinary reads off the account. */
+  static final int FREE_READS = 128;
 
   /** Reads of single keys that wait for the disk at the same time. */
   static final int COLD_THREADS = 16;
 
   private static final long COLD_IDLE_SECONDS = 30;
 
+  private final MemoryAccount memory;
   private final ThreadPoolExecutor pool;
 
   /** Has threads only while the store is cold. */
   private final ThreadPoolExecutor coldPool;
 
-  /** Starts the threads, with a queue that may take an eighth of the heap. */
-  public static Readers of(Resources resources, int threadCount) {
-    return new Readers(
-        threadCount, resources.countInHeap(Limits.WAITING_READS_HEAP_PART, WAITING_READ_BYTES));
-  }
-
   /**
    * Starts the threads.
    *
    * @param threadCount 1 or more
-   * @param queueCapacity tasks that may wait
+   * @param memory counts the tasks that wait
    */
-  public Readers(int threadCount, int queueCapacity) {
-    pool = pool("reader-", threadCount, queueCapacity);
+  public Readers(int threadCount, MemoryAccount memory) {
+    this.memory = memory;
+    pool = pool("reader-", threadCount);
     pool.prestartAllCoreThreads();
-    coldPool = pool("cold-reader-", COLD_THREADS, queueCapacity);
+    coldPool = pool("cold-reader-", COLD_THREADS);
     coldPool.allowCoreThreadTimeOut(true);
   }
 
-  private static ThreadPoolExecutor pool(String name, int threadCount, int queueCapacity) {
+  private static ThreadPoolExecutor pool(String name, int threadCount) {
     AtomicInteger next = new AtomicInteger();
     return new ThreadPoolExecutor(
         threadCount,
         threadCount,
         COLD_IDLE_SECONDS,
         TimeUnit.SECONDS,
-        new LinkedBlockingQueue<>(queueCapacity),
+        new LinkedBlockingQueue<>(),
         task -> {
           Thread thread = new Thread(task, name + next.getAndIncrement());
           thread.setDaemon(true);
@@ -76,12 +74,27 @@ public final class Readers implements ReaderPool, AutoCloseable {
     return offer(coldPool, task);
   }
 
-  private static boolean offer(ThreadPoolExecutor threads, Runnable task) {
-    try {
-      threads.execute(() -> run(task));
-      return true;
-    } catch (RejectedExecutionException full) {
+  private boolean offer(ThreadPoolExecutor threads, Runnable task) {
+    long bytes = threads.getQueue().size() < FREE_READS ? 0 : WAITING_READ_BYTES;
+    if (bytes > 0 && !memory.tryAcquire(bytes)) {
       return false;
+    }
+    try {
+      threads.execute(
+          () -> {
+            release(bytes);
+            run(task);
+          });
+      return true;
+    } catch (RejectedExecutionException closed) {
+      release(bytes);
+      return false;
+    }
+  }
+
+  private void release(long bytes) {
+    if (bytes > 0) {
+      memory.release(bytes);
     }
   }
 

@@ -1,7 +1,12 @@
 package io.mooring.read;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.mvcc.RangeResult;
 import io.mooring.machine.mvcc.RangeSink;
@@ -10,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One encoded reply message on its way from a reader or a service to the socket, together with the
- * share of the {@link ReplyBudget} that it holds.
+ * memory that it holds. One eighth of that account is kept for the replies to writes, so that reads
+ * alone cannot use up what a write needs for its reply.
  *
  * <p>A large range is encoded piece by piece, and {@link #reserve()} extends the share as the reply
  * grows. Stored key-values are already encoded, so a {@code RangeResponse} is their concatenation:
@@ -25,8 +31,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplyBuffer implements RangeSink, AutoCloseable {
 
+  /** Refuses a read, or a write before it is proposed, while replies have no memory left. */
+  public static final WireError REFUSAL = MooringError.TOO_MANY_REPLY_BYTES.error();
+
+  /**
+   * Answers a write that was applied, but whose reply did not fit or could not be read in time. The
+   * text differs from {@link #REFUSAL} because the client must not take the write for refused.
+   */
+  public static final WireError WRITTEN =
+      new TransportError(
+          Code.RESOURCE_EXHAUSTED, "mooring: written, but too much to show it in the reply");
+
+  /** Replies up to this size count as a part of their call, which keeps them off the account. */
+  public static final int FREE_BYTES = 4 << 10;
+
+  /** The part of the account that reads may use. */
+  static final double READS_FRACTION = 7.0 / 8;
+
   private WireBuffer bytes;
-  private final @Nullable ReplyBudget budget;
+  private final @Nullable MemoryAccount budget;
 
   /** Whether the reply answers a write, which may use more of the budget than a read. */
   private final boolean ofWrite;
@@ -36,7 +59,10 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   private int keyValueCount;
 
   private ReplyBuffer(
-      WireBuffer bytes, @Nullable ReplyBudget budget, boolean ofWrite, @Nullable Runnable onClose) {
+      WireBuffer bytes,
+      @Nullable MemoryAccount budget,
+      boolean ofWrite,
+      @Nullable Runnable onClose) {
     this.bytes = bytes;
     this.budget = budget;
     this.ofWrite = ofWrite;
@@ -65,12 +91,12 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   }
 
   /** Takes over what is encoded of the reply to a read; nothing is reserved yet. */
-  public static ReplyBuffer toRead(WireBuffer bytes, ReplyBudget budget) {
+  public static ReplyBuffer toRead(WireBuffer bytes, MemoryAccount budget) {
     return new ReplyBuffer(bytes, budget, false, null);
   }
 
   /** Takes over what is encoded of the reply to a write; nothing is reserved yet. */
-  public static ReplyBuffer toWrite(WireBuffer bytes, ReplyBudget budget) {
+  public static ReplyBuffer toWrite(WireBuffer bytes, MemoryAccount budget) {
     return new ReplyBuffer(bytes, budget, true, null);
   }
 
@@ -125,11 +151,10 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    */
   boolean reserve(long totalBytes) {
     long missingBytes = totalBytes - reservedBytes;
-    if (budget == null || totalBytes <= ReplyBudget.FREE_BYTES || missingBytes <= 0) {
+    if (budget == null || totalBytes <= FREE_BYTES || missingBytes <= 0) {
       return true;
     }
-    boolean reserved =
-        ofWrite ? budget.tryReserveForWrite(missingBytes) : budget.tryReserve(missingBytes);
+    boolean reserved = budget.tryAcquire(missingBytes, ofWrite ? 1 : READS_FRACTION);
     if (reserved) {
       reservedBytes = totalBytes;
     }
@@ -139,10 +164,15 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   /** Counts the whole reply even if the budget is exceeded: this answer must not be refused. */
   public void reserveAlways() {
     long missingBytes = bytes.size() - reservedBytes;
-    if (budget != null && bytes.size() > ReplyBudget.FREE_BYTES && missingBytes > 0) {
-      budget.reserve(missingBytes);
+    if (budget != null && bytes.size() > FREE_BYTES && missingBytes > 0) {
+      budget.acquire(missingBytes);
       reservedBytes = bytes.size();
     }
+  }
+
+  /** The account in which the reply counts; null if it counts in none. */
+  public @Nullable MemoryAccount account() {
+    return reservedBytes > 0 ? budget : null;
   }
 
   /** Whether {@link #close} has an effect, so that a small reply needs no callback. */

@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
@@ -54,7 +55,7 @@ public final class StreamedRange implements AutoCloseable {
   private final PinRegistry.Pin pin;
   private final long pinUntilNs;
   private final int chunkBytes;
-  private final ReplyBudget budget;
+  private final MemoryAccount budget;
   private final HeaderWriter headers;
 
   /** Null for a range in the order of its keys. */
@@ -77,7 +78,7 @@ public final class StreamedRange implements AutoCloseable {
       PinRegistry.Pin pin,
       long pinUntilNs,
       int chunkBytes,
-      ReplyBudget budget,
+      MemoryAccount budget,
       HeaderWriter headers) {
     this.request = request;
     this.query = request.query();
@@ -155,7 +156,7 @@ public final class StreamedRange implements AutoCloseable {
   private Chunk readSorted(SortedParts parts, Snapshot snapshot, ReplyBuffer reply) {
     RangeResult result = parts.next(snapshot, chunkBytes, reply);
     if (!hold(result == null ? parts.heldBytes() : 0)) {
-      throw ReplyBudget.REFUSAL.exception();
+      throw ReplyBuffer.REFUSAL.exception();
     }
     return result == null ? chunk(reply, false) : lastChunk(reply, result);
   }
@@ -168,7 +169,7 @@ public final class StreamedRange implements AutoCloseable {
    */
   private boolean hold(long bytes) {
     budget.release(heldBytes.getAndSet(0));
-    if (bytes == 0 || !budget.tryReserve(bytes)) {
+    if (bytes == 0 || !budget.tryAcquire(bytes, ReplyBuffer.READS_FRACTION)) {
       return bytes == 0;
     }
     heldBytes.addAndGet(bytes);
@@ -206,7 +207,7 @@ public final class StreamedRange implements AutoCloseable {
 
   private static void reserve(ReplyBuffer reply) {
     if (!reply.reserve()) {
-      throw ReplyBudget.REFUSAL.exception();
+      throw ReplyBuffer.REFUSAL.exception();
     }
   }
 

@@ -6,6 +6,7 @@ import io.mooring.apply.EventBatch;
 import io.mooring.apply.EventSink;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -43,7 +44,7 @@ public final class WatchHub implements EventSink {
   private final WatchResponses responses;
   private final WatchLimits limits;
   private final Mailbox<EventBatch> mailbox;
-  private final AtomicLong queuedBytes = new AtomicLong();
+  private final MemoryAccount queueMemory;
   private final AtomicBoolean batchDropped = new AtomicBoolean();
 
   private final KeyRangeTree<Watcher> synced = new KeyRangeTree<>();
@@ -99,6 +100,7 @@ public final class WatchHub implements EventSink {
     this.latestView = latestView;
     this.responses = responses;
     this.limits = limits;
+    this.queueMemory = limits.eventMemory().subaccount(limits.maxQueuedBytes());
     this.revision = latestView.get().revision();
     this.recentEvents =
         new RecentEvents(limits.recentRevisions(), limits.recentBytes(), revision + 1);
@@ -140,14 +142,14 @@ public final class WatchHub implements EventSink {
       return true; // such as the grant of a lease: not worth a wake-up
     }
     long bytes = sizeBytes(batch);
-    long queued = queuedBytes.addAndGet(bytes);
     // An idle hub accepts even a batch above the limit; otherwise it could never be delivered.
-    boolean fits = queued <= limits.maxQueuedBytes() || queued == bytes;
-    if (fits && mailbox.offer(batch)) {
-      queuedEvents.addAndGet(eventCount(batch));
-      return true;
+    if (queueMemory.tryAcquireOrFirst(bytes)) {
+      if (mailbox.offer(batch)) {
+        queuedEvents.addAndGet(eventCount(batch));
+        return true;
+      }
+      queueMemory.release(bytes);
     }
-    queuedBytes.addAndGet(-bytes);
     if (batchDropped.compareAndSet(false, true)) {
       loop.execute(this::recoverDropped); // without waiting for the next batch
     }
@@ -186,7 +188,7 @@ public final class WatchHub implements EventSink {
 
   /** Bytes of events that wait for the hub. Any thread. */
   public long queuedBytes() {
-    return queuedBytes.get();
+    return queueMemory.usedBytes();
   }
 
   /** Returns whether no event is queued and no watcher is catching up. */
@@ -383,7 +385,7 @@ public final class WatchHub implements EventSink {
   }
 
   private void countDequeued(EventBatch batch) {
-    queuedBytes.addAndGet(-sizeBytes(batch));
+    queueMemory.release(sizeBytes(batch));
     queuedEvents.addAndGet(-eventCount(batch));
   }
 
@@ -485,7 +487,7 @@ public final class WatchHub implements EventSink {
   /** Removes a watcher that is about to close. */
   void watcherClosing(Watcher watcher) {
     removeFromTree(watcher);
-    limits.watcherMemory().release(watcher.spec());
+    limits.watcherMemory().release(watcher.spec().heapBytes());
     watcherCount.decrementAndGet();
     if (watcher.spec().prevKv()) {
       prevKvCount.decrementAndGet();

@@ -2,6 +2,9 @@ package io.mooring.watch;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 
 /**
@@ -9,6 +12,7 @@ import io.mooring.base.Resources;
  *
  * @param watcherMemory heap for watchers, shared by all hubs of a member; beyond it a new watcher
  *     is refused with a reason
+ * @param eventMemory heap for the batches that wait for all hubs
  * @param fragmentBytes size from which a response is split, if the client has requested that
  * @param progressNotifyNs interval of automatic progress notifications; that of each stream is up
  *     to 10% longer
@@ -30,7 +34,8 @@ import io.mooring.base.Resources;
  * @param maxSlicesInFlight groups of watchers that read or deliver history at the same time
  */
 public record WatchLimits(
-    WatcherMemory watcherMemory,
+    MemoryAccount watcherMemory,
+    MemoryAccount eventMemory,
     int fragmentBytes,
     long progressNotifyNs,
     int maxQueuedBatches,
@@ -61,12 +66,10 @@ public record WatchLimits(
    * @param maxRequestBytes largest request of a client; as in etcd, fragments are 512 KiB larger
    */
   public static WatchLimits of(
-      Resources resources,
-      WatcherMemory watcherMemory,
-      int maxRequestBytes,
-      long progressNotifyNs) {
+      Resources resources, MemoryLedger ledger, int maxRequestBytes, long progressNotifyNs) {
     return new WatchLimits(
-        watcherMemory,
+        ledger.account(MemoryUse.WATCHERS),
+        ledger.account(MemoryUse.EVENTS),
         maxRequestBytes + Limits.MESSAGE_OVERHEAD_BYTES,
         progressNotifyNs,
         1024,

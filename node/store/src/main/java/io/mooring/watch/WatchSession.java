@@ -48,7 +48,7 @@ public final class WatchSession {
   public void create(WatchSpec spec) {
     Check.that(!closed, "a watcher was created on a closed stream");
     String refusal = refusal(spec);
-    if (refusal == null && !hub.limits().watcherMemory().tryReserve(spec)) {
+    if (refusal == null && !hub.limits().watcherMemory().tryAcquire(spec.heapBytes())) {
       refusal = "mvcc: too many watchers on this member";
     }
     if (refusal != null) {

@@ -23,4 +23,14 @@ public record WatchSpec(
     boolean noDelete,
     boolean prevKv,
     boolean progressNotify,
-    boolean fragment) {}
+    boolean fragment) {
+
+  /** Heap of a watcher without its keys: the object and its entries in session and tree. */
+  private static final int WATCHER_BYTES = 450;
+
+  /** Returns the heap that a watcher takes. */
+  long heapBytes() {
+    byte[] to = range.to();
+    return WATCHER_BYTES + (long) range.from().length + (to == null ? 0 : to.length);
+  }
+}

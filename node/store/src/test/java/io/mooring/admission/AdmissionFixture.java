@@ -8,6 +8,8 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Effects;
@@ -68,7 +70,13 @@ abstract class AdmissionFixture implements Consensus {
     admission =
         new Admission(
             new Admission.Shared(
-                MEMBER, this, this::measure, capacity, SpaceQuota.NONE, () -> false),
+                MEMBER,
+                this,
+                this::measure,
+                capacity,
+                SpaceQuota.NONE,
+                new MemoryAccount(MemoryUse.TRANSACTIONS.limitBytes(3 * revisionBytes)),
+                () -> false),
             1);
   }
 

@@ -2,6 +2,7 @@ package io.mooring.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.net.http.DirectConsensus;
 import io.mooring.simulated.SimScheduler;
@@ -25,7 +26,11 @@ class StoreScansTest {
     try (DirectConsensus member = new DirectConsensus(directory)) {
       StoreScans scans =
           new StoreScans(
-              Resources.PROCESS, task -> !readersBusy && reads.add(task), member.pins(), directory);
+              Resources.PROCESS,
+              new MemoryAccount(128 << 20),
+              task -> !readersBusy && reads.add(task),
+              member.pins(),
+              directory);
       Future<OutgoingDatabase> opened = scans.database(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();
@@ -48,7 +53,13 @@ class StoreScansTest {
   void theErrorSaysWhyASnapshotEnds(@TempDir Path directory) throws Exception {
     Future<OutgoingDatabase> opened;
     try (DirectConsensus member = new DirectConsensus(directory)) {
-      StoreScans scans = new StoreScans(Resources.PROCESS, reads::add, member.pins(), directory);
+      StoreScans scans =
+          new StoreScans(
+              Resources.PROCESS,
+              new MemoryAccount(128 << 20),
+              reads::add,
+              member.pins(),
+              directory);
       opened = scans.database(loop, member.view(), "3.7.0", () -> false);
       while (!opened.isComplete()) {
         read();

@@ -1,6 +1,7 @@
 package io.mooring.raft;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogFixture;
@@ -91,6 +92,7 @@ final class RaftFixture {
     driver =
         new RaftDriver(
             config,
+            new MemoryAccount(64 << 20),
             raftLoop,
             new Recovery(new LogWriter(raftLoop, logLoop, log), machine.view(), members),
             sent::addAll,

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.log.LogConfig;
@@ -56,6 +57,7 @@ class RaftVerticleTest {
     RaftDriver driver =
         new RaftDriver(
             config,
+            new MemoryAccount(64 << 20),
             raftLoop,
             new Recovery(new LogWriter(raftLoop, logLoop, newLog()), machine.view(), members),
             network,

@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.mvcc.DeferredReads;
 
@@ -16,7 +17,7 @@ public final class LateReplies {
 
   /** Returns the whole reply without its header, as of a snapshot. */
   public static MessageLite complete(DeferredReads reads, Snapshot snapshot) {
-    ReplyBuffer reply = ReplyBuffer.toWrite(new WireBuffer(16), new ReplyBudget(1 << 30));
+    ReplyBuffer reply = ReplyBuffer.toWrite(new WireBuffer(16), new MemoryAccount(1 << 30));
     Check.that(DeferredReplyWriter.write(reply, reads, snapshot), "the budget suffices");
     byte[] bytes = reply.bytes().toByteArray();
     try {

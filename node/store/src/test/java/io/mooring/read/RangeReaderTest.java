@@ -14,6 +14,8 @@ import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
@@ -174,7 +176,8 @@ class RangeReaderTest {
     return new RangeReader(
         scheduler.loop("client"),
         tasks::add,
-        new ReplyBudget(1 << 20),
+        new MemoryAccount(1 << 20),
+        new ChunkPool(1 << 20),
         new HeaderWriter(1, 2, () -> 1),
         () -> view,
         pins);

@@ -2,6 +2,7 @@ package io.mooring.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.MemoryAccount;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,7 @@ class ReadersTest {
 
   @Test
   void anErrorInATaskDoesNotEndItsThread() throws Exception {
-    try (Readers readers = new Readers(1, 4)) {
+    try (Readers readers = new Readers(1, new MemoryAccount(0))) {
       CompletableFuture<Thread> before = new CompletableFuture<>();
       CompletableFuture<Thread> after = new CompletableFuture<>();
       assertThat(readers.offer(() -> before.complete(Thread.currentThread()))).isTrue();
@@ -23,5 +24,27 @@ class ReadersTest {
       assertThat(readers.offer(() -> after.complete(Thread.currentThread()))).isTrue();
       assertThat(after.get(10, TimeUnit.SECONDS)).isSameAs(before.get(10, TimeUnit.SECONDS));
     }
+  }
+
+  @Test
+  void aLongQueueCountsUntilItsTasksRun() {
+    MemoryAccount memory = new MemoryAccount(3L * Readers.WAITING_READ_BYTES);
+    CompletableFuture<Void> started = new CompletableFuture<>();
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    try (Readers readers = new Readers(1, memory)) {
+      readers.offer(
+          () -> {
+            started.complete(null);
+            disk.join();
+          });
+      started.join();
+      int accepted = 0;
+      while (readers.offer(() -> {})) {
+        accepted++;
+      }
+      disk.complete(null);
+      assertThat(accepted).isEqualTo(Readers.FREE_READS + 3);
+    }
+    assertThat(memory.usedBytes()).isZero();
   }
 }

@@ -17,6 +17,8 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.MemoryAccount;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -47,7 +49,7 @@ class StreamedRangeTest {
 
   private final SimScheduler scheduler = new SimScheduler(1);
   private final PinRegistry pins = new PinRegistry();
-  private final ReplyBudget budget = new ReplyBudget(1 << 20);
+  private final MemoryAccount budget = new MemoryAccount(1 << 20);
   private MvccEngine engine;
   private long appliedIndex;
 
@@ -97,8 +99,9 @@ class StreamedRangeTest {
     RangeReader reader =
         new RangeReader(
             scheduler.loop("client"),
-            new Readers(1, 1),
+            new Readers(1, new MemoryAccount(0)),
             budget,
+            new ChunkPool(1 << 20),
             new HeaderWriter(1, 2, () -> 1),
             () -> view,
             pins);
@@ -136,7 +139,7 @@ class StreamedRangeTest {
     }
     assertThat(engine.reclaimedRevision()).isEqualTo(3);
     assertThat(pins.count()).isZero();
-    assertThat(budget.inFlight()).isZero();
+    assertThat(budget.usedBytes()).isZero();
   }
 
   @Test
@@ -212,7 +215,7 @@ class StreamedRangeTest {
       assertThatThrownBy(() -> range.next(scheduler.nowNs())).hasMessageContaining("read error");
     }
     assertThat(steps[0]).isEqualTo(8);
-    assertThat(budget.inFlight()).isZero();
+    assertThat(budget.usedBytes()).isZero();
   }
 
   /** Returns a proxy that changes the results of one method. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
 import io.mooring.simulated.ConfigBuilder;
 import java.lang.reflect.Proxy;
@@ -32,7 +33,7 @@ class CatchUpPinTest {
             directory,
             WatchLimits.of(
                 Resources.PROCESS,
-                WatcherMemory.ofHeap(Resources.PROCESS),
+                new MemoryLedger(Resources.PROCESS.heapBytes()),
                 1 << 20,
                 600 * SECOND_NS));
     write(200);
@@ -125,7 +126,7 @@ class CatchUpPinTest {
     return ConfigBuilder.from(
             WatchLimits.of(
                 Resources.PROCESS,
-                WatcherMemory.ofHeap(Resources.PROCESS),
+                new MemoryLedger(Resources.PROCESS.heapBytes()),
                 1 << 20,
                 600 * SECOND_NS))
         .with(WatchLimits::sliceRevisions, 3)

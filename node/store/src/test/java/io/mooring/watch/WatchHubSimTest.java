@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
@@ -94,7 +96,12 @@ class WatchHubSimTest {
 
     private WatchLimits limits() {
       return ConfigBuilder.from(
-              WatchLimits.of(Resources.PROCESS, new WatcherMemory(20_000), 1, 50_000_000))
+              WatchLimits.of(
+                  Resources.PROCESS,
+                  new MemoryLedger(
+                      Resources.PROCESS.heapBytes(), Map.of(MemoryUse.WATCHERS, 20_000L)),
+                  1,
+                  50_000_000))
           .with(WatchLimits::fragmentBytes, 1 + random.nextInt(400))
           .with(WatchLimits::maxQueuedBatches, 1 + random.nextInt(4))
           .with(WatchLimits::maxQueuedBytes, 200 + random.nextInt(5000))

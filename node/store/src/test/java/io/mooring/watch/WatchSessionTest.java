@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.simulated.ConfigBuilder;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,7 +39,10 @@ class WatchSessionTest {
   void open() {
     open(
         WatchLimits.of(
-            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 10 * MINUTE_NS),
+            Resources.PROCESS,
+            new MemoryLedger(Resources.PROCESS.heapBytes()),
+            1 << 20,
+            10 * MINUTE_NS),
         Integer.MAX_VALUE);
   }
 
@@ -235,7 +241,11 @@ class WatchSessionTest {
   @Covers("B33")
   void onlyMemoryLimitsTheNumberOfWatchers() {
     open(
-        WatchLimits.of(Resources.PROCESS, new WatcherMemory(1_500), 1 << 20, 10 * MINUTE_NS),
+        WatchLimits.of(
+            Resources.PROCESS,
+            new MemoryLedger(Resources.PROCESS.heapBytes(), Map.of(MemoryUse.WATCHERS, 1_500L)),
+            1 << 20,
+            10 * MINUTE_NS),
         Integer.MAX_VALUE);
     after(() -> session.create(spec(1, 0)));
     after(() -> session.create(spec(2, 0)));
@@ -284,7 +294,10 @@ class WatchSessionTest {
     open(
         ConfigBuilder.from(
                 WatchLimits.of(
-                    Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, MINUTE_NS))
+                    Resources.PROCESS,
+                    new MemoryLedger(Resources.PROCESS.heapBytes()),
+                    1 << 20,
+                    MINUTE_NS))
             .with(WatchLimits::fragmentBytes, 300)
             .build(),
         Integer.MAX_VALUE);
@@ -310,7 +323,10 @@ class WatchSessionTest {
   void tenThousandWatchersOfOneKeyOnASlowStreamMissNothing() {
     open(
         WatchLimits.of(
-            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 10 * MINUTE_NS),
+            Resources.PROCESS,
+            new MemoryLedger(Resources.PROCESS.heapBytes()),
+            1 << 20,
+            10 * MINUTE_NS),
         1024);
     int count = 10_000;
     for (int i = 0; i < count; i++) {
@@ -356,7 +372,7 @@ class WatchSessionTest {
         ConfigBuilder.from(
                 WatchLimits.of(
                     Resources.PROCESS,
-                    WatcherMemory.ofHeap(Resources.PROCESS),
+                    new MemoryLedger(Resources.PROCESS.heapBytes()),
                     1 << 20,
                     10 * MINUTE_NS))
             .with(WatchLimits::liveFanOut, 1)

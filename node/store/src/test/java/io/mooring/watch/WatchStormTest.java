@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.testing.Covers;
 import io.mooring.apply.EventBatch;
+import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.KeyRange;
@@ -188,7 +189,10 @@ class WatchStormTest {
   private HubWorld world() {
     WatchLimits limits =
         WatchLimits.of(
-            Resources.PROCESS, WatcherMemory.ofHeap(Resources.PROCESS), 1 << 20, 600_000_000_000L);
+            Resources.PROCESS,
+            new MemoryLedger(Resources.PROCESS.heapBytes()),
+            1 << 20,
+            600_000_000_000L);
     return new HubWorld(11, directory.resolve("world-" + worlds++), limits);
   }
 

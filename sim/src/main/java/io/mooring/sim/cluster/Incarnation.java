@@ -16,7 +16,12 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
@@ -50,7 +55,6 @@ import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.read.LeaseKeysReader;
-import io.mooring.read.ReplyBudget;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.Proposer;
@@ -63,10 +67,8 @@ import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -74,6 +76,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +93,12 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   final Member member;
   final World world;
   final PinRegistry pins = new PinRegistry();
-  final ReplyBudget budget = new ReplyBudget(64 << 20);
+
+  /** Equal on every host, so that a seed has one outcome. Runs reach the limit of watchers. */
+  private final MemoryLedger ledger =
+      new MemoryLedger(1L << 30, Map.of(MemoryUse.WATCHERS, 50_000L));
+
+  final MemoryAccount budget = ledger.account(MemoryUse.REPLIES);
   private final List<SimLoop> loops = new ArrayList<>();
 
   private final long clockOriginNs;
@@ -173,6 +181,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     raft =
         new RaftDriver(
             driverConfig(),
+            ledger.account(MemoryUse.RAFT_INBOX),
             raftLoop,
             new Recovery(
                 new LogWriter(raftLoop, logLoop, log, log.meter()::lacksSpace),
@@ -264,6 +273,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
             this::offerRead,
             capacity.cluster,
             SpaceQuota.NONE,
+            ledger.account(MemoryUse.TRANSACTIONS),
             log.meter()::lacksSpace);
     leases =
         new LeaseExpiry(
@@ -283,9 +293,10 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, this::offerRead),
             new ServiceFactory.Memory(
                 budget,
+                new ChunkPool(Limits.REPLY_POOL_BYTES),
                 watchLimits(),
-                WatchService.Bounds.of(Resources.PROCESS, Settings.SECOND),
-                ResponseMemory.ofHeap(Resources.PROCESS)),
+                WatchService.Bounds.of(Settings.SECOND),
+                ledger.account(MemoryUse.WATCH_RESPONSES)),
             OpenAccess.TOKENS,
             // Faults make thousands of requests slow, and the log of tests has no limit.
             new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
@@ -335,10 +346,9 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   }
 
   /** Returns limits so small that runs reach every one of them. */
-  private static WatchLimits watchLimits() {
-    WatcherMemory memory = new WatcherMemory(50_000);
+  private WatchLimits watchLimits() {
     return ConfigBuilder.from(
-            WatchLimits.of(Resources.PROCESS, memory, 1 << 20, 5 * Settings.SECOND))
+            WatchLimits.of(Resources.PROCESS, ledger, 1 << 20, 5 * Settings.SECOND))
         .with(WatchLimits::maxQueuedBatches, 4)
         .with(WatchLimits::maxQueuedBytes, 20_000)
         .with(WatchLimits::recentRevisions, 20)
@@ -511,7 +521,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     ReferenceStore.that(hub.watcherCount() == 0, "W7 watchers left at " + who);
     ReferenceStore.that(hub.streamCount() == 0, "W7 streams left at " + who);
     ReferenceStore.that(pins.count() == 0, "pins left at " + who + ": " + pins.lowest());
-    ReferenceStore.that(budget.inFlight() == 0, "reply bytes left at " + who);
+    ReferenceStore.that(budget.usedBytes() == 0, "reply bytes left at " + who);
     long snapshots = apply.view().engine().stats().openSnapshots();
     ReferenceStore.that(snapshots == 0, "S14 engine snapshots left at " + who);
   }

@@ -13,12 +13,12 @@ import io.mooring.auth.Accounts;
 import io.mooring.auth.LoginPool;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.SimpleTokens;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.read.HeaderWriter;
 import io.mooring.read.LeaseReader;
-import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.AuthService;
 import io.mooring.service.Proposer;
@@ -61,7 +61,7 @@ class LoginStormIT {
   @Test
   @Covers("X12")
   void theEventLoopStaysFree(@TempDir Path directory) throws Exception {
-    LoginPool pool = LoginPool.of(Resources.PROCESS, Accounts::fatal);
+    LoginPool pool = LoginPool.of(Resources.PROCESS, new MemoryAccount(64 << 20), Accounts::fatal);
     PasswordHasher passwords = new PasswordHasher(pool, 10);
     try (Accounts accounts = new Accounts(directory)) {
       for (String user : new String[] {"a", "b", "c"}) {
@@ -69,7 +69,10 @@ class LoginStormIT {
       }
       SimpleTokens tokens =
           new SimpleTokens(
-              Resources.PROCESS, accounts.consensus, TimeUnit.MINUTES.toNanos(5), loop::nowNs);
+              new MemoryAccount(64 << 20),
+              accounts.consensus,
+              TimeUnit.MINUTES.toNanos(5),
+              loop::nowNs);
       accounts.consensus.sendTokensTo(tokens::issued);
       AuthService service = service(accounts, passwords, tokens);
 
@@ -129,7 +132,7 @@ class LoginStormIT {
             new HeaderWriter(1, 1, () -> 1),
             ServiceLimits.DEFAULT,
             new ServiceStats(),
-            ReplyBudget.ofHeap(Resources.PROCESS),
+            new MemoryAccount(64 << 20),
             new Admission(
                 new Admission.Shared(
                     1,
@@ -137,6 +140,7 @@ class LoginStormIT {
                     task -> false,
                     new ClusterCapacity(1, ClusterCapacity.UNLIMITED, accounts.consensus::view),
                     SpaceQuota.NONE,
+                    new MemoryAccount(64 << 20),
                     () -> false),
                 1),
             null);

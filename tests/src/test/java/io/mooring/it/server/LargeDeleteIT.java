@@ -14,7 +14,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.it.ServerProcess;
-import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ class LargeDeleteIT {
           DeleteRangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setPrevKv(true);
       RawClient.Reply<DeleteRangeResponse> shown = delete(client, delete);
       assertThat(shown.status().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-      assertThat(shown.status().getDescription()).isEqualTo(ReplyBudget.WRITTEN.text());
+      assertThat(shown.status().getDescription()).isEqualTo(ReplyBuffer.WRITTEN.text());
       RangeResponse left = count(client);
       assertThat(left.getCount()).isZero();
       assertThat(left.getHeader().getRevision()).isEqualTo(revision + 1);

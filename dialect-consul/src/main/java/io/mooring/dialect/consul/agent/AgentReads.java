@@ -123,7 +123,8 @@ public final class AgentReads {
 
   private Future<HttpReply> mapBy(
       String idField, Call call, JsonObject sample, Function<Entries, Stream<JsonObject>> shape) {
-    Predicate<JsonObject> filter = Filter.parse(call.text("filter"), sample);
+    Predicate<JsonObject> filter =
+        Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
     return serve(
         call,
         index.table()::allOf,

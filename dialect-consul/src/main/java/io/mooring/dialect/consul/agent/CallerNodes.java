@@ -10,7 +10,7 @@ import io.mooring.dialect.Encodings;
 import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulSettings;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Arrays;
@@ -46,10 +46,10 @@ public final class CallerNodes {
 
   private final DialectLoop loop;
   private final AgentIndex index;
-  private final MemoryBudget budget;
+  private final HttpMemory budget;
   private final Encodings<String> nodesByAddress;
 
-  public CallerNodes(DialectLoop loop, AgentIndex index, MemoryBudget budget) {
+  public CallerNodes(DialectLoop loop, AgentIndex index, HttpMemory budget) {
     this.loop = loop;
     this.index = index;
     this.budget = budget;

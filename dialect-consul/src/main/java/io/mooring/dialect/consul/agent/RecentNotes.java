@@ -4,7 +4,7 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +30,9 @@ public final class RecentNotes {
    */
   private record Note(HealthCheck stored, String text, long sinceUnixMs) {}
 
-  private final MemoryBudget budget;
+  private final HttpMemory budget;
 
-  public RecentNotes(MemoryBudget budget) {
+  public RecentNotes(HttpMemory budget) {
     this.budget = budget;
   }
 

@@ -25,8 +25,8 @@ import io.mooring.dialect.consul.http.IndexedReads;
 import io.mooring.dialect.consul.http.JsonParts;
 import io.mooring.dialect.consul.http.ReadMode;
 import io.mooring.registry.web.Exchange;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class CatalogRoutes {
     /** What a service adds to a reply, as {@link JsonParts} takes it. */
     private final Encodings<byte[]> parts;
 
-    public Caches(MemoryBudget budget) {
+    public Caches(HttpMemory budget) {
       this.parts = new Encodings<>(budget, part -> part.length);
     }
   }
@@ -416,7 +416,7 @@ public final class CatalogRoutes {
 
   private static Predicate<JsonObject> filterOf(Call call, Shape shape) {
     JsonObject sample = shape.of(ServiceEntry.SAMPLE).findFirst().orElseThrow();
-    return Filter.parse(call.text("filter"), sample);
+    return Filter.parse(call.text("filter"), sample, call.exchange()::reserve);
   }
 
   private byte[] encode(Stream<ServiceEntry> entries, Shape shape) {

@@ -21,6 +21,9 @@ public final class ConsulLimits {
   /** A filter of a read. */
   public static final int FILTER_CHARS = 4_096;
 
+  /** Estimated instructions of the regular expressions in a filter, when they are compiled. */
+  public static final int FILTER_INSTRUCTIONS = 20_000;
+
   /** The body that creates a session. */
   public static final int SESSION_BYTES = 4 << 10;
 

@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,6 +31,15 @@ public final class Filter {
 
   /** Bounds the program of a regular expression, which repeats what is counted. */
   private static final int MAX_REPEATS = 1_000;
+
+  /** A class such as {@code \pL} has a table as large as so many instructions. */
+  private static final int UNICODE_CLASS_INSTRUCTIONS = 50;
+
+  /** An instruction of a regular expression, with its state while it is matched. */
+  private static final int INSTRUCTION_BYTES = 200;
+
+  /** The tokens and predicates that one character of a filter may cause. */
+  private static final int CHAR_BYTES = 32;
 
   private static final Set<String> MAPS =
       Set.of("Meta", "ServiceMeta", "NodeMeta", "TaggedAddresses", "ServiceTaggedAddresses");
@@ -52,11 +62,16 @@ public final class Filter {
           "\\s*+(==|!=|[()\\[\\].]|`[^`]*+`|\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w/-]++)\\s*+");
   private static final Pattern COUNT = Pattern.compile("\\{(?:[0-9]*,)?([0-9]{1,9}),?}");
 
+  private static final Pattern UNICODE_CLASS = Pattern.compile("\\\\[pP]");
+
   private final List<String> tokens = new ArrayList<>();
   private final JsonObject sample;
+  private final LongConsumer reserve;
   private int next;
+  private long instructions;
 
-  private Filter(String text, JsonObject sample) {
+  private Filter(String text, JsonObject sample, LongConsumer reserve) {
+    this.reserve = reserve;
     this.sample = sample;
     Matcher token = TOKEN.matcher(text);
     for (int at = 0; at < text.length(); at = token.end()) {
@@ -71,16 +86,18 @@ public final class Filter {
    * Returns the test of elements; for a blank text one that all pass.
    *
    * @param sample an element with every field
+   * @param reserve gets the bytes that the test will hold, before they are allocated; may throw
    * @throws EtcdException if the text is malformed, or selects a field that there is not
    */
-  public static Predicate<JsonObject> parse(String text, JsonObject sample) {
+  public static Predicate<JsonObject> parse(String text, JsonObject sample, LongConsumer reserve) {
     if (text.isBlank()) {
       return any -> true;
     }
     if (text.length() > ConsulLimits.FILTER_CHARS) {
       throw refuse("it has more than " + ConsulLimits.FILTER_CHARS + " characters");
     }
-    Filter parser = new Filter(text, sample);
+    reserve.accept((long) CHAR_BYTES * text.length());
+    Filter parser = new Filter(text, sample, reserve);
     Predicate<JsonObject> test = parser.expression(0);
     if (parser.next < parser.tokens.size()) {
       throw refuse("unexpected " + parser.take());
@@ -164,7 +181,7 @@ public final class Filter {
     return negated ? test.negate() : test;
   }
 
-  private static Predicate<Object> comparison(String operator, String value) {
+  private Predicate<Object> comparison(String operator, String value) {
     return switch (operator) {
       case "==" -> found -> isEqual(found, value);
       case "!=" -> found -> !isEqual(found, value);
@@ -177,14 +194,24 @@ public final class Filter {
     };
   }
 
-  private static com.google.re2j.Pattern compile(String expression) {
+  private com.google.re2j.Pattern compile(String expression) {
     long repeats = 1;
     for (Matcher count = COUNT.matcher(expression); count.find() && repeats <= MAX_REPEATS; ) {
       repeats *= Math.max(1, Long.parseLong(count.group(1)));
     }
-    if (repeats > MAX_REPEATS || expression.chars().filter(c -> c == '(').count() > MAX_DEPTH) {
+    // A count repeats one character or class, or else a group, which ends at a parenthesis.
+    long repeated = expression.lastIndexOf(')') + 2L;
+    long size =
+        expression.length()
+            + (repeats - 1) * repeated
+            + UNICODE_CLASS_INSTRUCTIONS * UNICODE_CLASS.matcher(expression).results().count();
+    instructions += size;
+    if (repeats > MAX_REPEATS
+        || instructions > ConsulLimits.FILTER_INSTRUCTIONS
+        || expression.chars().filter(c -> c == '(').count() > MAX_DEPTH) {
       throw refuse("the regular expression is too large");
     }
+    reserve.accept(size * INSTRUCTION_BYTES);
     try {
       return com.google.re2j.Pattern.compile(expression);
     } catch (PatternSyntaxException e) {

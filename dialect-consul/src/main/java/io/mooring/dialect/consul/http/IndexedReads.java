@@ -96,12 +96,12 @@ public final class IndexedReads {
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {
-      call.exchange().retain(waiter.sharedReply());
+      call.exchange().hold(call.namespace().name(), waiter.sharedReply(), waiter::cancel);
     } catch (EtcdException noMemory) {
       waiter.cancel();
       throw noMemory;
     }
-    call.exchange().hold(waiter::cancel);
+
     return waiter.answer().map(this::toReply);
   }
 

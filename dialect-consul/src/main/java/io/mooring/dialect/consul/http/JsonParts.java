@@ -3,8 +3,8 @@ package io.mooring.dialect.consul.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.registry.web.EncodingBuffer;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.MemoryBudget;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -26,9 +26,9 @@ public final class JsonParts {
   private static final byte[] OPEN_OBJECT = {'{'};
   private static final byte[] CLOSE_OBJECT = {'}'};
 
-  private final MemoryBudget budget;
+  private final HttpMemory budget;
 
-  public JsonParts(MemoryBudget budget) {
+  public JsonParts(HttpMemory budget) {
     this.budget = budget;
   }
 

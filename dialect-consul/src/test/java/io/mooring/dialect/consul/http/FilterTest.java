@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.error.EtcdException;
 import io.mooring.dialect.consul.agent.ServiceEntry;
 import io.vertx.core.json.JsonObject;
+import java.util.Collections;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +26,7 @@ class FilterTest {
           """);
 
   private static boolean test(String filter) {
-    return Filter.parse(filter, ServiceEntry.SAMPLE.toHealthJson()).test(PAY);
+    return Filter.parse(filter, ServiceEntry.SAMPLE.toHealthJson(), bytes -> {}).test(PAY);
   }
 
   @ParameterizedTest
@@ -73,8 +76,8 @@ class FilterTest {
     JsonObject flat = ServiceEntry.SAMPLE.toCatalogJson();
     JsonObject service = ServiceEntry.SAMPLE.serviceJson();
 
-    assertThat(Filter.parse("ServiceConnect.Native == false", flat)).accepts(flat);
-    assertThat(Filter.parse("Proxy.LocalServicePort != 0", service)).rejects(service);
+    assertThat(Filter.parse("ServiceConnect.Native == false", flat, bytes -> {})).accepts(flat);
+    assertThat(Filter.parse("Proxy.LocalServicePort != 0", service, bytes -> {})).rejects(service);
   }
 
   @Test
@@ -99,5 +102,20 @@ class FilterTest {
     }
     assertThat(refused).isLessThan(20_000);
     assertThatThrownBy(() -> test("(".repeat(4_000))).hasMessageContaining("too deeply");
+  }
+
+  @Test
+  void regularExpressionsAreBoundedTogetherAndCounted() {
+    String match = "Service.ID matches `%s`";
+    String group = match.formatted("(" + "a".repeat(4_000) + "){1000}");
+    String many = String.join(" or ", Collections.nCopies(30, match.formatted("a{1000}")));
+    String classes = match.formatted("\\pL".repeat(1_000));
+    for (String large : List.of(group, many, classes)) {
+      assertThatThrownBy(() -> test(large)).hasMessageContaining("expression is too large");
+    }
+    AtomicLong reserved = new AtomicLong();
+    String usual = match.formatted("^(web|api)-[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{12}$");
+    Filter.parse(usual, ServiceEntry.SAMPLE.toHealthJson(), reserved::addAndGet);
+    assertThat(reserved).hasValueGreaterThan(10_000);
   }
 }

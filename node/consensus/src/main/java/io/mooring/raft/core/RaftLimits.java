@@ -70,7 +70,7 @@ public record RaftLimits(
 
   /**
    * Reduces the limits for a small heap, so that a burst of large requests does not fill the memory
-   * that the store needs. With 2 GiB or more nothing changes.
+   * that the store needs. With 3 GiB or more nothing changes.
    */
   public RaftLimits within(long heapBytes) {
     long applying = Math.min(maxApplyingBytes, heapBytes / 32);
@@ -79,7 +79,7 @@ public record RaftLimits(
         Math.min(maxUncommittedBytes, heapBytes / Limits.UNCOMMITTED_BYTES_HEAP_PART),
         Math.min(maxAppendBytes, applying),
         applying,
-        Math.min(maxBacklogBytes, heapBytes / 10),
+        Math.min(maxBacklogBytes, heapBytes / 16),
         Math.min(retainedBytes, heapBytes / 4 / SNAPSHOT_RETENTION_FACTOR),
         maxMessageBytes,
         maxInflightBytes,

@@ -9,7 +9,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
@@ -104,11 +104,11 @@ public final class Transactions {
 
   /**
    * Reads what the reply to an applied write shows. Any failure becomes {@link
-   * ReplyBudget#WRITTEN}, since a refusal would say that the write was not applied (P7).
+   * ReplyBuffer#WRITTEN}, since a refusal would say that the write was not applied (P7).
    */
   public Future<ReadResult> readAfterWrite(Requester requester, List<Read> reads) {
     return read(requester, Consistency.LINEARIZABLE, reads)
-        .recover(cause -> Future.failedFuture(ReplyBudget.WRITTEN.exception()));
+        .recover(cause -> Future.failedFuture(ReplyBuffer.WRITTEN.exception()));
   }
 
   /** Runs a transaction once. */

@@ -10,8 +10,8 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.web.Arguments;
+import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
-import io.mooring.registry.web.MemoryBudget;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -44,7 +44,7 @@ public final class CatalogueApi {
   public record Shared(
       Catalogue catalogue,
       ReaderPool readers,
-      MemoryBudget budget,
+      HttpMemory budget,
       Function<CallContext, Future<long[]>> heldLeases,
       AtomicInteger streams) {}
 

@@ -21,7 +21,7 @@ import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.Arguments;
 import io.mooring.registry.web.EncodingBuffer;
-import io.mooring.registry.web.MemoryBudget;
+import io.mooring.registry.web.HttpMemory;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import it.unimi.dsi.fastutil.longs.LongSet;
@@ -166,7 +166,7 @@ final class Lists {
   }
 
   /** Has no pages, since Prometheus knows none. */
-  List<byte[]> prometheusTargets(MemoryBudget budget) {
+  List<byte[]> prometheusTargets(HttpMemory budget) {
     Selection selection = instanceSelection(null);
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {
       for (TreeCursor<Service> all = namedServices(); all.next(); ) {

@@ -3,7 +3,9 @@ package io.mooring.registry.dns;
 import io.mooring.base.BoundedCache;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.StartException;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.ServiceName;
@@ -53,9 +55,6 @@ public final class DnsServer implements AutoCloseable {
   /** Holds the queries of a pause of the JVM, as far as the system allows this size. */
   private static final int UDP_BUFFER_BYTES = 1 << 20;
 
-  /** A connection stops at 64 KiB of unsent responses, and the last one may be as large. */
-  private static final int CONNECTION_BYTES = 128 << 10;
-
   /** A port that is free for TCP may be taken for UDP. */
   private static final int ANY_PORT_ATTEMPTS = 20;
 
@@ -76,14 +75,12 @@ public final class DnsServer implements AutoCloseable {
       CatalogueReader catalogue,
       BooleanSupplier usersEnabled,
       LabelFile labels,
-      Resources resources,
+      MemoryLedger ledger,
       String threadName) {
     this.address = Check.present(settings.listen(), "an address for DNS");
     this.labels = labels;
     LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
-    BoundedCache subsets =
-        new BoundedCache(
-            resources.smaller(Limits.DNS_CACHE_BYTES, Limits.DNS_CACHE_BYTES_HEAP_PART));
+    BoundedCache subsets = new BoundedCache(ledger.account(MemoryUse.DNS_CACHE));
     this.index = new ServiceIndex(catalogue, usersEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, address.getAddress(), index, random);
     ThreadFactory threads =
@@ -109,12 +106,11 @@ public final class DnsServer implements AutoCloseable {
       CatalogueReader catalogue,
       BooleanSupplier usersEnabled,
       LabelFile labels,
-      Resources resources,
+      MemoryLedger ledger,
       String threadName) {
-    DnsServer server =
-        new DnsServer(settings, catalogue, usersEnabled, labels, resources, threadName);
+    DnsServer server = new DnsServer(settings, catalogue, usersEnabled, labels, ledger, threadName);
     try {
-      server.listen(settings, resources);
+      server.listen(settings, ledger.account(MemoryUse.DNS_CONNECTIONS));
     } catch (RuntimeException e) {
       server.close();
       throw e;
@@ -129,11 +125,9 @@ public final class DnsServer implements AutoCloseable {
     return server;
   }
 
-  private void listen(DnsSettings settings, Resources resources) {
+  private void listen(DnsSettings settings, MemoryAccount connectionMemory) {
     Responder responder = new Responder(settings, zone, meter);
-    int fitting = resources.countInHeap(Limits.DNS_CONNECTIONS_HEAP_PART, CONNECTION_BYTES);
-    TcpConnections connections =
-        new TcpConnections(Math.max(1, Math.min(Limits.DNS_CONNECTIONS, fitting)), meter);
+    TcpConnections connections = new TcpConnections(connectionMemory, meter);
     RateLimit limit = new RateLimit(settings.rateLimit(), random.nextLong(), System.nanoTime());
     for (int attempt = 1; ; attempt++) {
       Channel tcp = bound(tcp(responder, connections).bind(address));

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Collects an encoding whose size the stored data decides, such as the list of a large service, and
- * counts it against the {@link MemoryBudget} until it is closed. Every reader thread may be at such
+ * counts it against the {@link HttpMemory} until it is closed. Every reader thread may be at such
  * work at once, and a growing array or a joined string takes several times the result.
  *
  * <p>Its methods throw "too many requests" when the budget is used up. One thread at a time.
@@ -17,14 +17,14 @@ public final class EncodingBuffer implements AutoCloseable {
   private static final int FIRST_PART_BYTES = 1 << 10;
   private static final int MAX_PART_BYTES = 64 << 10;
 
-  private final MemoryBudget.Account account;
+  private final HttpMemory.Reservation reservation;
   private final List<byte[]> fullParts = new ArrayList<>();
   private byte[] part = new byte[0];
   private int usedOfPart;
   private long sizeBytes;
 
-  public EncodingBuffer(MemoryBudget budget) {
-    this.account = budget.open();
+  public EncodingBuffer(HttpMemory budget) {
+    this.reservation = budget.open();
   }
 
   public boolean isEmpty() {
@@ -75,7 +75,7 @@ public final class EncodingBuffer implements AutoCloseable {
   }
 
   private void reserve(long bytes) {
-    if (!account.tryReserve(bytes)) {
+    if (!reservation.tryReserve(bytes)) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
   }
@@ -83,6 +83,6 @@ public final class EncodingBuffer implements AutoCloseable {
   /** Returns its share of the budget. The reply or the cache counts the result from now on. */
   @Override
   public void close() {
-    account.close();
+    reservation.close();
   }
 }

@@ -170,39 +170,45 @@ public final class Exchange {
   // Memory and time.
 
   /**
-   * Counts heap against the member's {@link MemoryBudget} until the reply is written. A route calls
+   * Counts heap against the member's {@link HttpMemory} until the reply is written. A route calls
    * it before it builds something whose size the caller decides. Any thread.
    *
    * @throws EtcdException "too many requests" if it does not fit now, and {@code OUT_OF_RANGE} if
    *     it never would
    */
   public void reserve(long bytes) {
-    if (!call.account.couldHold(bytes)) {
+    if (!call.reservation.couldHold(bytes)) {
       throw error(Code.OUT_OF_RANGE, "the request needs more memory than a member has for one");
     }
-    if (!call.account.tryReserve(bytes)) {
+    if (!call.reservation.tryReserve(bytes)) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
   }
 
   /**
-   * Counts a reply that this request keeps while it waits. Parts that requests share count once.
-   * Any thread.
+   * Counts a part of a reply that this request keeps while it builds the rest. Parts that requests
+   * share count once. Any thread.
    *
    * @throws EtcdException "too many requests" if it does not fit
    */
   public void retain(HttpReply reply) {
-    if (!call.account.tryRetain(reply.body())) {
+    if (!call.reservation.tryRetain(reply.body())) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
   }
 
   /**
-   * Lets the request wait beyond its deadline.
+   * Lets the request wait beyond its deadline. Meanwhile all that it holds counts against the share
+   * of a namespace.
    *
+   * @param kept a reply that stays in memory while it waits
    * @param onDisconnect runs if the caller disconnects before the reply
+   * @throws EtcdException "too many requests" if the share is used up
    */
-  public void hold(Runnable onDisconnect) {
+  public void hold(String namespace, HttpReply kept, Runnable onDisconnect) {
+    if (!call.reservation.tryWait(namespace, kept.body())) {
+      throw EtcdError.TOO_MANY_REQUESTS.exception();
+    }
     call.hold(onDisconnect);
   }
 

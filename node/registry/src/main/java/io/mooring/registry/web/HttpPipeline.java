@@ -5,10 +5,11 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.audit.Auditor;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.grpc.ClientAddress;
 import io.mooring.net.grpc.StatusMapper;
-import io.mooring.read.ReplyBudget;
+import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A failure in any step, and the deadline, skip to the last one with the API's {@link
  * WebApi#refusal}. So a request gets exactly one reply. Its body stays in the socket until its
- * sender is known, and all that it holds counts against the {@link MemoryBudget} until the reply is
+ * sender is known, and all that it holds counts against the {@link HttpMemory} until the reply is
  * written. A heartbeat has no body, and passes all steps in one turn of the loop.
  */
 public final class HttpPipeline implements Handler<RoutingContext> {
@@ -54,7 +55,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       Loop loop,
       AccessControl access,
       PasswordLogins passwords,
-      MemoryBudget budget,
+      HttpMemory budget,
+      SlowReaders slowReaders,
       @Nullable Auditor auditor) {}
 
   /** Learns of each reply, for metrics and the log. */
@@ -86,7 +88,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     final RoutingContext routing;
     final String path;
     final RouteTable.@Nullable Route route;
-    final MemoryBudget.Account account = parts.budget.open();
+    final HttpMemory.Reservation reservation = parts.budget.open();
 
     private final HttpServerRequest request;
     private final long deadlineNs = parts.loop.nowNs() + api.timeoutNs();
@@ -116,7 +118,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     private void start() {
       if (route != null && route.maxBodyBytes > 0 && RequestBody.mayFollow(request)) {
-        body = new RequestBody(request, route.maxBodyBytes, api, account);
+        body = new RequestBody(request, route.maxBodyBytes, api, reservation);
       }
       if (!request.response().closed()) {
         request.response().closeHandler(closed -> disconnected());
@@ -210,7 +212,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         if (onDisconnect != null) {
           onDisconnect.run();
           replied = true;
-          account.close();
+          reservation.close();
         }
       }
     }
@@ -225,7 +227,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       WireError error =
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
       // The store's budget of replies is used up. To a caller that is an overload like our own.
-      refuse(error.equals(ReplyBudget.REFUSAL) ? EtcdError.TOO_MANY_REQUESTS : error);
+      refuse(error.equals(ReplyBuffer.REFUSAL) ? EtcdError.TOO_MANY_REQUESTS : error);
     }
 
     private void refuse(WireError error) {
@@ -245,7 +247,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         body.discardRest();
       }
       if (reply == HttpReply.WRITTEN_BY_ROUTE || request.response().headWritten()) {
-        account.close();
+        reservation.close();
       } else if (!send(reply, error)) {
         boolean read = request.method().equals(HttpMethod.GET) || error != null;
         WireError noMemory = read ? EtcdError.TOO_MANY_REQUESTS : REPLY_DOES_NOT_FIT;
@@ -256,12 +258,12 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     /** Returns false, and writes nothing, if the budget does not have the memory for the reply. */
     private boolean send(HttpReply reply, @Nullable WireError error) {
       if (request.response().closed()) {
-        account.close();
+        reservation.close();
       } else if (ReplyWriter.isSmall(reply)) {
         ReplyWriter.writeAtOnce(request.response(), reply);
-        account.close();
+        reservation.close();
       } else {
-        ReplyWriter large = new ReplyWriter(parts, request.response(), reply, account);
+        ReplyWriter large = new ReplyWriter(parts, request.response(), reply, reservation);
         if (!large.tryReserve()) {
           return false;
         }

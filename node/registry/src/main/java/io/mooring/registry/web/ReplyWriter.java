@@ -1,8 +1,8 @@
 package io.mooring.registry.web;
 
 import io.mooring.api.error.EtcdException;
-import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.vertx.VertxAdapters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -12,7 +12,6 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,9 +20,8 @@ import org.slf4j.LoggerFactory;
  * Writes one reply as fast as its caller reads it, and returns its memory to the budget afterwards.
  *
  * <p>The network layer copies what it is given. So it gets one slice at a time, and the next when
- * the socket has taken that. A slow reader may take any time while the budget suffices. Once
- * another request is refused for want of memory, a reader that has held its reply or its page for
- * {@link Limits#SLOW_READER_SECONDS} is disconnected. Confined to the loop of the request.
+ * the socket has taken that. {@link SlowReaders} decides how long that may take. Confined to the
+ * loop of the request.
  */
 final class ReplyWriter {
 
@@ -35,15 +33,13 @@ final class ReplyWriter {
   /** What a streamed reply reserves at least for its pages. */
   private static final int PAGE_BYTES = 1 << 20;
 
-  private static final long PATIENCE_NS = TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS);
-
   private final Loop loop;
-  private final MemoryBudget budget;
+  private final SlowReaders slowReaders;
   private final HttpServerResponse response;
   private final HttpReply reply;
-  private final MemoryBudget.Account account;
+  private final HttpMemory.Reservation reservation;
 
-  private int sliceBytes = MemoryBudget.FREE_BYTES;
+  private int sliceBytes = HttpMemory.FREE_BYTES;
   private long reservedPageBytes;
 
   // What is being written: the body of the reply, and then each of its pages.
@@ -51,25 +47,26 @@ final class ReplyWriter {
   private int nextPart;
   private int offset;
 
-  private Loop.@Nullable Timer patience;
+  private SlowReaders.@Nullable Reader reader;
+  private long bytesSinceProgress;
   private boolean finished;
 
   ReplyWriter(
       HttpPipeline.Parts pipeline,
       HttpServerResponse response,
       HttpReply reply,
-      MemoryBudget.Account account) {
+      HttpMemory.Reservation reservation) {
     this.loop = pipeline.loop();
-    this.budget = pipeline.budget();
+    this.slowReaders = pipeline.slowReaders();
     this.response = response;
     this.reply = reply;
-    this.account = account;
+    this.reservation = reservation;
     this.parts = reply.body();
   }
 
   /** Returns whether a reply is too small to be counted. */
   static boolean isSmall(HttpReply reply) {
-    return reply.pages() == null && reply.sizeBytes() <= MemoryBudget.FREE_BYTES;
+    return reply.pages() == null && reply.sizeBytes() <= HttpMemory.FREE_BYTES;
   }
 
   /** Writes a reply that {@link #isSmall is small}. */
@@ -90,10 +87,11 @@ final class ReplyWriter {
 
   /** Counts the reply against the budget; false if it does not fit. */
   boolean tryReserve() {
-    if (!account.tryRetain(reply.body()) || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
+    if (!reservation.tryRetain(reply.body())
+        || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
       return false;
     }
-    if (account.tryReserveSpare(FAST_SLICE_BYTES)) {
+    if (reservation.tryReserveSpare(FAST_SLICE_BYTES)) {
       sliceBytes = FAST_SLICE_BYTES;
     }
     return true;
@@ -101,7 +99,7 @@ final class ReplyWriter {
 
   /** One page is in memory at a time, so only the largest counts. */
   private boolean reservePage(long bytes) {
-    if (bytes > reservedPageBytes && !account.tryReserve(bytes - reservedPageBytes)) {
+    if (bytes > reservedPageBytes && !reservation.tryReserve(bytes - reservedPageBytes)) {
       return false;
     }
     reservedPageBytes = Math.max(reservedPageBytes, bytes);
@@ -110,7 +108,7 @@ final class ReplyWriter {
 
   void start() {
     writeHead(response, reply);
-    restartPatience();
+    progress();
     writeSlices();
   }
 
@@ -120,7 +118,11 @@ final class ReplyWriter {
         finish();
         return;
       }
+      if (bytesSinceProgress >= SlowReaders.PROGRESS_BYTES) {
+        progress();
+      }
       Buffer slice = nextSlice();
+      bytesSinceProgress += slice.length();
       boolean last = nextPart == parts.size();
       HttpReply.Pages pages = reply.pages();
       if (last && pages == null) {
@@ -163,28 +165,20 @@ final class ReplyWriter {
     } else if (reservePage(page.length)) {
       parts = List.of(page);
       nextPart = 0;
-      restartPatience();
+      progress();
       loop.execute(this::writeSlices); // a source that answers at once must not fill the stack
     } else {
       reset();
     }
   }
 
-  private void restartPatience() {
-    if (patience != null) {
-      patience.cancel();
+  /** Watches the caller anew, since a page may count in another account than the body. */
+  private void progress() {
+    if (reader != null) {
+      reader.end();
     }
-    long refusals = budget.refusals();
-    patience =
-        loop.timer(
-            PATIENCE_NS,
-            () -> {
-              if (budget.refusals() == refusals) {
-                restartPatience();
-              } else {
-                reset();
-              }
-            });
+    bytesSinceProgress = 0;
+    reader = slowReaders.watch(reservation.account(), SlowReaders.NO_TIMEOUT, this::reset);
   }
 
   private void abort(Throwable cause) {
@@ -206,9 +200,9 @@ final class ReplyWriter {
   void finish() {
     finished = true;
     parts = List.of();
-    if (patience != null) {
-      patience.cancel();
+    if (reader != null) {
+      reader.end();
     }
-    account.close();
+    reservation.close();
   }
 }

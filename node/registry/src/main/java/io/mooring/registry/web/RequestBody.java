@@ -22,16 +22,17 @@ final class RequestBody {
   private final HttpServerRequest request;
   private final int maxBytes;
   private final WebApi api;
-  private final MemoryBudget.Account account;
+  private final HttpMemory.Reservation reservation;
   private final Promise<@Nullable Buffer> read = Promise.promise();
   private final Buffer received = Buffer.buffer(0);
 
   /** Pauses the request. */
-  RequestBody(HttpServerRequest request, int maxBytes, WebApi api, MemoryBudget.Account account) {
+  RequestBody(
+      HttpServerRequest request, int maxBytes, WebApi api, HttpMemory.Reservation reservation) {
     this.request = request;
     this.maxBytes = maxBytes;
     this.api = api;
-    this.account = account;
+    this.reservation = reservation;
     request.pause();
   }
 
@@ -59,7 +60,7 @@ final class RequestBody {
   private void append(Buffer part) {
     if (received.length() + part.length() > maxBytes) {
       refuse(api.tooLarge(maxBytes));
-    } else if (account.tryReserve((long) GROWTH_FACTOR * part.length())) {
+    } else if (reservation.tryReserve((long) GROWTH_FACTOR * part.length())) {
       received.appendBuffer(part);
     } else {
       refuse(EtcdError.TOO_MANY_REQUESTS);

@@ -3,6 +3,7 @@ package io.mooring.registry.dns;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.base.BoundedCache;
+import io.mooring.base.MemoryAccount;
 import io.mooring.catalogue.CatalogueIndex;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
@@ -30,7 +31,7 @@ import org.xbill.DNS.Section;
 final class DnsFixture implements CatalogueReader {
 
   final DnsMeter meter = new DnsMeter();
-  final BoundedCache subsets = new BoundedCache(64 << 10);
+  final BoundedCache subsets = new BoundedCache(new MemoryAccount(64 << 10));
   final DnsSettings settings;
   final Zone zone;
   final Responder responder;

@@ -10,7 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.xbill.DNS.Type.A;
 
 import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
 import io.mooring.base.StartException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -34,7 +35,7 @@ class DnsServerTest {
   private static final Message PAY = query("pay.service.mooring.", A);
 
   /** Has room for two connections. */
-  private static final Resources SMALL = new Resources(4 << 20, 1);
+  private final MemoryLedger ledger = new MemoryLedger(4 << 20);
 
   private final DnsFixture dns = new DnsFixture();
 
@@ -49,7 +50,7 @@ class DnsServerTest {
         dns,
         () -> false,
         DnsFixture.unsavedLabels(),
-        SMALL,
+        ledger,
         "dns-test");
   }
 
@@ -127,7 +128,9 @@ class DnsServerTest {
   }
 
   private EmbeddedChannel connection() {
-    TcpHandler handler = new TcpHandler(dns.responder, new TcpConnections(9, dns.meter), dns.meter);
+    TcpHandler handler =
+        new TcpHandler(
+            dns.responder, new TcpConnections(new MemoryAccount(1 << 20), dns.meter), dns.meter);
     EmbeddedChannel channel = new EmbeddedChannel(handler);
     channel.freezeTime();
     return channel;

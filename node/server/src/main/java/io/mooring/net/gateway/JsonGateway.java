@@ -3,6 +3,7 @@ package io.mooring.net.gateway;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.MemoryAccount;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
@@ -43,15 +44,18 @@ public final class JsonGateway {
               + " expected");
 
   private final CallDispatcher calls;
+  private final MemoryAccount memory;
   private final BooleanSupplier authEnabled;
 
   /**
    * Creates the gateway of a loop.
    *
+   * @param memory counts the requests of all loops
    * @param authEnabled whether calls need a user now; must not block
    */
-  public JsonGateway(CallDispatcher calls, BooleanSupplier authEnabled) {
+  public JsonGateway(CallDispatcher calls, MemoryAccount memory, BooleanSupplier authEnabled) {
     this.calls = calls;
+    this.memory = memory;
     this.authEnabled = authEnabled;
   }
 
@@ -101,14 +105,16 @@ public final class JsonGateway {
           .toWebSocket()
           .onSuccess(
               socket ->
-                  new JsonTransport(calls, route, metadata, new WebSocketChannel(socket), client)
+                  new JsonTransport(
+                          calls, memory, route, metadata, new WebSocketChannel(socket), client)
                       .start())
           .onFailure(cause -> LOG.debug("a WebSocket could not be opened", cause));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
       refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
     } else {
-      new JsonTransport(calls, route, metadata, new HttpChannel(request), request.remoteAddress())
+      new JsonTransport(
+              calls, memory, route, metadata, new HttpChannel(request), request.remoteAddress())
           .start();
     }
   }

@@ -98,6 +98,26 @@ final class JsonSplitter {
     return null;
   }
 
+  /** Returns the heap that the text takes. */
+  int capacity() {
+    return text.length;
+  }
+
+  /** Frees the text if all of it was returned. */
+  void trim() {
+    if (start == end) {
+      clear();
+    }
+  }
+
+  /** Drops all text. */
+  void clear() {
+    text = new byte[0];
+    start = 0;
+    at = 0;
+    end = 0;
+  }
+
   /** Whether an object has begun whose end has not arrived. */
   boolean incomplete() {
     return depth > 0;

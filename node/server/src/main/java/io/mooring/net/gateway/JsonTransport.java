@@ -3,9 +3,13 @@ package io.mooring.net.gateway;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.Call;
 import io.mooring.net.grpc.CallDispatcher;
@@ -46,6 +50,16 @@ final class JsonTransport implements CallTransport {
    */
   static final int TOO_LARGE = 413;
 
+  /** Text up to this size counts as a part of its connection. */
+  private static final int FREE_TEXT_BYTES = 4 << 10;
+
+  /** A request is held as text, and as a message. */
+  private static final int COPIES = 2;
+
+  /** Unlike etcd's own error of this text it has a code, and so the HTTP status 429. */
+  private static final WireError NO_MEMORY =
+      new TransportError(Code.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS.text());
+
   private static final byte[] RESULT = "{\"result\":".getBytes(US_ASCII);
   private static final byte[] RESULT_END = "}\n".getBytes(US_ASCII);
   private static final byte[] NOTHING = {};
@@ -61,6 +75,14 @@ final class JsonTransport implements CallTransport {
 
   private final JsonSplitter input;
   private final boolean severalRequests;
+  private final MemoryAccount memory;
+  private final SlowReaders slowClients;
+  private long heldBytes;
+
+  /** Not null while text that counts waits for its end. */
+  private SlowReaders.@Nullable Reader sender;
+
+  private long bytesSinceProgress;
   private boolean requestTaken;
   private boolean paused;
   private boolean delivering;
@@ -89,11 +111,14 @@ final class JsonTransport implements CallTransport {
   /** Creates the transport of a new call, and the call. */
   JsonTransport(
       CallDispatcher calls,
+      MemoryAccount memory,
       Route route,
       CallMetadata metadata,
       TextChannel channel,
       @Nullable SocketAddress client) {
     this.client = client;
+    this.memory = memory;
+    this.slowClients = calls.slowReaders();
     this.route = route;
     this.channel = channel;
     this.maxMessageBytes = calls.maxMessageBytes();
@@ -126,7 +151,40 @@ final class JsonTransport implements CallTransport {
     // What follows the request of a unary call is ignored, as in etcd.
     if (!requestTaken && !call.isClosed()) {
       input.add(text);
-      deliver();
+      if (countInput()) {
+        deliver();
+        watchSender(text.length());
+      } else {
+        call.refuseMessage(NO_MEMORY);
+      }
+    }
+  }
+
+  /** Adjusts the account to the text; false if that does not fit. A single request always does. */
+  private boolean countInput() {
+    long bytes = input.capacity() <= FREE_TEXT_BYTES ? 0 : (long) COPIES * input.capacity();
+    if (bytes < heldBytes) {
+      memory.release(heldBytes - bytes);
+    } else if (bytes > heldBytes && memory.usedBytes() == heldBytes) {
+      memory.acquire(bytes - heldBytes);
+    } else if (bytes > heldBytes && !memory.tryAcquire(bytes - heldBytes)) {
+      return false;
+    }
+    heldBytes = bytes;
+    return true;
+  }
+
+  /** A client that stalls within a request holds memory like one that does not read. */
+  private void watchSender(int receivedBytes) {
+    bytesSinceProgress += receivedBytes;
+    boolean waits = heldBytes > 0 && !requestTaken;
+    if (sender != null && (!waits || bytesSinceProgress >= SlowReaders.PROGRESS_BYTES)) {
+      sender.end();
+      sender = null;
+    }
+    if (waits && sender == null) {
+      bytesSinceProgress = 0;
+      sender = slowClients.watch(memory, SlowReaders.NO_TIMEOUT, this::reset);
     }
   }
 
@@ -140,6 +198,9 @@ final class JsonTransport implements CallTransport {
       while (!paused && !requestTaken && !call.isClosed()) {
         ByteBuffer object = input.next();
         if (object == null) {
+          input.trim();
+          countInput();
+          watchSender(0);
           return;
         }
         deliver(JsonDecoder.decode(route.request(), object));
@@ -309,6 +370,9 @@ final class JsonTransport implements CallTransport {
   /** The rest of the request must be read, or its connection could carry no other one. */
   @Override
   public void closed() {
+    input.clear();
+    countInput();
+    watchSender(0);
     if (paused) {
       paused = false;
       channel.resume();

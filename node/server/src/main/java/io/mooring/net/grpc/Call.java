@@ -5,13 +5,16 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.Limits;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
 import io.vertx.core.Future;
 import io.vertx.grpc.common.GrpcStatus;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +35,8 @@ import org.slf4j.LoggerFactory;
 public abstract class Call<Q extends MessageLite> implements Origin {
 
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+
+  private static final long UNREAD_REPLY_NS = TimeUnit.SECONDS.toNanos(Limits.UNREAD_REPLY_SECONDS);
 
   private final CallDispatcher calls;
   private final GrpcRoutes.Route<Q> route;
@@ -228,7 +233,8 @@ public abstract class Call<Q extends MessageLite> implements Origin {
       return;
     }
     countSent(reply);
-    UnreadReplies.@Nullable Reply unread = endless() ? null : watch(reply);
+    SlowReaders.@Nullable Reader unread =
+        endless() && reply.account() == null ? null : watch(reply);
     Future<Void> written = send(() -> transport.write(reply.bytes()));
     closeWhenWritten(reply, written, unread);
     if (written.failed()) {
@@ -261,7 +267,7 @@ public abstract class Call<Q extends MessageLite> implements Origin {
     }
     close(GrpcStatus.OK);
     countSent(reply);
-    UnreadReplies.@Nullable Reply unread = watch(reply);
+    SlowReaders.@Nullable Reader unread = watch(reply);
     Runnable progress = unread == null ? () -> {} : unread::progress;
     closeWhenWritten(reply, send(() -> transport.finish(reply.bytes(), progress)), unread);
   }
@@ -306,8 +312,12 @@ public abstract class Call<Q extends MessageLite> implements Origin {
   }
 
   /** Watches a reply that occupies memory until the client has taken it. */
-  private UnreadReplies.@Nullable Reply watch(ReplyBuffer reply) {
-    return reply.needsClose() ? calls.unreadReplies().watch(this::resetUnread) : null;
+  private SlowReaders.@Nullable Reader watch(ReplyBuffer reply) {
+    if (!reply.needsClose()) {
+      return null;
+    }
+    long timeoutNs = endless() ? SlowReaders.NO_TIMEOUT : UNREAD_REPLY_NS;
+    return calls.slowReaders().watch(reply.account(), timeoutNs, this::resetUnread);
   }
 
   /** Ends the call at once, because its client does not take what was written. */
@@ -318,7 +328,7 @@ public abstract class Call<Q extends MessageLite> implements Origin {
   }
 
   private static void closeWhenWritten(
-      ReplyBuffer reply, Future<Void> written, UnreadReplies.@Nullable Reply unread) {
+      ReplyBuffer reply, Future<Void> written, SlowReaders.@Nullable Reader unread) {
     if (reply.needsClose()) {
       written.onComplete(
           done -> {

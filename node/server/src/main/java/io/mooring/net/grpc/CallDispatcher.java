@@ -7,6 +7,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.grpc.GrpcRoutes.Route;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -28,7 +29,7 @@ public final class CallDispatcher {
   private final GrpcRoutes routes;
   private final GrpcStats stats;
   private final LeaderGate leaderGate;
-  private final UnreadReplies unreadReplies;
+  private final SlowReaders slowReaders;
   private final Deadlines deadlines;
 
   /** Open calls that only their clients end, such as watches. */
@@ -47,7 +48,7 @@ public final class CallDispatcher {
     this.routes = routes;
     this.stats = stats;
     this.leaderGate = leaderGate;
-    this.unreadReplies = new UnreadReplies(loop);
+    this.slowReaders = new SlowReaders(loop);
     this.deadlines = new Deadlines(loop);
   }
 
@@ -145,8 +146,9 @@ public final class CallDispatcher {
     return maxMessageBytes;
   }
 
-  UnreadReplies unreadReplies() {
-    return unreadReplies;
+  /** Closes the clients of this loop that hold memory and make no progress. */
+  public SlowReaders slowReaders() {
+    return slowReaders;
   }
 
   Deadlines deadlines() {

@@ -24,7 +24,7 @@ public final class GrpcHandler {
   private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
 
   private final CallDispatcher calls;
-  private final RequestBudget requests;
+  private final LargeRequests requests;
   private final GrpcRoutes routes;
 
   /**
@@ -34,7 +34,7 @@ public final class GrpcHandler {
    */
   public GrpcHandler(
       Loop loop,
-      RequestBudget requests,
+      LargeRequests requests,
       GrpcRoutes routes,
       GrpcStats stats,
       LeaderGate leaderGate) {

@@ -56,7 +56,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
    * @param gzip whether the request messages may be compressed
    * @param requests limits the request messages
    */
-  GrpcTransport(ServerStream stream, boolean gzip, RequestBudget requests, Loop loop) {
+  GrpcTransport(ServerStream stream, boolean gzip, LargeRequests requests, Loop loop) {
     this.stream = stream;
     this.gzip = gzip;
     this.maxMessageBytes = requests.maxMessageBytes();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A message that is complete in one frame is passed on at once. For a longer one the reader
- * first needs a share of the {@link RequestBudget}. Until then it leaves the stream unread, so that
+ * first needs a share from {@link LargeRequests}. Until then it leaves the stream unread, so that
  * the client stops when the flow-control window is full. Then it extends the window to the whole
  * message, which arrives as fast as the network permits.
  *
@@ -35,7 +35,7 @@ final class MessageReader {
   private static final WireError TRUNCATED = new TransportError(Code.INTERNAL, "unexpected EOF");
 
   private final ServerStream stream;
-  private final RequestBudget budget;
+  private final LargeRequests largeRequests;
   private final Loop loop;
   private final Receiver receiver;
 
@@ -47,7 +47,7 @@ final class MessageReader {
 
   private int bodyBytes;
   private boolean compressed;
-  private RequestBudget.@Nullable Share share;
+  private LargeRequests.@Nullable Share share;
   private Loop.@Nullable Timer arrivalTimer;
 
   private boolean pausedByService;
@@ -75,9 +75,9 @@ final class MessageReader {
     void onEnd();
   }
 
-  MessageReader(ServerStream stream, RequestBudget budget, Loop loop, Receiver receiver) {
+  MessageReader(ServerStream stream, LargeRequests largeRequests, Loop loop, Receiver receiver) {
     this.stream = stream;
-    this.budget = budget;
+    this.largeRequests = largeRequests;
     this.loop = loop;
     this.receiver = receiver;
   }
@@ -169,7 +169,7 @@ final class MessageReader {
     int format = data.readUnsignedByte();
     compressed = format == 1;
     long length = data.readUnsignedInt();
-    if (length > budget.maxMessageBytes()) {
+    if (length > largeRequests.maxMessageBytes()) {
       stop();
       receiver.onOversized(length);
     } else if (format > 1) {
@@ -195,9 +195,9 @@ final class MessageReader {
   }
 
   private void requestShare(int length) {
-    share = budget.request(length, loop, () -> granted(length));
+    share = largeRequests.request(length, loop, () -> granted(length));
     if (share == null) {
-      receiver.onFault(RequestBudget.REFUSAL);
+      receiver.onFault(LargeRequests.REFUSAL);
     } else if (share.granted()) {
       beginBody(length);
     } else {

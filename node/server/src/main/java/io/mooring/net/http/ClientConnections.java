@@ -2,8 +2,8 @@ package io.mooring.net.http;
 
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.OpenFiles;
-import io.mooring.base.Resources;
 import io.mooring.net.http2.ServerConnection;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
@@ -48,17 +48,21 @@ public final class ClientConnections {
   /** Heap that an idle connection takes, and an open call. */
   private static final int CONNECTION_BYTES = 8 << 10;
 
-  private static final int STREAM_BYTES = 6 << 10;
+  static final int STREAM_BYTES = 6 << 10;
 
   private static final String FIRST_REQUEST = "first-request";
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger streams = new AtomicInteger();
+
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
 
   private volatile int maxConnections;
+
+  // Unlimited until the member has its ledger, which is before it listens.
+  private volatile MemoryAccount connectionMemory = new MemoryAccount(Long.MAX_VALUE);
+  private volatile MemoryAccount callMemory = new MemoryAccount(Long.MAX_VALUE);
 
   private volatile boolean listening;
 
@@ -69,28 +73,21 @@ public final class ClientConnections {
    * Settings of client connections. Durations are in nanoseconds.
    *
    * @param maxConnections connections that may be open, 1 or more
-   * @param maxStreams calls that may be open on all connections together
    * @param minPingNs clients may not ping more often; 0 for 5 minutes, as in gRPC
    * @param pingIntervalNs the server pings a client from which nothing has come for this time; 0
    *     for never
    * @param pingTimeoutNs the connection closes if no answer to a ping comes within this time
    */
   public record Settings(
-      int maxConnections, int maxStreams, long minPingNs, long pingIntervalNs, long pingTimeoutNs) {
+      int maxConnections, long minPingNs, long pingIntervalNs, long pingTimeoutNs) {
 
     /** The default limits, and etcd's defaults for pings. */
     public static final Settings DEFAULT =
         new Settings(
             Limits.CONNECTIONS,
-            streamsOfHeap(Resources.PROCESS),
             TimeUnit.SECONDS.toNanos(5),
             TimeUnit.HOURS.toNanos(2),
             TimeUnit.SECONDS.toNanos(20));
-
-    /** Returns how many open calls the heap has room for. */
-    public static int streamsOfHeap(Resources resources) {
-      return resources.countInHeap(Limits.STREAMS_HEAP_PART, STREAM_BYTES);
-    }
   }
 
   /** Why the server has ended or refused a connection. */
@@ -133,19 +130,23 @@ public final class ClientConnections {
   }
 
   /**
-   * Lowers the limit of the settings to what the operating system and the heap permit. Called
-   * before the client ports are bound, when all event loops have their descriptors.
+   * Lowers the limit of the settings to what the operating system permits. Called before the client
+   * ports are bound, when all event loops have their descriptors.
    *
    * @param reservedFiles what parts of the member may open, beyond {@link Limits#RESERVED_FILES}
    */
-  public void limit(Resources resources, long reservedFiles) {
+  public void limitFiles(long reservedFiles) {
     long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
     lowerTo(
         OpenFiles.LIMIT - ownFiles,
         "the limit on open files (ulimit -n), of which the member needs " + ownFiles);
-    lowerTo(
-        resources.countInHeap(Limits.CONNECTIONS_HEAP_PART, CONNECTION_BYTES),
-        "the size of the heap");
+  }
+
+  /** Counts connections and calls in these accounts. Called before the client ports are bound. */
+  public void limitMemory(MemoryAccount ofConnections, MemoryAccount ofCalls) {
+    connectionMemory = ofConnections;
+    callMemory = ofCalls;
+    lowerTo(ofConnections.maxCapacityBytes() / CONNECTION_BYTES, "the size of the heap");
   }
 
   /** Counts and limits the connections to these ports from now on. */
@@ -176,21 +177,17 @@ public final class ClientConnections {
 
   /** Open calls of all clients; a connection may count for some that have just ended. */
   public int streams() {
-    return streams.get();
+    return (int) (callMemory.usedBytes() / STREAM_BYTES);
   }
 
   /** Reserves memory for a call; false when there is none. */
   boolean takeStream() {
-    if (streams.incrementAndGet() > settings.maxStreams()) {
-      streams.decrementAndGet();
-      return false;
-    }
-    return true;
+    return callMemory.tryAcquire(STREAM_BYTES);
   }
 
   /** Returns the memory of calls that have ended. */
   void returnStreams(int count) {
-    streams.addAndGet(-count);
+    callMemory.release((long) count * STREAM_BYTES);
   }
 
   /** Passes on how many connections the server has ended for each reason. */
@@ -208,7 +205,8 @@ public final class ClientConnections {
     if (!ports.contains(portOf(accepted.parent().localAddress()))) {
       return true;
     }
-    if (open.incrementAndGet() > maxConnections) {
+    MemoryAccount memory = connectionMemory;
+    if (open.incrementAndGet() > maxConnections || !memory.tryAcquire(CONNECTION_BYTES)) {
       open.decrementAndGet();
       ended(Reason.TOO_MANY, accepted);
       accepted.unsafe().closeForcibly();
@@ -220,6 +218,7 @@ public final class ClientConnections {
         .addListener(
             closed -> {
               channels.remove(accepted);
+              memory.release(CONNECTION_BYTES);
               open.decrementAndGet();
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());

@@ -1,7 +1,6 @@
 package io.mooring.service.call;
 
 import io.mooring.api.error.WireError;
-import io.mooring.read.ReplyBudget;
 import io.mooring.read.ReplyBuffer;
 
 /**
@@ -44,7 +43,7 @@ public interface ReplyStream {
 
   /** Closes the stream at once, and drops the messages that its client has not taken. */
   default void reset() {
-    fail(ReplyBudget.REFUSAL);
+    fail(ReplyBuffer.REFUSAL);
   }
 
   /** Sets what runs each time a {@link #full} stream can take more messages. */

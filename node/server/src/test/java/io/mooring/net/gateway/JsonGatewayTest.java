@@ -4,6 +4,7 @@ import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryAccount;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.JsonClient.Answer;
@@ -11,6 +12,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,26 @@ class JsonGatewayTest {
     assertThat(answer.status()).isEqualTo(status);
     assertThat(answer.body()).isEqualTo(new JsonObject().put("code", code).put("message", text));
     assertThat(answer.header("Content-Type")).isEqualTo("application/json");
+  }
+
+  @Test
+  @Covers("J4")
+  void unfinishedRequestsCountUntilTheirClientsLeave() throws Exception {
+    MemoryAccount memory = member.wire.gatewayMemory;
+    String large = JsonClient.key("large").put("value", base64("v".repeat(100_000))).encode();
+    try (RawExchange stalled =
+        new RawExchange(member.wire.port(), "/v3/kv/put", "Content-Length: 1000000")) {
+      stalled.send("{\"value\":\"" + "A".repeat(100_000));
+      Awaitility.await().until(() -> memory.usedBytes() > 100_000);
+      long othersBytes = memory.capacityBytes();
+      memory.acquire(othersBytes);
+      Answer refused = client.post("/v3/kv/put", large);
+      Answer small = client.post("/v3/kv/range", JsonClient.key("absent").encode());
+      memory.release(othersBytes);
+      assertError(refused, 429, 8, "etcdserver: too many requests");
+      assertThat(small.status()).isEqualTo(200);
+    }
+    Awaitility.await().until(() -> memory.usedBytes() == 0);
   }
 
   @Test

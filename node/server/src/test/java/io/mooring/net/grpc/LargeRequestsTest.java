@@ -44,8 +44,8 @@ class LargeRequestsTest {
 
   private static final int MAX_WAITING = 60;
 
-  private final RequestBudget budget =
-      new RequestBudget(WireFixture.MAX_MESSAGE_BYTES, 1_000_000, MAX_WAITING);
+  private final LargeRequests budget =
+      WireFixture.largeRequests(WireFixture.MAX_MESSAGE_BYTES, 1_000_000, MAX_WAITING);
   private final AtomicInteger handled = new AtomicInteger();
   private final AtomicInteger mostHandled = new AtomicInteger();
   private final Queue<Promise<ReplyBuffer>> held = new ConcurrentLinkedQueue<>();
@@ -187,7 +187,7 @@ class LargeRequestsTest {
     for (CompletableFuture<Status> call : calls) {
       if (call.isDone()) {
         assertThat(call.get().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-        assertThat(call.get().getDescription()).isEqualTo(RequestBudget.REFUSAL.text());
+        assertThat(call.get().getDescription()).isEqualTo(LargeRequests.REFUSAL.text());
       }
     }
     answerHeld();

@@ -12,7 +12,7 @@ import io.grpc.stub.StreamObserver;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.net.grpc.RequestBudget;
+import io.mooring.base.MemoryAccount;
 import io.mooring.net.http.ClientConnections.Reason;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
@@ -57,8 +57,11 @@ class AbusiveClientsTest {
             1,
             (routes, loop) -> routes.unary(PUT, PutRequest.parser(), (context, put) -> put(put)),
             (router, loop) -> router.route().handler(context -> context.end()),
-            new RequestBudget(WireFixture.MAX_MESSAGE_BYTES, 1 << 20, 10),
-            new ClientConnections.Settings(100, MAX_STREAMS, 0, 0, 0));
+            WireFixture.largeRequests(WireFixture.MAX_MESSAGE_BYTES, 1 << 20, 10),
+            new ClientConnections.Settings(100, 0, 0, 0));
+    wire.connections.limitMemory(
+        new MemoryAccount(1 << 20),
+        new MemoryAccount((long) MAX_STREAMS * ClientConnections.STREAM_BYTES));
   }
 
   @AfterEach

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ClientConnectionsTest {
 
   private final ClientConnections connections =
-      new ClientConnections(new ClientConnections.Settings(2, 0, 0, 0, 0));
+      new ClientConnections(new ClientConnections.Settings(2, 0, 0, 0));
 
   private static boolean isOpenAfter(EmbeddedChannel channel, long seconds) {
     channel.advanceTimeBy(seconds, TimeUnit.SECONDS);

@@ -12,7 +12,6 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
-import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.http.ClientConnections.Reason;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.testing.Link;
@@ -59,7 +58,7 @@ class KeepaliveTest {
                           return request -> watching.countDown();
                         }),
             (router, loop) -> router.route().handler(context -> context.end()),
-            new RequestBudget(1_000, 1_000, 1),
+            WireFixture.largeRequests(1_000, 1_000, 1),
             settings);
   }
 
@@ -101,7 +100,7 @@ class KeepaliveTest {
   void aVanishedClientIsFound() throws Exception {
     start(
         new ClientConnections.Settings(
-            10, 100, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(500)));
+            10, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(500)));
     put(); // this client then rests, and answers the pings
     Link link = new Link();
     TcpProxy proxy = new TcpProxy(wire.port(), link);
@@ -123,7 +122,7 @@ class KeepaliveTest {
   @Tag("long")
   void clientsMayPingAsOftenAsTheSettingsAllow(int minSeconds) throws Exception {
     boolean allowed = minSeconds < 10;
-    start(new ClientConnections.Settings(10, 100, TimeUnit.SECONDS.toNanos(minSeconds), 0, 0));
+    start(new ClientConnections.Settings(10, TimeUnit.SECONDS.toNanos(minSeconds), 0, 0));
     ManagedChannel pinging =
         NettyChannelBuilder.forAddress("127.0.0.1", wire.port())
             .usePlaintext()

@@ -17,7 +17,12 @@ import io.mooring.auth.LoginPool;
 import io.mooring.auth.PasswordHasher;
 import io.mooring.auth.SimpleTokens;
 import io.mooring.backup.StoreScans;
+import io.mooring.base.ChunkPool;
+import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.diagnostics.DebugVariables;
 import io.mooring.diagnostics.ServiceStats;
@@ -29,15 +34,12 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.read.Readers;
-import io.mooring.read.ReplyBudget;
 import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
-import io.mooring.watch.ResponseMemory;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
-import io.mooring.watch.WatcherMemory;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.Router;
@@ -73,8 +75,8 @@ public final class MemberFixture implements AutoCloseable {
   public final DirectConsensus consensus;
   public final FakePeers peers = new FakePeers();
   public final WireFixture wire;
-  public final ReplyBudget budget;
-  public final Readers readers = Readers.of(Resources.PROCESS, READERS);
+  public final MemoryAccount budget;
+  public final Readers readers = new Readers(READERS, new MemoryAccount(64 << 20));
   public final ServiceStats stats = new ServiceStats();
 
   /** The watch hub of each client loop. */
@@ -83,6 +85,7 @@ public final class MemberFixture implements AutoCloseable {
   /** Whether the member's disk has no room for further data. */
   public volatile boolean diskFull;
 
+  private final MemoryLedger ledger = new MemoryLedger(RESOURCES.heapBytes());
   private final ThreadLoop leaseLoop = new ThreadLoop("leases", MemberFixture::fail);
   private final LoginPool logins;
   private final ServiceFactory services;
@@ -96,20 +99,29 @@ public final class MemberFixture implements AutoCloseable {
    * Starts a member with limits.
    *
    * @param quotaBytes the live bytes that the store may hold; 0 for no quota
-   * @param budgetBytes the {@link ReplyBudget}
+   * @param budgetBytes the memory for replies
    */
   public MemberFixture(Path directory, long quotaBytes, long budgetBytes) throws Exception {
     this.consensus = new DirectConsensus(directory);
-    this.budget = new ReplyBudget(budgetBytes);
-    this.logins = LoginPool.of(RESOURCES, MemberFixture::fail);
+    this.budget = new MemoryAccount(budgetBytes);
+    this.logins =
+        LoginPool.of(RESOURCES, ledger.account(MemoryUse.WAITING_LOGINS), MemberFixture::fail);
     SimpleTokens tokens =
-        new SimpleTokens(RESOURCES, consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
+        new SimpleTokens(
+            ledger.account(MemoryUse.TOKENS), consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
     consensus.sendTokensTo(tokens::issued);
     SpaceQuota quota = new SpaceQuota(quotaBytes, false);
     ClusterCapacity capacity =
         new ClusterCapacity(INFO.memberId(), ClusterCapacity.UNLIMITED, consensus::view);
     Admission.Shared admission =
-        new Admission.Shared(INFO.memberId(), consensus, readers, capacity, quota, () -> diskFull);
+        new Admission.Shared(
+            INFO.memberId(),
+            consensus,
+            readers,
+            capacity,
+            quota,
+            ledger.account(MemoryUse.TRANSACTIONS),
+            () -> diskFull);
     this.services =
         new ServiceFactory(
             new ServiceFactory.Settings(
@@ -123,7 +135,12 @@ public final class MemberFixture implements AutoCloseable {
     this.administration =
         new ServiceFactory.Administration(
             new StoreCapacity(quota, () -> 1L << 30, RESOURCES),
-            new StoreScans(RESOURCES, readers, consensus.pins(), directory),
+            new StoreScans(
+                RESOURCES,
+                ledger.account(MemoryUse.STORE_SCANS),
+                readers,
+                consensus.pins(),
+                directory),
             peers,
             peers,
             ReconfigCheck.Rules.DEFAULT,
@@ -150,13 +167,14 @@ public final class MemberFixture implements AutoCloseable {
   private ServiceFactory.Memory memory() {
     return new ServiceFactory.Memory(
         budget,
+        new ChunkPool(Math.min(budget.capacityBytes(), Limits.REPLY_POOL_BYTES)),
         WatchLimits.of(
             RESOURCES,
-            WatcherMemory.ofHeap(RESOURCES),
+            ledger,
             ServiceLimits.DEFAULT.maxRequestBytes(),
             TimeUnit.MINUTES.toNanos(10)),
-        WatchService.Bounds.of(RESOURCES, ELECTION_TIMEOUT_NS),
-        ResponseMemory.ofHeap(RESOURCES));
+        WatchService.Bounds.of(ELECTION_TIMEOUT_NS),
+        ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
   private void routes(GrpcRoutes routes, Loop loop) {

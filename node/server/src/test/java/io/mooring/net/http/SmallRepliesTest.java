@@ -34,7 +34,7 @@ class SmallRepliesTest {
       client.message(large, Http2Bytes.END_STREAM, range);
       client.send();
       // Once the reply exists, the socket's buffers fill up, as this client does not read yet.
-      Awaitility.await().until(() -> member.budget.inFlight() > (long) KEYS * VALUE_BYTES);
+      Awaitility.await().until(() -> member.budget.usedBytes() > (long) KEYS * VALUE_BYTES);
       long revision = member.consensus.view().revision();
       int small = client.open("KV/Put");
       client.message(small, Http2Bytes.END_STREAM, put("k", 1));

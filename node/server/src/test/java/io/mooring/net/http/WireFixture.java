@@ -7,15 +7,16 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.grpc.stub.ClientCalls;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.gateway.JsonGateway;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
-import io.mooring.net.grpc.RequestBudget;
 import io.mooring.net.tls.HandshakeLimit;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
@@ -39,15 +40,22 @@ public final class WireFixture implements AutoCloseable {
 
   private static final long ELECTION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
+  public final MemoryAccount gatewayMemory = new MemoryAccount(32 << 20);
   private final Vertx vertx;
   private final GrpcStats stats = new GrpcStats();
-  private final ClientConnections connections;
+  final ClientConnections connections;
   private final ClientServer server;
   private final ManagedChannel channel;
   private volatile long leaderlessNs;
 
   public WireFixture(BiConsumer<GrpcRoutes, Loop> routesOf) throws Exception {
     this(2, routesOf, (router, loop) -> {});
+  }
+
+  /** Returns a queue that admits messages of so many bytes together, and lets so many wait. */
+  public static LargeRequests largeRequests(int maxMessageBytes, long maxBytes, int maxWaiting) {
+    return new LargeRequests(
+        maxMessageBytes, 1, new MemoryAccount(2 * maxBytes), new MemoryAccount(maxWaiting));
   }
 
   public WireFixture(
@@ -57,7 +65,7 @@ public final class WireFixture implements AutoCloseable {
         loops,
         routesOf,
         pagesOf,
-        new RequestBudget(MAX_MESSAGE_BYTES, 64 << 20, 1_000),
+        largeRequests(MAX_MESSAGE_BYTES, 64 << 20, 1_000),
         ClientConnections.Settings.DEFAULT);
   }
 
@@ -65,7 +73,7 @@ public final class WireFixture implements AutoCloseable {
       int loops,
       BiConsumer<GrpcRoutes, Loop> routesOf,
       BiConsumer<Router, Loop> pagesOf,
-      RequestBudget requests,
+      LargeRequests requests,
       ClientConnections.Settings settings)
       throws Exception {
     connections = new ClientConnections(settings);
@@ -93,7 +101,8 @@ public final class WireFixture implements AutoCloseable {
                       new HttpRouter(
                           vertx,
                           router -> {
-                            new JsonGateway(handler.calls(), () -> false).addTo(router);
+                            new JsonGateway(handler.calls(), gatewayMemory, () -> false)
+                                .addTo(router);
                             pagesOf.accept(router, loop);
                           }));
                 })

@@ -53,13 +53,13 @@ enum PlantedBug {
       "return member.leaderlessNs() >= LEADERLESS_NS;",
       "return false;"),
 
-  /** Each large request counts as the only one, which may exceed the budget. */
-  G7_EVERY_REQUEST_IS_ALONE(
-      "registry.web.MemoryBudgetTest#largeRequestsLeaveMemoryForSmallOnes",
+  /** A large request is counted, but never refused. */
+  G7_LARGE_REQUESTS_ALWAYS_FIT(
+      "registry.web.HttpMemoryTest#largeRequestsLeaveMemoryForSmallOnes",
       "Assertion",
-      "registry.web.MemoryBudget",
-      "addedLargeBytes.get() + large.maxBytes / 8;",
-      "Long.MAX_VALUE;"),
+      "registry.web.HttpMemory",
+      "} else if (large.tryAcquire(bytes)) {",
+      "} else if (large.acquire(bytes) > 0) {"),
 
   /** The sweep keeps marking the control key of an instance that has gone, and never deletes it. */
   G8_ORPHANED_DRAINS_STAY(

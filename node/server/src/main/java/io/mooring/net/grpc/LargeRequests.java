@@ -2,19 +2,15 @@ package io.mooring.net.grpc;
 
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
-import io.mooring.base.Check;
-import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the bytes of request messages that a member receives and handles at the same time, so that
- * many large writes at once do not fill the heap.
+ * Lets large request messages wait for memory, so that many large writes at once are neither
+ * refused nor fill the heap.
  *
  * <p>A message that comes in one HTTP/2 frame, of up to 16 KiB, is free. A larger one needs a share
  * of its size. Without a share it waits: its client may send what fits into the flow-control window
@@ -23,38 +19,34 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One for all client loops of a member. Any thread.
  */
-public final class RequestBudget {
+public final class LargeRequests {
 
   /** Refuses a call because too many others wait for a share. Nothing of it was carried out. */
   public static final WireError REFUSAL = MooringError.TOO_MANY_LARGE_REQUESTS.error();
 
+  /** A message is held as it was received, and as it is parsed. */
+  private static final int COPIES = 2;
+
   private final int maxMessageBytes;
-  private final long maxBytes;
-  private final int maxWaiting;
-  private final AtomicLong usedBytes = new AtomicLong();
-  private final AtomicInteger waitingCount = new AtomicInteger();
+  private final int windowBytes;
+  private final MemoryAccount memory;
+  private final MemoryAccount waitingMemory;
   private final Queue<Share> waiting = new ConcurrentLinkedQueue<>();
 
   /**
-   * Creates a budget.
+   * Creates an empty queue.
    *
    * @param maxMessageBytes size of a message, after decompression
-   * @param maxBytes size of all messages that have a share; a single one may be larger
-   * @param maxWaiting messages that may wait for a share
+   * @param windowBytes what a client may send of a message that waits
+   * @param memory counts the messages that have a share; a single one always gets it
+   * @param waitingMemory counts the windows of those that wait
    */
-  public RequestBudget(int maxMessageBytes, long maxBytes, int maxWaiting) {
+  public LargeRequests(
+      int maxMessageBytes, int windowBytes, MemoryAccount memory, MemoryAccount waitingMemory) {
     this.maxMessageBytes = maxMessageBytes;
-    this.maxBytes = maxBytes;
-    this.maxWaiting = maxWaiting;
-  }
-
-  /** Creates the budget of a member, which depends on its heap. */
-  public static RequestBudget ofHeap(Resources resources, int maxMessageBytes) {
-    return new RequestBudget(
-        maxMessageBytes,
-        resources.smaller(Limits.LARGE_REQUEST_BYTES, Limits.LARGE_REQUEST_BYTES_HEAP_PART),
-        resources.countInHeap(
-            Limits.WAITING_REQUEST_BYTES_HEAP_PART, resources.streamWindowBytes()));
+    this.windowBytes = windowBytes;
+    this.memory = memory;
+    this.waitingMemory = waitingMemory;
   }
 
   /** The size of the largest message, after decompression. */
@@ -64,12 +56,12 @@ public final class RequestBudget {
 
   /** Bytes of messages that have a share, for metrics. */
   public long usedBytes() {
-    return usedBytes.get();
+    return memory.usedBytes() / COPIES;
   }
 
   /** Messages that wait for a share, for metrics. */
   public int waiting() {
-    return waitingCount.get();
+    return (int) (waitingMemory.usedBytes() / windowBytes);
   }
 
   /**
@@ -85,8 +77,7 @@ public final class RequestBudget {
       share.granted = true;
       return share;
     }
-    if (waitingCount.incrementAndGet() > maxWaiting) {
-      waitingCount.decrementAndGet();
+    if (!waitingMemory.tryAcquire(windowBytes)) {
       return null;
     }
     waiting.add(share);
@@ -96,19 +87,11 @@ public final class RequestBudget {
   }
 
   private boolean tryTake(int bytes) {
-    long before;
-    do {
-      before = usedBytes.get();
-      if (before > 0 && before + bytes > maxBytes) {
-        return false;
-      }
-    } while (!usedBytes.compareAndSet(before, before + bytes));
-    return true;
+    return memory.tryAcquireOrFirst((long) COPIES * bytes);
   }
 
   private void giveBack(int bytes) {
-    long left = usedBytes.addAndGet(-bytes);
-    Check.that(left >= 0, "request budget released twice", left);
+    memory.release((long) COPIES * bytes);
     grantWaiting();
   }
 
@@ -118,15 +101,15 @@ public final class RequestBudget {
         return; // the next return of bytes calls this method again
       }
       if (waiting.remove(next)) {
-        waitingCount.decrementAndGet();
+        waitingMemory.release(windowBytes);
         next.loop.execute(next::grant);
       } else {
-        usedBytes.addAndGet(-next.bytes); // another thread has removed it
+        memory.release((long) COPIES * next.bytes); // another thread has removed it
       }
     }
   }
 
-  /** A message's part of the budget. Confined to the loop of its call. */
+  /** A message's memory. Confined to the loop of its call. */
   final class Share {
 
     private final int bytes;
@@ -161,7 +144,7 @@ public final class RequestBudget {
       if (granted) {
         giveBack(bytes);
       } else if (waiting.remove(this)) {
-        waitingCount.decrementAndGet();
+        waitingMemory.release(windowBytes);
         grantWaiting(); // a smaller message may fit now
       }
       // Otherwise grant() is on its way, and returns the bytes.

@@ -4,37 +4,52 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Of 16 MiB, small requests have 2, large ones 6, and the cache 8. */
+/** Small requests may have 2 MiB, large ones 6, waiting ones 4, and the cache 8. */
 @Covers("G7")
-class MemoryBudgetTest {
+class HttpMemoryTest {
 
   private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;
 
-  private final MemoryBudget budget = new MemoryBudget(16 * MIB);
+  private final HttpMemory budget =
+      new HttpMemory(
+          new MemoryLedger(
+              1L << 30,
+              Map.of(
+                  MemoryUse.SMALL_HTTP,
+                  2L * MIB,
+                  MemoryUse.LARGE_HTTP,
+                  6L * MIB,
+                  MemoryUse.WAITING_QUERIES,
+                  4L * MIB,
+                  MemoryUse.HTTP_CACHE,
+                  8L * MIB)));
 
   @Test
   void largeRequestsLeaveMemoryForSmallOnes() {
-    MemoryBudget.Account large = budget.open();
+    HttpMemory.Reservation large = budget.open();
     assertThat(large.tryReserve(6 * MIB)).isTrue();
     assertThat(budget.open().tryReserve(MIB)).isFalse();
     assertThat(budget.refusals()).isEqualTo(1);
 
-    List<MemoryBudget.Account> small = Stream.generate(budget::open).limit(32).toList();
+    List<HttpMemory.Reservation> small = Stream.generate(budget::open).limit(32).toList();
     assertThat(small).allMatch(account -> account.tryReserve(64 * KIB));
     assertThat(budget.open().tryReserve(64 * KIB)).isFalse();
     assertThat(budget.open().tryReserve(KIB)).as("a heartbeat").isTrue();
 
     large.close();
     large.close();
-    small.forEach(MemoryBudget.Account::close);
+    small.forEach(HttpMemory.Reservation::close);
     assertThat(large.tryReserve(MIB)).as("after its end").isFalse();
     assertThat(budget.requestBytes()).isZero();
   }
@@ -42,27 +57,52 @@ class MemoryBudgetTest {
   @Test
   void aReplyCountsOnceUntilItsLastReaderHasIt() {
     byte[] list = new byte[4 * MIB];
-    List<MemoryBudget.Account> readers = Stream.generate(budget::open).limit(1_000).toList();
+    List<HttpMemory.Reservation> readers = Stream.generate(budget::open).limit(1_000).toList();
     assertThat(readers).allMatch(reader -> reader.tryRetain(List.of(list, list)));
     assertThat(budget.open().tryRetain(List.of(list.clone()))).isFalse();
-    readers.subList(0, 999).forEach(MemoryBudget.Account::close);
+    readers.subList(0, 999).forEach(HttpMemory.Reservation::close);
     assertThat(budget.requestBytes()).isBetween(4L * MIB, 4L * MIB + KIB);
     readers.get(999).close();
     assertThat(budget.requestBytes()).isZero();
   }
 
   @Test
-  void aListThatIsLargerThanItsPoolIsServedAlone() {
-    assertThat(budget.open().tryRetain(List.of(new byte[7 * MIB]))).isTrue();
-    assertThat(budget.open().tryRetain(List.of(new byte[MIB]))).isFalse();
-    assertThat(budget.open().couldHold(17 * MIB)).isFalse();
+  void aRequestThatCanNeverFitIsToldApart() {
+    assertThat(budget.open().couldHold(6 * MIB)).isTrue();
+    assertThat(budget.open().couldHold(7 * MIB)).isFalse();
+  }
+
+  @Test
+  @Covers("G9")
+  void theWaitingQueriesOfANamespaceLeaveMemoryForOtherQueriesAndForLists() {
+    List<HttpMemory.Reservation> blue = Stream.generate(budget::open).limit(100).toList();
+    long waiting =
+        blue.stream().filter(query -> query.tryWait("blue", List.of(new byte[100 * KIB]))).count();
+    assertThat(waiting).as("three quarters").isEqualTo(30);
+
+    HttpMemory.Reservation shop = budget.open();
+    HttpMemory.Reservation list = budget.open();
+    assertThat(shop.tryWait("shop", List.of(new byte[500 * KIB]))).isTrue();
+    assertThat(list.tryRetain(List.of(new byte[5 * MIB]))).isTrue();
+
+    Stream.concat(blue.stream(), Stream.of(shop, list)).forEach(HttpMemory.Reservation::close);
+    assertThat(budget.requestBytes()).isZero();
+  }
+
+  @Test
+  void whatAQueryHasReservedCountsForItsNamespaceWhileItWaits() {
+    HttpMemory.Reservation filtered = budget.open();
+    assertThat(filtered.tryReserve(2 * MIB)).isTrue();
+    assertThat(filtered.tryWait("blue", List.of())).isTrue();
+    assertThat(budget.open().tryWait("blue", List.of(new byte[MIB]))).isFalse();
+    assertThat(budget.open().tryReserve(6 * MIB)).isTrue();
   }
 
   @Test
   void aRequestThatIsClosedWhileAnotherThreadAddsToItLeavesNothing() {
     List<byte[]> shared = List.of(new byte[KIB], new byte[KIB]);
     for (int i = 0; i < 200; i++) {
-      MemoryBudget.Account account = budget.open();
+      HttpMemory.Reservation account = budget.open();
       CompletableFuture<Boolean> reader =
           CompletableFuture.supplyAsync(() -> account.tryRetain(shared) && account.tryReserve(MIB));
       account.tryRetain(shared);
