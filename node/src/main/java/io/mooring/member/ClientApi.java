@@ -222,6 +222,7 @@ final class ClientApi {
       new JsonGateway(
               grpc.calls(),
               core.ledger().account(MemoryUse.GATEWAY_REQUESTS),
+              core.ledger().account(MemoryUse.WATCHERS),
               () -> consensus.view().auth().enabled())
           .addTo(router);
     }

@@ -2,9 +2,9 @@ package io.mooring.base;
 
 /**
  * The limits that a client or an operator can reach, each with its reason and its effect. Those of
- * a single route, field or dialect stand beside it, and the accounts of memory in {@link MemoryUse}. Each constant ends with its unit. {@code
- * HEAP_PART} is a divisor of the heap; where a limit has both a size and a part, the smaller one
- * holds.
+ * a single route, field or dialect stand beside it, and the accounts of memory in {@link
+ * MemoryUse}. Each constant ends with its unit. {@code HEAP_PART} is a divisor of the heap; where a
+ * limit has both a size and a part, the smaller one holds.
  *
  * <p>docs/limits.md shows the same table to operators, with flags and metrics. A test compares the
  * two.
