@@ -167,7 +167,9 @@ class StatefulSetIT {
 
   /** Runs a line of kubectl to its end, while the kubelet works. */
   private ServerProcess finish(String line) {
-    List<String> words = List.of(line.replace(" conf/", " " + CONF + "/").split(" "));
+    // kubectl may wait for ever for a deletion if the controller makes an object of the same name.
+    String whole = line.startsWith("kubectl delete ") ? line + " --wait=false" : line;
+    List<String> words = List.of(whole.replace(" conf/", " " + CONF + "/").split(" "));
     AtomicReference<ServerProcess> command = new AtomicReference<>();
     until(
         () -> {
