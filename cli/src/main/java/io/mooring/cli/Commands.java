@@ -41,7 +41,8 @@ import picocli.CommandLine;
     description = {
       "A strongly consistent, replicated key-value store with etcd's v3 API, built for service"
           + " registries. Vert.x event loops run the protocol, Raft and lease expiry. The storage"
-          + " engine is LMDB, RocksDB or memory: --storage-engine chooses it, and bench compares them.",
+          + " engine is LMDB, RocksDB or memory: --storage-engine chooses it, and bench compares"
+          + " them.",
       "",
       "Without a command, or with start, this starts one member."
     },

@@ -15,8 +15,8 @@ import picocli.CommandLine.Mixin;
       "Runs a cluster inside one process, with a service registry in use.",
       "",
       "Without --storage-engine, each member has another engine, as far as this platform has them."
-          + " The services come and go, a checked database fails now and then, and jobs share a lock."
-          + " Clients connect to 2379, 22379, 32379 ..."
+          + " The services come and go, a checked database fails now and then, and jobs share a"
+          + " lock. Clients connect to 2379, 22379, 32379 ..."
           + " Ctrl-C ends it and deletes its data."
     })
 public final class DemoCommand implements Command {

@@ -59,14 +59,19 @@ class MemoryLedgerTest {
 
   @Test
   void accountsThatBorrowAtTheSameTimeDoNotOverdrawThePool() {
-    BORROWERS.parallelStream()
-        .map(ledger::account)
-        .forEach(
-            account -> {
-              for (int i = 0; i < 2_000; i++) {
-                account.tryAcquire(10_000);
-              }
-            });
+    List<CompletableFuture<Void>> borrowing =
+        BORROWERS.stream()
+            .map(ledger::account)
+            .map(
+                account ->
+                    CompletableFuture.runAsync(
+                        () -> {
+                          for (int i = 0; i < 2_000; i++) {
+                            account.tryAcquire(10_000);
+                          }
+                        }))
+            .toList();
+    borrowing.forEach(CompletableFuture::join);
     assertThat(usedBytes(ledger)).isLessThanOrEqualTo(ledger.totalBytes());
   }
 

@@ -105,7 +105,8 @@ public final class FlagCatalogue {
         "storage-engine",
         Kind.TEXT,
         "lmdb",
-        "lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is converted");
+        "lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is"
+            + " converted");
     honoured(
         "engine-option",
         Kind.PAIRS,

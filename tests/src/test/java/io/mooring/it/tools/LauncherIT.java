@@ -71,7 +71,7 @@ class LauncherIT {
         .anyMatch(line -> line.contains(" io.mooring.server.Main "))
         .noneMatch(line -> line.contains(" picocli."))
         .noneMatch(line -> line.contains(" io.vertx.ext.auth.jwt."))
-        .noneMatch(line -> line.contains(" io.vertx.ext.auth.impl.jose."));
+        .noneMatch(line -> line.contains(".jose."));
   }
 
   @ParameterizedTest
