@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.admission.DiskSpace;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.snapshot.StandbySpace;
 import java.io.IOException;
@@ -18,8 +19,11 @@ final class ConversionCapacity {
   /** A disk engine has a key in its history and in its index; one on the heap keeps two files. */
   private static final int DISK_FACTOR = 2;
 
-  /** What objects and trees add to a record of the transfer format. */
-  private static final int RECORD_HEAP_BYTES = 96;
+  /** What the transfer format adds to the key and the value of a version. */
+  private static final int VERSION_STREAM_BYTES = 45;
+
+  /** What objects and trees add to them. */
+  private static final int VERSION_HEAP_BYTES = 144;
 
   private static final long MEBIBYTE = 1L << 20;
 
@@ -48,14 +52,25 @@ final class ConversionCapacity {
             () -> disk.get().knownFreeBytes(), () -> oldStoreBytes, () -> disk.get().marginBytes());
   }
 
-  /** Checks a store by the size of its stream in the transfer format. */
-  void admit(long streamBytes, long records) throws IOException {
-    long storeHeapBytes = streamBytes + records * RECORD_HEAP_BYTES;
+  /** Estimates the size of a store in the transfer format. */
+  static long streamBytes(EngineState store) {
+    return store.logicalBytes() + leastVersions(store) * VERSION_STREAM_BYTES;
+  }
+
+  /** Each key has a version, and so has each revision that is not compacted. */
+  private static long leastVersions(EngineState store) {
+    return Math.max(store.keyCount(), store.revision() - Math.max(1, store.compactRevision()));
+  }
+
+  /** Checks a store before anything is written. */
+  void admit(EngineState store) throws IOException {
+    long storeHeapBytes = store.logicalBytes() + leastVersions(store) * VERSION_HEAP_BYTES;
     if (exceedsQuota(storeHeapBytes, heapBytes)) {
       throw heapTooSmall(storeHeapBytes);
     }
-    if (space.usableBytes() < DISK_FACTOR * streamBytes) {
-      throw diskTooFull(DISK_FACTOR * streamBytes, 0);
+    long storeDiskBytes = DISK_FACTOR * streamBytes(store);
+    if (space.usableBytes() < storeDiskBytes) {
+      throw diskTooFull(storeDiskBytes, 0);
     }
   }
 

@@ -4,6 +4,7 @@ import io.mooring.admission.DiskSpace;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
@@ -30,8 +31,9 @@ import org.slf4j.LoggerFactory;
  * the applied index of the old one, and the start replays the rest as usual.
  *
  * <ol>
- *   <li>Read the old store, for its hash and size. Refuse if disk or heap do not suffice.
- *   <li>Copy it into the next engine generation, sync that, and close both.
+ *   <li>Refuse if disk or heap do not suffice.
+ *   <li>Copy the old store into the next engine generation, and hash it on the way. Sync the copy,
+ *       and close both.
  *   <li>Open the new store from its files, and compare its hash.
  *   <li>Switch the directory to it, in one atomic step ({@link DataDirectory#switchEngine}).
  *   <li>Delete the old store.
@@ -52,12 +54,11 @@ final class EngineConversion {
   private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(5));
   private volatile String step = "opening the old store";
 
-  /**
-   * What a store holds, as a stream of the transfer format. Equal in all engines.
-   *
-   * @param hash SHA-256 of the position, the small tables and all versions that can be read
-   */
-  private record Content(String hash, long records, long bytes) {}
+  /** Takes the chunks of a stream. */
+  private interface Receiver {
+    /** The share, up to 1, says how much of the stream has come with this chunk. */
+    void accept(byte[] chunk, double share) throws IOException;
+  }
 
   EngineConversion(String from, ConfiguredEngine target, Host host) {
     this.from = from;
@@ -85,23 +86,23 @@ final class EngineConversion {
     Path oldFiles = generations.live();
     Path newFiles = null;
     MvccEngine converted = null;
-    Content content;
+    String hash;
     try {
+      EngineState state = old.state();
+      long storeBytes = ConversionCapacity.streamBytes(state);
       try (old) {
         ConversionCapacity capacity = capacity(directory);
-        begin("reading the old store");
-        content = read(old);
-        capacity.admit(content.bytes, content.records);
-        begin("copying %d keys".formatted(old.state().keyCount()));
+        capacity.admit(state);
+        begin("copying %d keys".formatted(state.keyCount()));
         newFiles = generations.prepareNext();
-        copy(old, newFiles, content.bytes, capacity);
+        hash = copy(old, newFiles, storeBytes, capacity);
       }
       begin("verifying the new store");
-      converted = open(newFiles, listener, pins, content.bytes);
-      String hash = read(converted).hash;
-      if (!hash.equals(content.hash)) {
+      converted = open(newFiles, listener, pins, storeBytes);
+      String newHash = read(converted, storeBytes, (chunk, share) -> {});
+      if (!newHash.equals(hash)) {
         throw new IOException(
-            "the new store has the hash %s instead of %s".formatted(hash, content.hash));
+            "the new store has the hash %s instead of %s".formatted(newHash, hash));
       }
     } catch (IOException | RuntimeException e) {
       close(converted);
@@ -122,7 +123,7 @@ final class EngineConversion {
         from,
         to(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
-        content.hash);
+        hash);
     return converted;
   }
 
@@ -135,35 +136,21 @@ final class EngineConversion {
         directory.engines().liveBytes());
   }
 
-  private Content read(MvccEngine engine) throws IOException {
-    String reading = step;
-    try (Snapshot snapshot = engine.snapshot()) {
-      TransferWriter stream = new TransferWriter(snapshot, CHUNK_BYTES);
-      long bytes = 0;
-      for (byte[] chunk = stream.nextChunk(); chunk != null; chunk = stream.nextChunk()) {
-        bytes += chunk.length;
-        advance(reading + ", " + (bytes >> 20) + " MiB so far");
-      }
-      return new Content(HexFormat.of().formatHex(stream.contentDigest()), stream.records(), bytes);
-    }
-  }
-
-  private void copy(MvccEngine old, Path files, long totalBytes, ConversionCapacity capacity)
+  /** Copies a store into an empty directory, durably, and returns its hash. */
+  private String copy(MvccEngine old, Path files, long storeBytes, ConversionCapacity capacity)
       throws IOException {
-    String copying = step;
     AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
-    try (MvccEngine loading = open(files, failure::set, new PinRegistry(), totalBytes);
-        TransferReader loader = TransferReader.into(loading);
-        Snapshot snapshot = old.snapshot()) {
-      TransferWriter stream = TransferWriter.ofFile(snapshot, CHUNK_BYTES);
-      long bytes = 0;
-      for (byte[] chunk = stream.nextChunk(); chunk != null; chunk = stream.nextChunk()) {
-        loader.accept(chunk);
-        bytes += chunk.length;
-        double share = Math.min(1, (double) bytes / totalBytes);
-        capacity.check(loading, share, false);
-        advance(copying + ", " + (int) (100 * share) + " %");
-      }
+    String hash;
+    try (MvccEngine loading = open(files, failure::set, new PinRegistry(), storeBytes);
+        TransferReader loader = TransferReader.into(loading)) {
+      hash =
+          read(
+              old,
+              storeBytes,
+              (chunk, share) -> {
+                loader.accept(chunk);
+                capacity.check(loading, share, false);
+              });
       long appliedIndex = loader.finish().appliedIndex();
       Check.that(loading.sync() == appliedIndex, "a converted store is not durable (R24)");
       capacity.check(loading, 1, true);
@@ -171,6 +158,26 @@ final class EngineConversion {
     EngineException failed = failure.get();
     if (failed != null) {
       throw failed;
+    }
+    return hash;
+  }
+
+  /**
+   * Reads a store in the transfer format, and returns its hash: SHA-256 of the position, the small
+   * tables and all versions that can be read. Equal content has the same hash in all engines.
+   */
+  private String read(MvccEngine engine, long storeBytes, Receiver receiver) throws IOException {
+    String reading = step;
+    try (Snapshot snapshot = engine.snapshot()) {
+      TransferWriter stream = new TransferWriter(snapshot, CHUNK_BYTES);
+      long bytes = 0;
+      for (byte[] chunk = stream.nextChunk(); chunk != null; chunk = stream.nextChunk()) {
+        bytes += chunk.length;
+        double share = (double) bytes / Math.max(bytes, storeBytes);
+        receiver.accept(chunk, share);
+        advance(reading + ", " + (int) (100 * share) + " %");
+      }
+      return HexFormat.of().formatHex(stream.contentDigest());
     }
   }
 

@@ -55,10 +55,6 @@ public final class ChunkEncoder {
     return frame(buffer);
   }
 
-  long records() {
-    return records;
-  }
-
   /** Returns the SHA-256 of the content, after the {@link #end} of a stream with a digest. */
   public byte[] contentDigest() {
     byte[] known = contentDigest;

@@ -69,11 +69,6 @@ public final class TransferWriter {
     return null;
   }
 
-  /** Returns the number of records in the chunks so far. */
-  public long records() {
-    return encoder.records();
-  }
-
   /** Returns the SHA-256 of the content, after the last chunk of a stream with a digest. */
   public byte[] contentDigest() {
     return encoder.contentDigest();
