@@ -67,6 +67,9 @@ class MemoryFitsIT {
   private static final int INSTANCES = 1_200;
   private static final int LARGE_VALUES = 8;
 
+  /** The leader keeps three watchers of its own, for Consul's sessions and its KV. */
+  private static final int OWN_WATCHERS_BYTES = 3 * 500;
+
   /** The accounts that the clients fill. */
   private static final List<MemoryUse> ABUSED =
       List.of(
@@ -357,7 +360,11 @@ class MemoryFitsIT {
               assertThat(ABUSED)
                   .filteredOn(use -> metric(metrics, "refusals_total", use) > 0)
                   .hasSizeGreaterThanOrEqualTo(3);
-              assertThat(ABUSED).allMatch(use -> metric(metrics, "used_bytes", use) == 0);
+              for (MemoryUse use : ABUSED) {
+                assertThat(metric(metrics, "used_bytes", use))
+                    .as(use.label())
+                    .isLessThanOrEqualTo(use == MemoryUse.WATCHERS ? OWN_WATCHERS_BYTES : 0);
+              }
               assertThat(new JsonClient(member.consul).get("/v1/health/service/s1").statusCode())
                   .isEqualTo(200);
             });
