@@ -125,7 +125,7 @@ final class RegistryParts {
         core.outages(),
         new Dependents(Dialect.formats()),
         readers,
-        () -> core.apply().view().engine().snapshot());
+        () -> core.apply().view().engine());
   }
 
   /**

@@ -71,6 +71,8 @@ final class ClassRules {
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .admission .watch .snapshot"
                   + " .backup .catalogue.Reload .member.. .sim.. .bench.engine"
+                  // The first runs on reader threads, the second before a member starts.
+                  + " .catalogue.Dependents .raft.LogPreview"
                   // They read through ReadableKeys, which exists on reader threads only.
                   + " .console.ReadableKeys .console.KeyTree .console.KeySearch .console.KeyHistory"
                   + " .console.LeasedKeys .console.LockQueues"),

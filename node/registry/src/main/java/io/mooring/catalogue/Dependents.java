@@ -3,6 +3,7 @@ package io.mooring.catalogue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
@@ -91,8 +92,11 @@ public final class Dependents {
   }
 
   /** Returns the kind of a probe of an instance or a node. On a reader thread. */
-  public Kind kindOfProbe(CatalogueView view, Snapshot store, InstanceName owner, String checkId) {
-    return hasSession(view, store, owner, checkId) ? Kind.LOCK : Kind.PROBE;
+  public Kind kindOfProbe(
+      CatalogueView view, MvccEngine engine, InstanceName owner, String checkId) {
+    try (Snapshot store = engine.snapshot()) {
+      return hasSession(view, store, owner, checkId) ? Kind.LOCK : Kind.PROBE;
+    }
   }
 
   private boolean hasSession(

@@ -1,7 +1,6 @@
 package io.mooring.health;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.storage.Snapshot;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueCursor;
@@ -255,11 +254,10 @@ final class HealthChecker implements LeaderTask.Duty {
   private Future<HoldPolicy.Kind> kindOf(CheckTask task) {
     String checkId = task.check.id();
     Supplier<HoldPolicy.Kind> read =
-        () -> {
-          try (Snapshot store = holds.store().get()) {
-            return holds.dependents().kindOfProbe(catalogue.view(), store, task.instance, checkId);
-          }
-        };
+        () ->
+            holds
+                .dependents()
+                .kindOfProbe(catalogue.view(), holds.engine().get(), task.instance, checkId);
     return holds.readers().submit(loop, read, EtcdError.TOO_MANY_REQUESTS);
   }
 

@@ -3,7 +3,7 @@ package io.mooring.health;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
-import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.base.Dangers;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
@@ -58,14 +58,14 @@ public final class RegistryVerticle extends VerticleBase {
    * What it needs to hold probes.
    *
    * @param prefixes those of the expiry guard; without any, no probe is held
-   * @param store opens a snapshot, on a thread of the readers
+   * @param engine returns the live one, which only the readers read
    */
   public record Holds(
       List<GuardedPrefix> prefixes,
       Outages outages,
       Dependents dependents,
       ReaderPool readers,
-      Supplier<Snapshot> store) {}
+      Supplier<MvccEngine> engine) {}
 
   private record Started(
       Loop loop,
