@@ -3,6 +3,7 @@ package io.mooring.raft;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.MembershipChange;
@@ -58,7 +59,7 @@ final class ProposalQueue {
   private final ReplyBatch replies;
 
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
-  private long heldBytes;
+  private final MemoryAccount heldMemory;
 
   /** Held changes of members; the core takes them one at a time. */
   private final ArrayDeque<Proposal> heldChanges = new ArrayDeque<>();
@@ -71,7 +72,7 @@ final class ProposalQueue {
   /** Whether the leader has refused held writes for now, so that they wait for {@link #retry}. */
   private boolean paused;
 
-  /** The same for held changes of members. */
+  /** Whether the leader has refused held changes of members for now. */
   private boolean changesPaused;
 
   /** Term of the last committed entry that this queue has seen. */
@@ -90,8 +91,9 @@ final class ProposalQueue {
   /** A write that apply will answer, unless its deadline passes first. */
   private record Applying(long index, Waiting waiting) {}
 
-  ProposalQueue(DriverConfig config, ReplyBatch replies) {
+  ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
+    this.heldMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
     // Begins at random, so that a late refusal for a former process of this member matches nothing.
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
@@ -100,24 +102,28 @@ final class ProposalQueue {
   /** Adds the writes of a turn; those above a bound are refused. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
-      if (hasRoom(proposal)) {
+      if (tryAcquire(proposal)) {
         (proposal.change() == null ? held : heldChanges).add(proposal);
-        heldBytes += proposal.entry().length;
       } else {
         refuse(proposal, EtcdError.TOO_MANY_REQUESTS.exception());
       }
     }
   }
 
-  private boolean hasRoom(Proposal proposal) {
-    boolean fits = heldBytes + proposal.entry().length <= config.maxWaitingBytes();
-    return held.size() + heldChanges.size() + inLog.size() < config.maxWaiting()
-        && (fits || proposal.privileged());
+  private boolean tryAcquire(Proposal proposal) {
+    if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
+      return false;
+    }
+    if (proposal.privileged()) {
+      heldMemory.acquire(proposal.entry().length);
+      return true;
+    }
+    return heldMemory.tryAcquireOrFirst(proposal.entry().length);
   }
 
   private Proposal removeFirst(ArrayDeque<Proposal> from) {
     Proposal first = from.remove();
-    heldBytes -= first.entry().length;
+    heldMemory.release(first.entry().length);
     return first;
   }
 
@@ -295,7 +301,7 @@ final class ProposalQueue {
     if (found != null) {
       Proposal proposal = found.proposal;
       inLogBytes -= proposal.entry().length;
-      heldBytes += proposal.entry().length;
+      heldMemory.acquire(proposal.entry().length);
       (proposal.change() == null ? held : heldChanges).addFirst(proposal.copy());
     }
   }
@@ -380,7 +386,7 @@ final class ProposalQueue {
       }
       refuse(proposal, EtcdError.REQUEST_CANCELED.exception());
     }
-    heldBytes -= proposal.entry().length;
+    heldMemory.release(proposal.entry().length);
     return true;
   }
 
@@ -405,7 +411,7 @@ final class ProposalQueue {
     applying.forEach(entry -> stop(entry.waiting));
     held.clear();
     heldChanges.clear();
-    heldBytes = 0;
+    heldMemory.release(heldMemory.usedBytes());
     inLog.clear();
     inLogBytes = 0;
     applying.clear();

@@ -162,7 +162,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.membership = new MembershipSync(recovery.joining());
     this.status =
         new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
-    this.proposals = new ProposalQueue(config, replies);
+    this.proposals = new ProposalQueue(config, inboxMemory, replies);
     this.reads = new ReadQueue(config, replies, status.meter());
     this.leadershipTransfers = new LeadershipTransfers(replies);
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);

@@ -318,6 +318,20 @@ class RaftDriverTest {
 
   @Test
   @Covers("R28")
+  void writesThatWaitForALeaderCountInTheLedger() {
+    h.start();
+    h.logLoop.kill();
+    for (int i = 0; i < 100; i++) {
+      h.put("x".repeat(1_500));
+      h.scheduler.runReady();
+    }
+    assertThat(h.memory.usedBytes()).isGreaterThan(100_000);
+    h.scheduler.advance(8 * RaftFixture.SECOND_NS);
+    assertThat(h.memory.usedBytes()).isZero();
+  }
+
+  @Test
+  @Covers("R28")
   void boundsTheWritesThatWaitForTheirCommit() {
     bounds(10, 1 << 20);
     h.serve();

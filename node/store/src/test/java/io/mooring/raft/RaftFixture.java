@@ -36,6 +36,7 @@ final class RaftFixture {
   static final long SECOND_NS = 1_000_000_000;
 
   final SimScheduler scheduler;
+  final MemoryAccount memory = new MemoryAccount(64 << 20);
   final SplittableRandom random;
   final SimLoop client;
   SimFileStore store;
@@ -92,7 +93,7 @@ final class RaftFixture {
     driver =
         new RaftDriver(
             config,
-            new MemoryAccount(64 << 20),
+            memory,
             raftLoop,
             new Recovery(new LogWriter(raftLoop, logLoop, log), machine.view(), members),
             sent::addAll,
