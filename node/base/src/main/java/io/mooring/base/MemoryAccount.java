@@ -189,7 +189,7 @@ public final class MemoryAccount {
     return refusals.get();
   }
 
-  /** Returns a number that rises whenever somebody lacks memory that this account holds. */
+  /** Returns a number that rises whenever a request lacks memory that this account holds. */
   public long shortages() {
     return shortages.get();
   }

@@ -28,7 +28,7 @@ public final class MemoryLedger {
   /** Only {@link Kind#ESSENTIAL} accounts get this last part of the pool. */
   private static final int ESSENTIAL_POOL_PART = 16;
 
-  /** Settings that set aside too much still leave a pool, or the member could serve nobody. */
+  /** Settings that set aside too much still leave a pool, or the member could serve no client. */
   private static final int MIN_POOL_HEAP_PART = 32;
 
   /** An account that is set aside, and lends what it does not use. */

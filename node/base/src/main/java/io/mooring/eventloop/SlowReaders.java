@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rule for clients that do not read what a member holds for them, in all APIs: a client that
  * has taken neither all of it nor a further MiB for {@link Limits#SLOW_READER_SECONDS} is closed,
- * once somebody lacks that memory.
+ * once another request lacks that memory.
  *
  * <p>Confined to its loop.
  */
@@ -20,7 +20,7 @@ public final class SlowReaders {
   /** What a reader must take to count as making progress. */
   public static final int PROGRESS_BYTES = 1 << 20;
 
-  /** For a reader that may rest as long as nobody needs its memory. */
+  /** For a reader that may rest as long as no request needs its memory. */
   public static final long NO_TIMEOUT = Long.MAX_VALUE;
 
   private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(Limits.SLOW_READER_SECONDS);
@@ -50,7 +50,6 @@ public final class SlowReaders {
   }
 
   private void check() {
-
     long nowNs = loop.nowNs();
     for (Reader reader : List.copyOf(readers)) {
       reader.beforeCheck.run();

@@ -135,7 +135,7 @@ public final class HttpMemory {
       return (long) part.length + PART_OVERHEAD_BYTES;
     }
 
-    /** Returns the size of the parts that nobody holds yet. */
+    /** Returns the size of the parts that no request holds yet. */
     long missingBytes(List<byte[]> body) {
       return body.stream()
           .filter(part -> !holders.containsKey(part))
@@ -154,7 +154,7 @@ public final class HttpMemory {
     }
 
     /**
-     * Holds parts, and returns the size of those that nobody held.
+     * Holds parts, and returns the size of those that no request held.
      *
      * @param acquiredBytes what the caller has acquired for them, which others may have outdated
      */
@@ -167,7 +167,7 @@ public final class HttpMemory {
       return bytes;
     }
 
-    /** Releases parts, and returns the size of those that nobody holds any more. */
+    /** Releases parts, and returns the size of those that no request holds any more. */
     long release(List<byte[]> body) {
       long bytes = 0;
       for (byte[] part : body) {

@@ -1,0 +1,23 @@
+package io.mooring.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.WireBuffer;
+import org.junit.jupiter.api.Test;
+
+class ReplyBufferTest {
+
+  @Test
+  void readsCannotUseTheShareOfWrites() {
+    MemoryAccount replies = new MemoryAccount(80_000);
+    try (ReplyBuffer read = ReplyBuffer.toRead(new WireBuffer(16), replies);
+        ReplyBuffer write = ReplyBuffer.toWrite(new WireBuffer(16), replies)) {
+      assertThat(read.reserve(70_000)).isTrue();
+      assertThat(read.reserve(70_001)).isFalse();
+      assertThat(write.reserve(10_000)).isTrue();
+      assertThat(write.reserve(10_001)).isFalse();
+    }
+    assertThat(replies.usedBytes()).isZero();
+  }
+}
