@@ -3,6 +3,8 @@ package io.mooring.bench;
 import io.mooring.bench.DialectBench.Job;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Distribution;
+import io.mooring.bench.load.GeneratedData;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.LoadOrder;
 import io.mooring.bench.load.RegistryShape.Style;
@@ -304,7 +306,7 @@ final class BenchOptions {
   }
 
   int valueBytes() {
-    return number("value-size", 256, 10, 1_000_000);
+    return number("value-size", values().usualBytes(), 10, 1_000_000);
   }
 
   int versions() {
@@ -320,7 +322,18 @@ final class BenchOptions {
   }
 
   KeySpace space() {
-    return KeySpace.of(keys(), valueBytes(), leases());
+    return new KeySpace(
+        new GeneratedData(keys(), valueBytes(), values()), leases(), Distribution.UNIFORM);
+  }
+
+  private GeneratedData.Values values() {
+    String text = value("values", "random");
+    return switch (text) {
+      case "random" -> GeneratedData.Values.RANDOM;
+      case "records" -> GeneratedData.Values.RECORDS;
+      default ->
+          throw new IllegalArgumentException("--values: write random or records, not " + text);
+    };
   }
 
   /** Returns the revisions by which the watcher of {@code catch-up} is behind. */

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 final class IgnoredOptions {
 
   /** What the store holds before a load. It means nothing to one that starts empty members. */
-  private static final String STORE = "keys value-size versions order leases ";
+  private static final String STORE = "keys value-size values versions order leases ";
 
   /** The options that only some loads use. */
   private static final List<String> OF_LOADS =
@@ -54,8 +54,8 @@ final class IgnoredOptions {
     return words(
         switch (load) {
           case "restart" -> STORE + "members to clients rounds seconds";
-          case "cold" -> "keys value-size members to clients rounds seconds";
-          case "fill" -> "keys value-size versions order members to clients rounds";
+          case "cold" -> "keys value-size values members to clients rounds seconds";
+          case "fill" -> "keys value-size values versions order members to clients rounds";
           case "failover" -> STORE + "members to clients rounds warm-up";
           case "catch-up" -> STORE + "endpoints members to clients behind rounds seconds warm-up";
           case "purge" -> STORE + "members to clients rate rounds seconds warm-up";

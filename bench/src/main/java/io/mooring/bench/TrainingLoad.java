@@ -27,7 +27,8 @@ public final class TrainingLoad {
   private static final int INSTANCES = 1_000;
   private static final int TTL_SECONDS = 3;
   private static final int CHANGES_PER_SECOND = 100;
-  private static final KeySpace SPACE = KeySpace.of(5_000, 256, CLIENTS);
+  private static final int VALUE_BYTES = 256;
+  private static final KeySpace SPACE = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
   private static final String CALLS =
       "put=50,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
 
@@ -117,8 +118,7 @@ public final class TrainingLoad {
    */
   private static void fill(Connector connector, List<Endpoint> members) throws IOException {
     try (Load load =
-        Load.connect(
-            connector, members, KeySpace.of(FILLED_KEYS, SPACE.valueBytes(), 0), CLIENTS, 1)) {
+        Load.connect(connector, members, KeySpace.of(FILLED_KEYS, VALUE_BYTES, 0), CLIENTS, 1)) {
       load.putKeys(1, LoadOrder.SCATTERED);
     }
   }

@@ -152,7 +152,8 @@ final class BenchCommand implements Command {
         "MEMBERS",
         "who gets the requests: leader, followers or all [all; leader for one client]");
     add("keys", "N", "keys in the store [10000]");
-    add("value-size", "BYTES", "of each value [256]");
+    add("value-size", "BYTES", "of each value [256; of records 850]");
+    add("values", "KIND", "random, or records that compress like those of a registry [random]");
     add("versions", "N", "of each key before the measurement: the depth of the history [1]");
     add("leases", "N", "in the store, of which renew picks any [one for each client]");
     add("order", "ORDER", "in which the keys are loaded: scattered or sorted [scattered]");

@@ -110,7 +110,7 @@ public final class FanOut implements AutoCloseable {
   /**
    * Connects the writer and the watchers, and waits until the server has accepted all watches.
    *
-   * @param space tells how many keys change, and the size of their values
+   * @param space tells how many keys change, and gives their values
    * @param loops how many event loops share the watchers
    */
   public static FanOut open(
@@ -203,12 +203,13 @@ public final class FanOut implements AutoCloseable {
     int number = changes.size();
     changes.add(new Change(intendedNs));
     underWay++;
-    ByteBuf put = Unpooled.buffer(space.valueBytes() + 2 * KeySpace.KEY_BYTES);
-    Protobuf.writeBytesHeader(put, 1, PREFIX_BYTES.length + KeySpace.DIGITS);
+    ByteBuf put =
+        Unpooled.buffer(
+            space.data().valueBytes(number % space.count()) + 2 * GeneratedData.KEY_BYTES);
+    Protobuf.writeBytesHeader(put, 1, PREFIX_BYTES.length + GeneratedData.DIGITS);
     put.writeBytes(PREFIX_BYTES);
-    KeySpace.writeDigits(put, number % space.count());
-    Protobuf.writeBytesHeader(put, 2, space.valueBytes());
-    space.writeValue(put, number, number * 0x9E3779B97F4A7C15L);
+    GeneratedData.writeDigits(put, number % space.count());
+    space.writeNumberedValue(put, number, number * 0x9E3779B97F4A7C15L);
     writing.callUntilDone("/etcdserverpb.KV/Put", put, () -> {});
     if (!flushing) {
       // Behind all that this turn of the event loop has read, so that many puts cost one write.

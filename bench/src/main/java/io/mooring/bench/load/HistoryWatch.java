@@ -18,7 +18,14 @@ public final class HistoryWatch implements AutoCloseable {
   private HistoryWatch(Connector connector, List<Endpoint> endpoints) {
     loop = connector.nextLoop();
     link = new Link(connector, loop, endpoints, 0);
-    watcher = new Watcher(link, KeySpace.PREFIX, new Watcher.Observer() {});
+    Watcher.Observer anyValues =
+        new Watcher.Observer() {
+          @Override
+          public boolean valuesAreNumbered() {
+            return false;
+          }
+        };
+    watcher = new Watcher(link, KeySpace.PREFIX, anyValues);
   }
 
   /**

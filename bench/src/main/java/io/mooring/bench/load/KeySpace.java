@@ -2,45 +2,35 @@ package io.mooring.bench.load;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /**
- * The keys and values of a benchmark.
+ * What the operations of a benchmark work on.
  *
- * <p>Keys are {@code bench/} and a number of ten digits, so that neighbours in number are
- * neighbours in the store. Every value begins with the digits of its key, by which a reply is
- * checked; the rest is random, so that no engine can compress it.
- *
- * @param count how many keys are loaded before the measurement
- * @param valueBytes the size of every value, at least {@value #DIGITS}
+ * @param data the keys and values that are loaded before the measurement
  * @param leases how many leases are granted before the measurement
- * @param pool random bytes, longer than a value
+ * @param distribution how operations choose among the keys
  */
-public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
+public record KeySpace(Dataset data, int leases, Distribution distribution) {
 
   static final String PREFIX = "bench/";
-  static final int DIGITS = 10;
-  static final int KEY_BYTES = PREFIX.length() + DIGITS;
-
-  private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
-
-  /** Values in one block of a store must not overlap in the pool, or the block would compress. */
-  private static final int POOL_BYTES = 2 << 20;
 
   /** A server may refuse a larger delete, or let its other clients wait for it. */
   private static final int DELETE_KEYS = 10_000;
 
-  /** Creates a key space whose random bytes follow from a fixed seed. */
+  /** Creates a key space with random values, whose keys are all equally likely. */
   public static KeySpace of(int count, int valueBytes, int leases) {
-    byte[] pool = new byte[POOL_BYTES + valueBytes];
-    new SplittableRandom(20).nextBytes(pool);
-    return new KeySpace(count, valueBytes, leases, pool);
+    Dataset data = new GeneratedData(count, valueBytes, GeneratedData.Values.RANDOM);
+    return new KeySpace(data, leases, Distribution.UNIFORM);
+  }
+
+  /** Returns the number of keys. */
+  public int count() {
+    return data.count();
   }
 
   /** Returns the request that deletes all keys of a key space. */
@@ -52,9 +42,9 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
   List<DeleteRangeRequest> deleteInParts() {
     List<DeleteRangeRequest> parts = new ArrayList<>();
     DeleteRangeRequest.Builder rest = deleteAll().toBuilder();
-    for (long end = DELETE_KEYS; end < count; end += DELETE_KEYS) {
-      ByteBuf key = Unpooled.buffer(KEY_BYTES);
-      writeKey(key, end);
+    for (int end = DELETE_KEYS; end < count(); end += DELETE_KEYS) {
+      ByteBuf key = Unpooled.buffer(data.keyBytes(end));
+      data.writeKey(key, end);
       ByteString boundary = ByteString.copyFrom(key.nioBuffer());
       parts.add(rest.clone().setRangeEnd(boundary).build());
       rest.setKey(boundary);
@@ -71,53 +61,25 @@ public record KeySpace(int count, int valueBytes, int leases, byte[] pool) {
         .build();
   }
 
-  static void writeKey(ByteBuf out, long number) {
-    out.writeBytes(PREFIX_BYTES);
-    writeDigits(out, number);
+  /** Writes a key as a field of a request. */
+  void writeKey(ByteBuf out, int field, int index) {
+    Protobuf.writeBytesHeader(out, field, data.keyBytes(index));
+    data.writeKey(out, index);
   }
 
-  static void writeDigits(ByteBuf out, long number) {
-    int start = out.writerIndex();
-    out.writeZero(DIGITS);
-    long rest = number;
-    for (int i = DIGITS - 1; i >= 0; i--) {
-      out.setByte(start + i, (int) ('0' + rest % 10));
-      rest /= 10;
-    }
+  /** Writes a value of a key as the field of a put. */
+  void writeValue(ByteBuf out, int index, long random) {
+    Protobuf.writeBytesHeader(out, PutRequest.VALUE_FIELD_NUMBER, data.valueBytes(index));
+    data.writeValue(out, index, random);
   }
 
-  /** Writes a value for a key; the random number chooses its other bytes. */
-  void writeValue(ByteBuf out, long number, long random) {
-    writeDigits(out, number);
-    int from = (int) (random >>> 20 & POOL_BYTES - 1);
-    out.writeBytes(pool, from, valueBytes - DIGITS);
-  }
-
-  /** Whether a key and its value, both at known places of a reply, belong together. */
-  boolean isRight(byte[] reply, int keyAt, int keyBytes, int valueAt, int length) {
-    if (keyBytes != KEY_BYTES || length != valueBytes) {
-      return false;
-    }
-    int digitsAt = keyAt + PREFIX_BYTES.length;
-    return Arrays.equals(reply, digitsAt, digitsAt + DIGITS, reply, valueAt, valueAt + DIGITS);
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof KeySpace space
-        && space.count == count
-        && space.valueBytes == valueBytes
-        && space.leases == leases
-        && Arrays.equals(space.pool, pool);
-  }
-
-  @Override
-  public int hashCode() {
-    return 31 * count + valueBytes;
-  }
-
-  @Override
-  public String toString() {
-    return count + " keys with values of " + valueBytes + " bytes";
+  /** Like {@link #writeValue}, with a number in place of the first bytes, for a {@link Watcher}. */
+  void writeNumberedValue(ByteBuf out, int number, long random) {
+    int index = number % count();
+    int length = Math.max(GeneratedData.DIGITS, data.valueBytes(index));
+    Protobuf.writeBytesHeader(out, PutRequest.VALUE_FIELD_NUMBER, length);
+    data.writeValue(out, index, random);
+    out.writeZero(length - data.valueBytes(index));
+    GeneratedData.setDigits(out, out.writerIndex() - length, number);
   }
 }

@@ -13,12 +13,14 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.PrimitiveIterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +33,6 @@ public final class Load implements AutoCloseable {
   private static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
   private static final int LOADING_CALLS = 256;
   private static final int LOADING_TXNS = 16;
-  private static final int TXN_KEYS = 100;
-  private static final int TXN_BYTES = 256 << 10;
   private static final int MOST_CONNECTIONS = 10;
   private static final int START_DELAY_MS = 5;
   private static final int WAIT_SECONDS = 60;
@@ -91,15 +91,19 @@ public final class Load implements AutoCloseable {
    * @throws IOException names the first request that failed
    */
   public void putKeys(int versions, LoadOrder order) throws IOException {
-    int txnKeys = Math.max(1, Math.min(TXN_KEYS, TXN_BYTES / space.valueBytes()));
     for (int i = 0; i < versions; i++) {
-      Bulk keys =
-          new Bulk(
-              "/etcdserverpb.KV/Txn",
-              (space.count() - 1) / txnKeys + 1,
-              LOADING_TXNS,
-              (out, number) -> Writes.putAll(out, space, order, number * txnKeys, txnKeys));
-      await(keys.start(), LOADING_SECONDS);
+      Requests txns =
+          new Requests() {
+            private int position;
+
+            @Override
+            public boolean writeNext(ByteBuf out) {
+              int first = position;
+              position = Writes.putMany(out, space, order, first);
+              return position > first;
+            }
+          };
+      await(new Bulk("/etcdserverpb.KV/Txn", LOADING_TXNS, txns).start(), LOADING_SECONDS);
     }
   }
 
@@ -112,9 +116,10 @@ public final class Load implements AutoCloseable {
     Bulk leases =
         new Bulk(
             "/etcdserverpb.Lease/LeaseGrant",
-            space.leases(),
             LOADING_CALLS,
-            (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number));
+            Requests.numbered(
+                space.leases(),
+                (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number)));
     await(leases.start(), LOADING_SECONDS);
   }
 
@@ -127,9 +132,10 @@ public final class Load implements AutoCloseable {
     Bulk keys =
         new Bulk(
             "/etcdserverpb.KV/Txn",
-            instances.txnCount(),
             LOADING_TXNS,
-            (out, number) -> out.writeBytes(instances.txn(number).toByteArray()));
+            Requests.numbered(
+                instances.txnCount(),
+                (out, number) -> out.writeBytes(instances.txn(number).toByteArray())));
     await(keys.start(), LOADING_SECONDS);
   }
 
@@ -154,10 +160,12 @@ public final class Load implements AutoCloseable {
     Bulk leases =
         new Bulk(
             REVOKE,
-            space.leases(),
             LOADING_CALLS,
-            (out, number) ->
-                out.writeBytes(revoke.setID(Operation.FIRST_LEASE + number).build().toByteArray()));
+            Requests.numbered(
+                space.leases(),
+                (out, number) ->
+                    out.writeBytes(
+                        revoke.setID(Operation.FIRST_LEASE + number).build().toByteArray())));
     await(leases.start(), LOADING_SECONDS);
   }
 
@@ -229,23 +237,39 @@ public final class Load implements AutoCloseable {
     workers.forEach(Worker::close);
   }
 
+  /** The requests of a {@link Bulk}. */
+  @FunctionalInterface
+  private interface Requests {
+    /** Writes the next request. Returns false when there is none. */
+    boolean writeNext(ByteBuf out);
+
+    /** Returns a request for each number below the count. */
+    static Requests numbered(int count, ObjIntConsumer<ByteBuf> writer) {
+      PrimitiveIterator.OfInt numbers = IntStream.range(0, count).iterator();
+      return out -> {
+        boolean more = numbers.hasNext();
+        if (more) {
+          writer.accept(out, numbers.nextInt());
+        }
+        return more;
+      };
+    }
+  }
+
   /** Many calls of one kind on a connection of their own, a bounded number at a time. */
   private final class Bulk implements Replies {
     private final String path;
-    private final int count;
     private final int callsAtOnce;
-    private final ObjIntConsumer<ByteBuf> writer;
+    private final Requests requests;
     private final ByteBuf request = Unpooled.buffer(1 << 10);
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private @Nullable Connection connection;
-    private int next;
-    private int ended;
+    private int openCalls;
 
-    Bulk(String path, int count, int callsAtOnce, ObjIntConsumer<ByteBuf> writer) {
+    Bulk(String path, int callsAtOnce, Requests requests) {
       this.path = path;
-      this.count = count;
       this.callsAtOnce = callsAtOnce;
-      this.writer = writer;
+      this.requests = requests;
     }
 
     CompletableFuture<Void> start() {
@@ -271,10 +295,14 @@ public final class Load implements AutoCloseable {
     }
 
     private void callNext() {
-      if (next < count && connection != null && !done.isDone()) {
-        request.clear();
-        writer.accept(request, next++);
+      if (connection == null || done.isDone()) {
+        return;
+      }
+      if (requests.writeNext(request.clear())) {
+        openCalls++;
         connection.call(path, request, this);
+      } else if (openCalls == 0) {
+        done.complete(null);
       }
     }
 
@@ -290,10 +318,7 @@ public final class Load implements AutoCloseable {
       if (status != OK && !reason.contains(harmless)) {
         done.completeExceptionally(new IOException(path + ": " + reason));
       }
-      ended++;
-      if (ended == count) {
-        done.complete(null);
-      }
+      openCalls--;
       callNext();
     }
   }

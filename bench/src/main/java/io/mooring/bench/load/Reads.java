@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
+import java.util.function.LongToIntFunction;
 
 /** Operations that read keys. Every key and value of a reply is checked. */
 final class Reads {
@@ -22,15 +23,22 @@ final class Reads {
     final KeySpace space;
     final int keys;
     private final boolean serializable;
+    private final LongToIntFunction ranges;
 
     Range(KeySpace space, int keys, boolean serializable) {
       if (keys > space.count()) {
         throw new IllegalArgumentException(
-            "a range of " + keys + " keys needs at least as many: --keys " + keys);
+            "a range of %d keys needs at least as many: %s"
+                .formatted(
+                    keys,
+                    space.data() instanceof BackupData
+                        ? "the backup has " + space.count()
+                        : "--keys " + keys));
       }
       this.space = space;
       this.keys = keys;
       this.serializable = serializable;
+      this.ranges = space.distribution().chooser(space.count() / keys);
     }
 
     @Override
@@ -38,19 +46,17 @@ final class Reads {
       return RANGE;
     }
 
-    long firstKey(Exchange exchange) {
+    int firstKey(Exchange exchange) {
       // Aligned, as the instances of one service are, as long as there are several such ranges.
-      return (long) exchange.pick(space.count() / keys) * keys;
+      return ranges.applyAsInt(exchange.random) * keys;
     }
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
-      long first = firstKey(exchange);
-      Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
-      KeySpace.writeKey(out, first);
+      int first = firstKey(exchange);
+      space.writeKey(out, 1, first);
       if (keys > 1) {
-        Protobuf.writeBytesHeader(out, 2, KeySpace.KEY_BYTES);
-        KeySpace.writeKey(out, first + keys);
+        space.writeKey(out, 2, first + keys);
       }
       if (serializable) {
         Protobuf.writeNumber(out, 7, 1);
@@ -65,10 +71,11 @@ final class Reads {
       byte[] bytes = shared ? reply.array() : ByteBufUtil.getBytes(reply);
       int start = shared ? reply.arrayOffset() + reply.readerIndex() : 0;
       CodedInputStream in = CodedInputStream.newInstance(bytes, start, length);
+      int first = firstKey(exchange);
       try {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
           switch (tag) {
-            case KEY_VALUES -> keyValue(in, bytes, start, exchange);
+            case KEY_VALUES -> keyValue(in, bytes, start, first + exchange.found, exchange);
             case COUNT -> exchange.memory = in.readInt64();
             default -> in.skipField(tag);
           }
@@ -79,8 +86,9 @@ final class Reads {
       reply.skipBytes(length);
     }
 
-    /** Checks one key-value. The stream reads the array from {@code start} on. */
-    private void keyValue(CodedInputStream in, byte[] bytes, int start, Exchange exchange)
+    /** Checks the key-value with an index. The stream reads the array from {@code start} on. */
+    private void keyValue(
+        CodedInputStream in, byte[] bytes, int start, int index, Exchange exchange)
         throws IOException {
       int length = in.readRawVarint32();
       int end = in.getTotalBytesRead() + length;
@@ -102,7 +110,7 @@ final class Reads {
           in.skipField(tag);
         }
       }
-      if (space.isRight(bytes, keyAt, keyBytes, valueAt, valueBytes)) {
+      if (space.data().isRight(index, bytes, keyAt, keyBytes, valueAt, valueBytes)) {
         exchange.found++;
       } else {
         exchange.wrong = "a key has the value of another";
@@ -125,8 +133,13 @@ final class Reads {
     }
 
     @Override
+    int firstKey(Exchange exchange) {
+      return 0;
+    }
+
+    @Override
     public void write(ByteBuf out, Exchange exchange) {
-      writePage(out, 0, space.count(), keys);
+      writePage(out, space, 0, space.count(), keys);
     }
 
     @Override
@@ -138,11 +151,9 @@ final class Reads {
     }
   }
 
-  private static void writePage(ByteBuf out, long first, long end, int limit) {
-    Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
-    KeySpace.writeKey(out, first);
-    Protobuf.writeBytesHeader(out, 2, KeySpace.KEY_BYTES);
-    KeySpace.writeKey(out, end);
+  private static void writePage(ByteBuf out, KeySpace space, int first, int end, int limit) {
+    space.writeKey(out, 1, first);
+    space.writeKey(out, 2, end);
     Protobuf.writeNumber(out, 3, limit);
   }
 
@@ -154,8 +165,8 @@ final class Reads {
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
-      long first = firstKey(exchange);
-      writePage(out, first + (long) exchange.step * PAGE, first + keys, PAGE);
+      int first = firstKey(exchange);
+      writePage(out, space, first + exchange.step * PAGE, first + keys, PAGE);
     }
 
     @Override

@@ -42,7 +42,7 @@ public final class Registry implements AutoCloseable {
   private final List<Service> services = new ArrayList<>();
   private final List<Watcher> watchers = new ArrayList<>();
   private final Renewals renewals;
-  private final KeySpace values;
+  private final Dataset values;
   private final SplittableRandom random = new SplittableRandom(1);
 
   /** For each instance, the events of its deletion that watchers still have to get. */
@@ -83,7 +83,7 @@ public final class Registry implements AutoCloseable {
   public Registry(Connector connector, List<Endpoint> members, RegistryShape shape) {
     this.loop = connector.nextLoop();
     this.shape = shape;
-    values = KeySpace.of(shape.instances(), shape.valueBytes(), 0);
+    values = new GeneratedData(shape.instances(), shape.valueBytes(), GeneratedData.Values.RANDOM);
     unseenDeletes = new int[shape.instances()];
     IntFunction<Link> newLink =
         number -> {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Watcher implements Replies {
 
-  private static final int LONGEST_NUMBER = KeySpace.DIGITS;
+  private static final int LONGEST_NUMBER = GeneratedData.DIGITS;
 
   private static final int EVENTS = 11 << 3 | Protobuf.BYTES;
   private static final int EVENT_TYPE = 1 << 3;
@@ -37,6 +37,11 @@ final class Watcher implements Replies {
   interface Observer {
     /** The server has accepted the watch; called once, also when the watcher reconnects. */
     default void accepted() {}
+
+    /** Whether the values begin with the number of a change; if not, events are only counted. */
+    default boolean valuesAreNumbered() {
+      return true;
+    }
 
     /** The watcher has a change that it did not have before. */
     default void changed(int change) {}
@@ -152,7 +157,7 @@ final class Watcher implements Replies {
     }
     if (deletion) {
       watch.observer.deleted(change);
-    } else if (change >= 0 && !watch.seen.get(change)) {
+    } else if (change >= 0 && watch.observer.valuesAreNumbered() && !watch.seen.get(change)) {
       watch.seen.set(change);
       watch.observer.changed(change);
     }

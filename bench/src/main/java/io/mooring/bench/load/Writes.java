@@ -6,31 +6,43 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.netty.buffer.ByteBuf;
+import java.util.function.LongToIntFunction;
 
 /** Operations that write keys. A reply must have a revision, without which nothing was written. */
 final class Writes {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
   private static final int HEADER = 1 << 3 | Protobuf.BYTES;
+  private static final int TXN_KEYS = 100;
+  private static final int TXN_BYTES = 256 << 10;
 
   private Writes() {}
 
-  static void put(ByteBuf out, KeySpace space, long key, long random) {
-    Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
-    KeySpace.writeKey(out, key);
-    Protobuf.writeBytesHeader(out, 2, space.valueBytes());
+  private static void put(ByteBuf out, KeySpace space, int key, long random) {
+    space.writeKey(out, PutRequest.KEY_FIELD_NUMBER, key);
     space.writeValue(out, key, random);
   }
 
-  /** Writes a transaction that puts the next keys of an order, as far as there are any. */
-  static void putAll(ByteBuf out, KeySpace space, LoadOrder order, int first, int count) {
-    int putBytes = Protobuf.fieldSize(KeySpace.KEY_BYTES) + Protobuf.fieldSize(space.valueBytes());
-    for (int position = first; position < Math.min(space.count(), first + count); position++) {
+  /**
+   * Writes a transaction that puts the keys of an order from a position on, as many as fit.
+   *
+   * @return the position after the last of them
+   */
+  static int putMany(ByteBuf out, KeySpace space, LoadOrder order, int first) {
+    int position = first;
+    for (; position < Math.min(space.count(), first + TXN_KEYS); position++) {
       int key = order.key(position, space.count());
+      int putBytes =
+          Protobuf.fieldSize(space.data().keyBytes(key))
+              + Protobuf.fieldSize(space.data().valueBytes(key));
+      if (position > first && out.readableBytes() + putBytes > TXN_BYTES) {
+        break;
+      }
       Protobuf.writeBytesHeader(out, TxnRequest.SUCCESS_FIELD_NUMBER, Protobuf.fieldSize(putBytes));
       Protobuf.writeBytesHeader(out, RequestOp.REQUEST_PUT_FIELD_NUMBER, putBytes);
       put(out, space, key, key * 0x9E3779B97F4A7C15L);
     }
+    return position;
   }
 
   /** Reads the revision from the header of any reply, which comes first; 0 when it has none. */
@@ -59,7 +71,11 @@ final class Writes {
   }
 
   /** A new value for a random key. */
-  record Put(KeySpace space) implements Operation {
+  record Put(KeySpace space, LongToIntFunction keys) implements Operation {
+    Put(KeySpace space) {
+      this(space, space.distribution().chooser(space.count()));
+    }
+
     @Override
     public String path(Exchange exchange) {
       return PUT;
@@ -67,7 +83,7 @@ final class Writes {
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
-      put(out, space, exchange.pick(space.count()), exchange.random);
+      put(out, space, keys.applyAsInt(exchange.random), exchange.random);
     }
 
     @Override
@@ -83,9 +99,8 @@ final class Writes {
 
   /** The put of a new key, and its deletion. Every client has keys of its own. */
   record PutAndDelete(KeySpace space) implements Operation {
-    private long key(Exchange exchange) {
-      return 2_000_000_000L + exchange.client;
-    }
+    /** Above the numbers of all other keys. */
+    private static final int FIRST_KEY = 2_000_000_000;
 
     @Override
     public String path(Exchange exchange) {
@@ -94,11 +109,10 @@ final class Writes {
 
     @Override
     public void write(ByteBuf out, Exchange exchange) {
+      Protobuf.writeBytesHeader(out, 1, GeneratedData.KEY_BYTES);
+      GeneratedData.writeNumberedKey(out, FIRST_KEY + exchange.client);
       if (exchange.step == 0) {
-        put(out, space, key(exchange), exchange.random);
-      } else {
-        Protobuf.writeBytesHeader(out, 1, KeySpace.KEY_BYTES);
-        KeySpace.writeKey(out, key(exchange));
+        space.writeValue(out, exchange.pick(space.count()), exchange.random);
       }
     }
 

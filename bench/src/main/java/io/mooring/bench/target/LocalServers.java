@@ -9,7 +9,6 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,12 +38,14 @@ public final class LocalServers implements Target {
   private static final class Member {
     final List<String> command;
     final Endpoint client;
+    final Path data;
     final Path log;
     volatile @Nullable Process process;
 
-    Member(List<String> command, Endpoint client, Path log) {
+    Member(List<String> command, Endpoint client, Path data, Path log) {
       this.command = command;
       this.client = client;
+      this.data = data;
       this.log = log;
     }
   }
@@ -135,13 +136,14 @@ public final class LocalServers implements Target {
   }
 
   private Member member(String member, int clientPort, int peerPort, String cluster) {
+    Path data = directory.resolve(member);
     List<String> command = new ArrayList<>(program);
     command.addAll(
         List.of(
             "--name",
             member,
             "--data-dir",
-            directory.resolve(member).toString(),
+            data.toString(),
             "--listen-client-urls",
             url(clientPort),
             "--advertise-client-urls",
@@ -153,7 +155,10 @@ public final class LocalServers implements Target {
             "--initial-cluster",
             cluster));
     return new Member(
-        command, new Endpoint("127.0.0.1", clientPort, false), directory.resolve(member + ".log"));
+        command,
+        new Endpoint("127.0.0.1", clientPort, false),
+        data,
+        directory.resolve(member + ".log"));
   }
 
   private static String url(int port) {
@@ -263,14 +268,9 @@ public final class LocalServers implements Target {
     return String.join(" ", members.get(0).command);
   }
 
-  /**
-   * Returns the bytes that the members take on the disk. Files with holes take less than their
-   * size, which Java cannot tell, but {@code du} can.
-   */
-  public long diskBytes() throws IOException {
-    Process du = new ProcessBuilder("du", "-sk", directory.toString()).start();
-    String kib = new String(du.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-    return Long.parseLong(kib.substring(0, kib.indexOf('\t'))) * 1_024;
+  /** Measures the files of the members. */
+  public DiskUse diskUse() throws IOException {
+    return DiskUse.of(directory, members.stream().map(member -> member.data).toList());
   }
 
   @Override

@@ -1,0 +1,64 @@
+package io.mooring.bench.target;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What the members of a target take on the disk, all together.
+ *
+ * @param totalBytes all files
+ * @param engineBytes the files of the storage engine, which grow with the store
+ * @param logBytes the Raft log, which is the same for all engines and is cut from time to time
+ */
+public record DiskUse(long totalBytes, long engineBytes, long logBytes) {
+
+  // The names in the folder of a member: Mooring's, and etcd's.
+  private static final String ENGINE = "engine-[0-9]+|snap";
+  private static final String LOG = "log|wal";
+
+  /**
+   * Measures the files.
+   *
+   * @param all the directory that has all files of the target
+   * @param dataDirectories those of its members
+   */
+  static DiskUse of(Path all, List<Path> dataDirectories) throws IOException {
+    return new DiskUse(
+        allocatedBytes(List.of(all)),
+        allocatedBytes(find(dataDirectories, ENGINE)),
+        allocatedBytes(find(dataDirectories, LOG)));
+  }
+
+  private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {
+    List<Path> found = new ArrayList<>();
+    for (Path directory : dataDirectories) {
+      try (Stream<Path> entries = Files.list(directory.resolve("member"))) {
+        entries.filter(it -> String.valueOf(it.getFileName()).matches(name)).forEach(found::add);
+      }
+    }
+    return found;
+  }
+
+  /** Files with holes take less than their size, which Java cannot tell, but {@code du} can. */
+  private static long allocatedBytes(List<Path> directories) throws IOException {
+    long bytes = 0;
+    for (Path directory : directories) {
+      Process du =
+          new ProcessBuilder("du", "-sk", directory.toString())
+              .redirectError(ProcessBuilder.Redirect.DISCARD) // files vanish while it runs
+              .start();
+      String line = new String(du.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      int tab = line.indexOf('\t');
+      if (tab < 0) {
+        throw new IOException("du cannot measure " + directory);
+      }
+      bytes += Long.parseLong(line.substring(0, tab)) * 1_024;
+    }
+    return bytes;
+  }
+}
