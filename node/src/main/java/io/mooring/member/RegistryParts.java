@@ -201,7 +201,7 @@ final class RegistryParts {
             new CatalogueApi.Shared(catalogue, readers, budget, held::ask, streams),
             service,
             calls),
-        new Controls(loop, catalogue, service, new ControlKeys(registrar, undrainers)),
+        new Controls(loop, catalogue, service, registrar, new ControlKeys(registrar, undrainers)),
         new Registrations(loop, catalogue, service, registrar, policy));
   }
 

@@ -23,6 +23,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,12 @@ final class Instances {
           InstanceStatus.named(sent.value("status")),
           InstanceStatus.orUnknown(sent.value("overriddenStatus")),
           sender);
+    }
+
+    /** Returns the lease that it renews; 0 if the sender has to register again. */
+    private long leaseOf(Instance instance) {
+      InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
+      return stored == null || isNewerThan(stored) ? 0 : instance.leaseId();
     }
 
     /** Returns whether the sender has a change that was lost on its way here. */
@@ -229,39 +236,25 @@ final class Instances {
    * Renews the lease. It writes nothing, unless the instance has just left its Eureka server, or
    * that server confirms an override.
    *
-   * <p>This member may not have applied a registration that another has confirmed. So before it
-   * answers {@link Outcome#NOT_FOUND} it looks again, after a linearizable read. Such a miss is
-   * refused like a renewal, so that no answer tells a stranger which instances exist (G9).
+   * <p>A miss is refused like a renewal, so that no answer tells a stranger which instances exist
+   * (G9).
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
-    return resolveAndRenew(requester, name, sent)
+    return withStoredName(requester, name, stored -> renew(requester, stored, sent))
         .compose(
-            outcome -> {
-              if (outcome != Outcome.NOT_FOUND) {
-                return Future.succeededFuture(outcome);
-              }
-              return access
-                  .requireRenewal(requester, name)
-                  .compose(allowed -> registry.read(requester, Consistency.LINEARIZABLE))
-                  .compose(caughtUp -> resolveAndRenew(requester, name, sent));
-            });
-  }
-
-  private Future<Outcome> resolveAndRenew(Requester requester, InstanceName name, Heartbeat sent) {
-    return access.resolve(requester, name).compose(stored -> renew(requester, stored, sent));
+            outcome ->
+                outcome == Outcome.NOT_FOUND
+                    ? access.requireWrite(requester, name).map(outcome)
+                    : Future.succeededFuture(outcome));
   }
 
   private Future<Outcome> renew(Requester requester, InstanceName name, Heartbeat sent) {
-    Instance instance = registry.view().instance(name);
-    InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
-    if (instance == null || stored == null || instance.leaseId() == 0 || sent.isNewerThan(stored)) {
-      return Future.succeededFuture(Outcome.NOT_FOUND);
-    }
     return access
-        .renewLease(requester, instance.leaseId())
+        .renew(requester, name, sent::leaseOf)
         .compose(
-            alive -> {
-              if (!alive) {
+            renewed -> {
+              InstanceDetails.Summary stored = InstanceDetails.Summary.of(renewed.orElse(null));
+              if (stored == null) {
                 return Future.succeededFuture(Outcome.NOT_FOUND);
               }
               if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
@@ -390,7 +383,7 @@ final class Instances {
         .compose(
             stored -> {
               Instance instance = registry.view().instance(stored);
-              return instance == null || instance.leaseId() == 0
+              return instance == null
                   ? Future.succeededFuture(change)
                   : access.renewLease(requester, instance.leaseId()).map(change);
             });
@@ -403,9 +396,33 @@ final class Instances {
 
   private Future<Outcome> update(
       Requester requester, InstanceName name, InstanceRegistrar.Update update) {
+    return withStoredName(
+        requester, name, stored -> access.update(requester, stored, update).map(Outcome::doneIf));
+  }
+
+  /** Makes a call for an instance. After a miss this member has caught up, and may know better. */
+  private Future<Outcome> withStoredName(
+      Requester requester, InstanceName name, Function<InstanceName, Future<Outcome>> call) {
     return access
         .resolve(requester, name)
-        .compose(stored -> access.update(requester, stored, update))
-        .map(Outcome::doneIf);
+        .compose(
+            tried ->
+                call.apply(tried)
+                    .compose(
+                        outcome ->
+                            outcome == Outcome.NOT_FOUND
+                                ? callIfRespelled(requester, name, tried, call)
+                                : Future.succeededFuture(outcome)));
+  }
+
+  private Future<Outcome> callIfRespelled(
+      Requester requester,
+      InstanceName name,
+      InstanceName tried,
+      Function<InstanceName, Future<Outcome>> call) {
+    return access
+        .resolve(requester, name)
+        .compose(
+            now -> now.equals(tried) ? Future.succeededFuture(Outcome.NOT_FOUND) : call.apply(now));
   }
 }

@@ -26,6 +26,7 @@ public final class Draft {
   private final InstanceRecord record;
   private final boolean editable;
   private final Set<String> renewing = new HashSet<>();
+  private final Set<String> registered = new HashSet<>();
   private long leaseId;
   private long ownLeaseSeconds;
 
@@ -196,12 +197,26 @@ public final class Draft {
     return put(check);
   }
 
-  /** Returns the TTL checks of {@link #renew}. */
+  /** Like {@link #put}, for a check of a registration: the write starts all its times again. */
+  public Draft register(HealthCheck check) {
+    registered.add(check.id());
+    return renew(check);
+  }
+
+  /** Returns the checks of {@link #register}. */
+  public List<HealthCheck> registered() {
+    return checksIn(registered);
+  }
+
+  /** Returns the TTL checks of {@link #renew} and {@link #register}. */
   public List<HealthCheck> renewing() {
-    if (renewing.isEmpty()) {
-      return List.of();
-    }
-    return checks().stream().filter(check -> renewing.contains(check.id())).toList();
+    return checksIn(renewing);
+  }
+
+  private List<HealthCheck> checksIn(Set<String> ids) {
+    return ids.isEmpty()
+        ? List.of()
+        : checks().stream().filter(check -> ids.contains(check.id())).toList();
   }
 
   public Draft removeCheck(String id) {

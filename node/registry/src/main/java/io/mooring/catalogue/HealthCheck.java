@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param removeAfterMs the instance is removed when the check has been critical for so long; 0 for
  *     never
  * @param reason why it has its status; never a text of the probed server
+ * @param restartCount how often a registration has started the time of {@code removeAfterMs} again.
+ *     The member that keeps that time learns of the registration only by this number
  */
 public record HealthCheck(
     String id,
@@ -30,7 +32,8 @@ public record HealthCheck(
     long leaseId,
     long removeAfterMs,
     State state,
-    String reason) {
+    String reason,
+    long restartCount) {
 
   static final int MAX_REASON_CHARS = 256;
   private static final long MAX_SECONDS = TimeUnit.DAYS.toSeconds(365);
@@ -76,14 +79,38 @@ public record HealthCheck(
     }
   }
 
+  /** Creates a check as it is first registered. */
+  public HealthCheck(
+      String id,
+      @Nullable Probe probe,
+      long ttlSeconds,
+      long leaseId,
+      long removeAfterMs,
+      State state,
+      String reason) {
+    this(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, 0);
+  }
+
+  /** Returns whether it will remove its instance, unless it recovers. */
+  public boolean leadsToRemoval() {
+    return state == State.CRITICAL && removeAfterMs > 0;
+  }
+
+  /** Returns this check as a registration stores it in place of an earlier one. */
+  public HealthCheck replacing(HealthCheck earlier) {
+    long count = earlier.restartCount + (leadsToRemoval() ? 1 : 0);
+    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, count);
+  }
+
   /** Returns this check with another result. */
   public HealthCheck with(State next, String why) {
-    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, next, why);
+    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount);
   }
 
   /** Returns this check on another lease. */
   public HealthCheck onLease(long lease) {
-    return new HealthCheck(id, probe, ttlSeconds, lease, removeAfterMs, state, reason);
+    return new HealthCheck(
+        id, probe, ttlSeconds, lease, removeAfterMs, state, reason, restartCount);
   }
 
   /** Returns whether another check tests the same thing, so that its result holds for this one. */
@@ -118,7 +145,8 @@ public record HealthCheck(
           lease.isEmpty() ? 0 : Long.parseUnsignedLong(lease, 16),
           FrameworkFields.number(json, "removeAfterMs", 0),
           state == null ? State.PENDING : state,
-          stored.reason());
+          stored.reason(),
+          FrameworkFields.number(json, "restarts", 0));
     } catch (IllegalArgumentException malformed) {
       return null;
     }
@@ -138,6 +166,9 @@ public record HealthCheck(
     }
     if (removeAfterMs > 0) {
       json.put("removeAfterMs", removeAfterMs);
+    }
+    if (restartCount > 0) {
+      json.put("restarts", restartCount);
     }
     return new InstanceRecord.Check(json).setResult(state.text(), reason);
   }

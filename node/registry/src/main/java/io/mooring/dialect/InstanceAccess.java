@@ -3,7 +3,6 @@ package io.mooring.dialect;
 import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
@@ -16,14 +15,16 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * What one dialect does to instances, under the rule of {@link Ownership}. Each call checks the
- * requester's permission. A write completes when this member's catalogue has it, so the next read
- * on this member shows it. Confined to a client loop.
+ * requester's permission. A write or a heartbeat completes when this member's catalogue has it, and
+ * all that was acknowledged before it. So the next read on this member shows them. Confined to a
+ * client loop.
  */
 public final class InstanceAccess {
 
@@ -34,15 +35,11 @@ public final class InstanceAccess {
   private final ProbePolicy policy;
   private final InstanceRegistrar registrar;
   private final ControlKeys controlKeys;
-  private final StoreAccess store;
+
   private final BooleanSupplier hasLostLeader;
 
   InstanceAccess(
-      String door,
-      VertxLoop loop,
-      RegistryAccess.Shared member,
-      InstanceRegistrar registrar,
-      StoreAccess store) {
+      String door, VertxLoop loop, RegistryAccess.Shared member, InstanceRegistrar registrar) {
     this.door = door;
     this.dialects = member.undrainers().keySet();
     this.loop = loop;
@@ -50,7 +47,7 @@ public final class InstanceAccess {
     this.policy = member.policy();
     this.registrar = registrar;
     this.controlKeys = new ControlKeys(registrar, member.undrainers());
-    this.store = store;
+
     this.hasLostLeader = member::hasLostLeader;
   }
 
@@ -102,11 +99,6 @@ public final class InstanceAccess {
     return registrar.requireWrite(requester, name);
   }
 
-  /** Fails as the renewal of an instance would, whether or not it exists. */
-  public Future<?> requireRenewal(Requester requester, InstanceName name) {
-    return requireLeader().compose(led -> requireWrite(requester, name));
-  }
-
   /** Fails unless the requester may write an instance, and the member may run these checks. */
   public Future<?> admit(Requester requester, InstanceName name, List<HealthCheck> checks) {
     return requireWrite(requester, name).compose(allowed -> policy.admit(loop.context(), checks));
@@ -128,28 +120,14 @@ public final class InstanceAccess {
   }
 
   /**
-   * Changes or removes an instance of this dialect. A removal also revokes the instance's {@link
-   * Draft#ownLease own lease}.
+   * Changes or removes an instance of this dialect.
    *
    * @return false if there is no such instance
    */
   public Future<Boolean> update(
       Requester requester, InstanceName name, InstanceRegistrar.Update update) {
-    AtomicLong unusedLease = new AtomicLong();
-    InstanceRegistrar.Update observed =
-        own -> {
-          long leaseId = own.leaseId();
-          Draft wanted = update.apply(own);
-          unusedLease.set(wanted == null ? leaseId : 0);
-          return wanted;
-        };
     return requireLeader()
-        .compose(led -> registrar.update(requester, name, door, observed))
-        .compose(
-            existed ->
-                existed && unusedLease.get() != 0
-                    ? store.release(requester, unusedLease.get()).map(true)
-                    : Future.succeededFuture(existed))
+        .compose(led -> registrar.update(requester, name, door, update))
         .compose(this::published);
   }
 
@@ -171,7 +149,13 @@ public final class InstanceAccess {
         .compose(this::published);
   }
 
-  /** Renews the lease of an instance, and returns false if it has expired. */
+  /** Serves a heartbeat; see {@link InstanceRegistrar#renew}. */
+  public Future<Optional<Instance>> renew(
+      Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
+    return requireLeader().compose(led -> registrar.renew(requester, name, leaseOf));
+  }
+
+  /** Renews a lease that the caller has just read, and returns false if it has expired. */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
     return requireLeader().compose(led -> registrar.renewLease(requester, leaseId));
   }
@@ -183,9 +167,9 @@ public final class InstanceAccess {
       String checkId,
       HealthCheck.State state,
       String reason) {
-    Instance known = catalogue.view().instance(name);
+
     return requireLeader()
-        .compose(led -> registrar.renewCheck(requester, name, known, checkId, state, reason))
+        .compose(led -> registrar.renewCheck(requester, name, checkId, state, reason))
         .compose(this::published);
   }
 

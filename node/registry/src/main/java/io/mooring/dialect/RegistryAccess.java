@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,7 +177,7 @@ public final class RegistryAccess {
     this.service = service;
 
     this.store = store;
-    this.instances = new InstanceAccess(dialect, loop, member, registrar, store);
+    this.instances = new InstanceAccess(dialect, loop, member, registrar);
   }
 
   public InstanceAccess instances() {
@@ -259,25 +258,6 @@ public final class RegistryAccess {
       case LOCAL -> Future.succeededFuture();
       case LINEARIZABLE -> member.consensus.linearizable(loop, requester.context().deadlineNs());
     };
-  }
-
-  /**
-   * Reads the newest view, with the permissions that the caller of an earlier reading has now.
-   *
-   * @throws io.mooring.api.error.EtcdException if its user is gone
-   */
-  public Reading refresh(Reading earlier) {
-    return refresh(earlier.reader());
-  }
-
-  /** Returns what {@link #refresh refreshes} a reading, without keeping its view on the heap. */
-  public Supplier<Reading> refresher(Reading earlier) {
-    CatalogueService.Reader reader = earlier.reader();
-    return () -> refresh(reader);
-  }
-
-  private Reading refresh(CatalogueService.Reader earlier) {
-    return new Reading(loaded(view()), service.refresh(earlier));
   }
 
   private static CatalogueView loaded(CatalogueView view) {

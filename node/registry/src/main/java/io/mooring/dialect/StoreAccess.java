@@ -9,11 +9,11 @@ import io.mooring.catalogue.store.Transactions;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
-import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.LeaseService;
 import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 
@@ -47,7 +47,7 @@ public final class StoreAccess {
 
   /** Returns the requester of work that no request causes. It may read and write all keys. */
   public Requester root() {
-    return Requester.member(loop, consensus);
+    return Requester.member(loop);
   }
 
   /**
@@ -96,15 +96,19 @@ public final class StoreAccess {
         .otherwise(false);
   }
 
-  /** Returns the name of the requester's user; empty while users are off. */
+  /**
+   * Returns the name of the requester's user. While users are off, that is the name which comes
+   * with its password, or else empty. So what it begins then is still its own afterwards.
+   */
   public Future<String> user(Requester requester) {
+    PasswordLogins.Password password = requester.context().credentials().password();
     return access
         .local(requester.context(), () -> Access.need(Access.Need.USER))
         .compose(view -> access.authenticate(requester.context()))
-        .map(Caller::user);
+        .map(caller -> password == null ? caller.user() : password.user());
   }
 
-  /** Revokes a lease without keys. It never fails: such a lease would expire anyway. */
+  /** Revokes a lease. It never fails: the lease would expire anyway. */
   public Future<Void> release(Requester requester, long leaseId) {
     return leases
         .revoke(requester.context(), LeaseRevokeRequest.newBuilder().setID(leaseId).build())

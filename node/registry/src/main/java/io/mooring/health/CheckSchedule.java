@@ -151,14 +151,17 @@ final class CheckSchedule {
     if (check.probe() != null) {
       return probing;
     }
-    return check.state() == HealthCheck.State.CRITICAL && check.removeAfterMs() > 0;
+    return check.leadsToRemoval();
   }
 
-  /** Takes the task of a check out of those that its instance has had, or makes a new one. */
+  /**
+   * Takes the task of a check out of those that its instance has had. A check that is new, has
+   * changed or was {@linkplain HealthCheck#restartCount restarted} gets a new one, with new times.
+   */
   private CheckTask taskOf(
       InstanceName name, HealthCheck check, List<CheckTask> before, long nowNs) {
     for (CheckTask task : before) {
-      if (task.check.with(check.state(), check.reason()).equals(check)) {
+      if (task.check.with(check.state(), check.reason()).onLease(check.leaseId()).equals(check)) {
         before.remove(task);
         if (!task.isCritical()) {
           task.criticalSinceNs = nowNs;

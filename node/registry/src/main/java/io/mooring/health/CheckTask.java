@@ -68,7 +68,7 @@ final class CheckTask {
   }
 
   boolean isRemovalDue(long nowNs) {
-    return isCritical() && check.removeAfterMs() > 0 && nowNs >= removalNs();
+    return check.leadsToRemoval() && nowNs >= removalNs();
   }
 
   /** Returns whether one more failure makes as many in a row as the probe asks for. */

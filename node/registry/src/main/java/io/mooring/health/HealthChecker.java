@@ -274,9 +274,14 @@ final class HealthChecker implements LeaderTask.Duty {
     if (silent.protectsFromRemoval(task)) {
       task.criticalSinceNs = clock.nowNs();
     }
-    return task.isRemovalDue(clock.nowNs())
-        ? edit(task, (stored, check) -> check.state() == HealthCheck.State.CRITICAL ? null : stored)
-        : Future.succeededFuture();
+    if (!task.isRemovalDue(clock.nowNs())) {
+      return Future.succeededFuture();
+    }
+    long restartCount = task.check.restartCount();
+    return edit(
+        task,
+        (stored, check) ->
+            check.leadsToRemoval() && check.restartCount() == restartCount ? null : stored);
   }
 
   /** Edits the instance if it still has the check, and waits until the catalogue has the result. */

@@ -118,7 +118,7 @@ final class Witnesses {
 
   private Future<Verdict> ask(long memberId, Probe probe) {
     Requester root =
-        Requester.member(loop, cluster.consensus())
+        Requester.member(loop)
             .withTimeout(TimeUnit.MILLISECONDS.toNanos(probe.timeoutMs()) + MARGIN_NS);
     return cluster
         .inquiries()

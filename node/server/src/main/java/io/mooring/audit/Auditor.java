@@ -16,6 +16,7 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
+import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -177,7 +178,11 @@ public final class Auditor {
       return Future.succeededFuture(proposer);
     }
     // The member acts as root for a client. The change is recorded even if the client's token has
-    // expired since its permission was checked.
+    // expired, or its password changed, since its permission was checked.
+    PasswordLogins.Password password = origin.credentials().password();
+    if (password != null) {
+      return Future.succeededFuture(password.user());
+    }
     return access
         .authenticate(context.subrequest(origin.credentials()))
         .map(Caller::user)

@@ -1,6 +1,7 @@
 package io.mooring.service;
 
 import io.mooring.admission.Admission;
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -81,7 +82,9 @@ public final class KvService {
   }
 
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
-  public Future<ReplyBuffer> txn(CallContext context, TxnRequest request) {
+  public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
+    Claim ofMove = InstanceMoves.claimOf(request);
+    CallContext context = ofMove == Claim.NONE ? call : call.onReserve(ofMove);
     WireError refusal =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
     if (refusal == null) {

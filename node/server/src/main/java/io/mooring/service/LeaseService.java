@@ -129,6 +129,20 @@ public final class LeaseService {
     return proposer.propose(context, Command.newBuilder().setLeaseRevoke(request));
   }
 
+  /** Revokes a lease that the member has granted for a caller, unless it has keys. */
+  Future<Void> revokeIfEmpty(CallContext context, long leaseId) {
+    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(leaseId).build();
+    return reader
+        .withManyKeys(consensus.view(), keys -> keys.allMatch(leaseId, anyKey -> false))
+        .compose(
+            empty ->
+                empty
+                    ? proposer
+                        .submit(context, Command.newBuilder().setLeaseRevoke(request))
+                        .mapEmpty()
+                    : Future.succeededFuture());
+  }
+
   /** Serves Lease.LeaseTimeToLive. */
   public Future<ReplyBuffer> timeToLive(CallContext context, LeaseTimeToLiveRequest request) {
     return access

@@ -3,6 +3,7 @@ package io.mooring.service;
 import com.google.protobuf.MessageLite;
 import io.mooring.admission.Admission;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.audit.Auditor;
@@ -10,6 +11,7 @@ import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.TxnShape;
 import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
@@ -17,6 +19,7 @@ import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.Credentials;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.function.Function;
@@ -86,6 +89,33 @@ public final class Proposer {
    * @return the outcome of the applied command; fails with the command's refusal
    */
   public Future<Outcome> submit(CallContext context, Command.Builder command) {
+    Future<Outcome> outcome = authenticateAndSubmit(context, command);
+    return context.credentials().equals(Credentials.NONE)
+        ? outcome
+        : outcome.recover(cause -> repeatIfUsersChanged(context, command, cause));
+  }
+
+  /**
+   * A command is refused without effect if the users change between its login and its apply. So the
+   * login is checked again. Only a JWT stays old, since it names its revision itself.
+   */
+  private Future<Outcome> repeatIfUsersChanged(
+      CallContext context, Command.Builder command, Throwable cause) {
+    WireError error = cause instanceof EtcdException refused ? refused.error() : null;
+    if (error != EtcdError.OLD_AUTH_REVISION && error != EtcdError.USER_EMPTY) {
+      return Future.failedFuture(cause);
+    }
+    Caller before = new Caller(command.getUser(), command.getAuthRevision());
+    return access
+        .authenticate(context)
+        .compose(
+            now ->
+                now.equals(before)
+                    ? Future.failedFuture(cause)
+                    : submit(context, command.clearUser().clearAuthRevision()));
+  }
+
+  private Future<Outcome> authenticateAndSubmit(CallContext context, Command.Builder command) {
     if (!access.enabled()) {
       return submit(context, command.build());
     }

@@ -264,7 +264,8 @@ public final class ServiceFactory {
     return new LocalClient(
         consensus,
         access,
-        new LocalClient.Methods(kv::range, kv::txn, kv::deleteRange, lease::grant),
+        new LocalClient.Methods(
+            kv::range, kv::txn, kv::deleteRange, lease::grant, lease::revokeIfEmpty),
         hub);
   }
 

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Lets a full store take the puts that belong to a removal, such as the move of a dead instance to
- * standby. They draw on the space that deletes have. Only the member's own code makes such a {@link
- * Claim}; no request of a client can.
+ * standby. They draw on the space that deletes have. The member decides which writes have a {@link
+ * Claim}; no client can ask for one.
  *
  * <p>Every release refuses a put while the alarm NOSPACE is raised, when it applies the entry. A
  * new kind of entry would therefore be applied differently by older members, also years later from
@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Reserve {
 
-  /** How much of the reserve a write may use. */
+  /** How much of the reserve a write may use, from the least to the most. */
   public enum Claim {
     /** None: a full store refuses it. */
     NONE,

@@ -73,17 +73,18 @@ class RegistryOnKitIT extends RegistryCases {
   @Test
   void changesThatMeetAFullDiskAreStoredAfterwards() {
     try (Registration registration = get(registry.register(instance("a")))) {
-      ServiceInstance moved = instance("a").toBuilder().zone("z").build();
+      ServiceInstance moved = instance("a").toBuilder().zone("z").status(Status.DOWN).build();
       cluster.member(0).fillDisk();
       try {
+        get(registration.setStatus(Status.DOWN));
         assertFails(registration.update(moved), Reason.OUTCOME_UNKNOWN);
-        assertThatThrownBy(() -> get(registration.setStatus(Status.DOWN)))
+        assertThatThrownBy(() -> get(registration.update(moved)))
             .hasMessageContainingAll("will be repeated", "space exceeded");
         assertFails(registry.register(instance("b")), Reason.NO_SPACE);
       } finally {
         cluster.member(0).restoreDisk();
       }
-      awaitInstances(moved.toBuilder().status(Status.DOWN).build());
+      awaitInstances(moved);
     }
   }
 

@@ -45,10 +45,10 @@ public final class AgentIndex {
 
   /** Reads the catalogue, and lets the table catch up with it. */
   public Future<Reading> read(Requester requester, Consistency consistency) {
-    return registry.read(requester, consistency).compose(this::catchUp);
+    return registry.read(requester, consistency).compose(reading -> catchUp(requester, reading));
   }
 
-  private Future<Reading> catchUp(Reading reading) {
+  private Future<Reading> catchUp(Requester requester, Reading reading) {
     CompletableFuture<?> building = table.catchUp(reading.view(), loop);
     if (building == null) {
       return Future.succeededFuture(reading);
@@ -57,7 +57,7 @@ public final class AgentIndex {
     var unused =
         building.whenComplete(
             (done, cause) -> loop.execute(() -> built.complete(null, unwrapped(cause))));
-    return built.future().compose(done -> catchUp(registry.refresh(reading)));
+    return built.future().compose(done -> read(requester, Consistency.LOCAL));
   }
 
   private static @Nullable Throwable unwrapped(@Nullable Throwable cause) {

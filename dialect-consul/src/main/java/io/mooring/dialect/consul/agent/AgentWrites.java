@@ -9,6 +9,7 @@ import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.InstanceAccess;
 import io.mooring.dialect.RegistryAccess;
@@ -23,11 +24,9 @@ import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -88,7 +87,6 @@ public final class AgentWrites {
   /** Adds or replaces a service on the node of its definition. */
   public Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
     InstanceName spelled = sent.details().nameIn(call.namespace());
-    AtomicReference<@Nullable Draft> renamed = new AtomicReference<>();
     return instances
         .admit(call.requester(), spelled, sent.healthChecks())
         .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
@@ -96,22 +94,40 @@ public final class AgentWrites {
             reading ->
                 instances
                     .resolve(call.requester(), spelled)
-                    .compose(name -> freeIds(call, reading, sent, name, renamed::set).map(name)))
-        .compose(
-            name ->
-                instances.register(
-                    call.requester(),
-                    name,
-                    List.of(),
-                    earlier -> {
-                      Draft other = renamed.get();
-                      return onItsNode(
-                          sent,
-                          earlier == null ? other : earlier,
-                          earlier == null && other != null
-                              ? sent.toDraftAfterRename(name, other, otherChecks)
-                              : sent.toDraft(name, earlier, otherChecks));
-                    }));
+                    .compose(name -> takeChecks(call, reading, sent, name).map(name)))
+        .compose(name -> storeAs(call, sent, name, otherChecks));
+  }
+
+  /**
+   * An id that is registered under another service's name leaves that service, and keeps its
+   * checks. It leaves last, so that a registration which is refused removes nothing.
+   */
+  private Future<?> storeAs(
+      Call call, ServiceDefinition sent, InstanceName name, OtherChecks otherChecks) {
+    Agent agent = new Agent(call.namespace(), sent.details().node().name());
+    List<InstanceName> formerNames =
+        index.table().find(agent, LocalId.ofService(sent.details().id())).stream()
+            .filter(other -> !other.equals(name))
+            .toList();
+    AtomicReference<@Nullable Draft> renamed = new AtomicReference<>();
+    InstanceRegistrar.Update remember =
+        own -> {
+          renamed.set(own);
+          return own;
+        };
+    InstanceRegistrar.Registration registration =
+        earlier -> {
+          Draft other = renamed.get();
+          return onItsNode(
+              sent,
+              earlier == null ? other : earlier,
+              earlier == null && other != null
+                  ? sent.toDraftAfterRename(name, other, otherChecks)
+                  : sent.toDraft(name, earlier, otherChecks));
+        };
+    return forAll(formerNames, former -> instances.update(call.requester(), former, remember))
+        .compose(read -> instances.register(call.requester(), name, List.of(), registration))
+        .compose(stored -> forAll(formerNames, former -> remove(call, former)));
   }
 
   /** An instance of a node that is failing must not be up for a moment. */
@@ -125,38 +141,14 @@ public final class AgentWrites {
     return effects.isNone() ? instance : effects.applyTo(instance);
   }
 
-  /**
-   * An id that is registered under another service's name leaves that service. This comes first:
-   * after the registration, a repeated request would not find it.
-   *
-   * @param onRenamed gets the instance that is removed for that
-   */
-  private Future<?> freeIds(
-      Call call,
-      Reading reading,
-      ServiceDefinition sent,
-      InstanceName name,
-      Consumer<Draft> onRenamed) {
+  private Future<?> takeChecks(
+      Call call, Reading reading, ServiceDefinition sent, InstanceName name) {
     Agent agent = new Agent(call.namespace(), sent.details().node().name());
-    List<Future<?>> writes = new ArrayList<>();
-    for (InstanceName earlier : index.table().find(agent, LocalId.ofService(sent.details().id()))) {
-      if (!earlier.equals(name)) {
-        writes.add(
-            instances.update(
-                call.requester(),
-                earlier,
-                own -> {
-                  onRenamed.accept(own);
-                  return null;
-                }));
-      }
-    }
-    Endpoint endpoint = Draft.endpoint(sent.endpoint());
-    for (CheckDefinition check : sent.checks()) {
-      writes.add(
-          takeFromPredecessors(call, reading, agent, check.id(), new Successor(name, endpoint)));
-    }
-    return Future.all(writes);
+    Successor successor = new Successor(name, Draft.endpoint(sent.endpoint()));
+    return Future.all(
+        sent.checks().stream()
+            .map(check -> takeFromPredecessors(call, reading, agent, check.id(), successor))
+            .toList());
   }
 
   private Future<HttpReply> deregister(Call call) {
@@ -342,16 +334,24 @@ public final class AgentWrites {
   }
 
   /**
-   * Applies a write to the instances with an id.
+   * Applies a write to the instances with an id. This member may lag, and know only some of them.
+   * But it has caught up when a write has ended, so it looks again then.
    *
    * @param write returns false if it has not found what it changes; 404 follows if none has
    */
   private Future<HttpReply> apply(
       Call call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
+    long knownRevision = registry.view().revision();
     return index
         .find(call, id)
         .compose(
-            names -> names.size() == 1 ? write.apply(names.get(0)) : applyToAll(call, names, write))
+            names ->
+                applyToAll(call, names, write)
+                    .compose(
+                        found ->
+                            registry.view().revision() == knownRevision
+                                ? Future.succeededFuture(found)
+                                : applyToOthers(call, id, names, write).map(more -> found || more)))
         .map(
             found -> {
               if (!found) {
@@ -364,9 +364,31 @@ public final class AgentWrites {
   /** It leaves out the instances of other users, unless there are no others. */
   private Future<Boolean> applyToAll(
       Call call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
+    if (names.size() == 1) {
+      return write.apply(names.get(0));
+    }
     return index
         .writable(call, names)
-        .map(writable -> (writable.isEmpty() ? names : writable).stream().map(write).toList())
-        .compose(writes -> Future.all(writes).map(all -> writes.stream().anyMatch(Future::result)));
+        .compose(writable -> forAll(writable.isEmpty() ? names : writable, write));
+  }
+
+  private Future<Boolean> applyToOthers(
+      Call call,
+      LocalId id,
+      List<InstanceName> done,
+      Function<InstanceName, Future<Boolean>> write) {
+    return index
+        .read(call.requester(), Consistency.LOCAL)
+        .map(reading -> index.holders(reading, Agent.of(call), id))
+        .compose(
+            all -> index.writable(call, all.stream().filter(it -> !done.contains(it)).toList()))
+        .compose(others -> forAll(others, write));
+  }
+
+  /** Returns whether any of the writes has found what it changes. */
+  private static Future<Boolean> forAll(
+      List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
+    List<Future<Boolean>> writes = names.stream().map(write).toList();
+    return Future.all(writes).map(all -> writes.stream().anyMatch(Future::result));
   }
 }

@@ -199,21 +199,15 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Adds the check to a draft. One that continues an earlier check keeps its status, as in Consul,
-   * and with the same TTL also its running time: a registration is no heartbeat.
+   * Adds the check to a draft. One that continues an earlier check keeps its status, as in Consul.
    *
    * @param earlier the stored check with the same id; null for none
    */
   void addTo(Draft draft, @Nullable HealthCheck earlier) {
-    if (earlier == null || !isLive(check) || !earlier.continues(check)) {
-      draft.renew(check);
-      return;
-    }
-    HealthCheck continued = check.with(earlier.state(), earlier.reason());
-    if (earlier.ttlSeconds() == check.ttlSeconds()) {
-      draft.put(continued.onLease(earlier.leaseId()));
+    if (earlier != null && isLive(check) && earlier.continues(check)) {
+      draft.register(check.with(earlier.state(), earlier.reason()));
     } else {
-      draft.renew(continued);
+      draft.register(check);
     }
   }
 }

@@ -348,24 +348,21 @@ public final class CatalogRoutes {
     return read(call)
         .compose(
             reading -> {
-              Supplier<Future<Reading>> reread = rereader(call, reading);
+
               // A node without a service or a record exists only for its own callers.
               String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
               BlockingQueries.Source source =
-                  indexed.ofCatalogue(() -> reread.get().compose(query));
+                  indexed.ofCatalogue(() -> reread(call).compose(query));
               return query
                   .apply(reading)
                   .compose(first -> indexed.reply(call, user, first, source));
             });
   }
 
-  /** Returns how a query reads while it waits. That does not keep the first view on the heap. */
-  private Supplier<Future<Reading>> rereader(Call call, Reading first) {
-    if (call.mode() == ReadMode.CONSISTENT) {
-      return () -> registry.read(call.renewedRequester(), Consistency.LINEARIZABLE);
-    }
-    Supplier<Reading> refresher = registry.refresher(first);
-    return () -> Future.succeededFuture(refresher.get());
+  private Future<Reading> reread(Call call) {
+    boolean consistent = call.mode() == ReadMode.CONSISTENT;
+    return registry.read(
+        call.renewedRequester(), consistent ? Consistency.LINEARIZABLE : Consistency.LOCAL);
   }
 
   private Future<Reading> read(Call call) {

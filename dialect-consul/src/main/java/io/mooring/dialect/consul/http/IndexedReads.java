@@ -80,19 +80,22 @@ public final class IndexedReads {
     }
   }
 
-  /**
-   * Replies with a first answer, unless the client has that already and wants to wait.
-   *
-   * @param user tells apart the callers who may see different results
-   */
-  public Future<HttpReply> reply(Call call, String user, Answer first, Source source) {
+  /** Replies with a first answer, unless the client has that already and wants to wait. */
+  public Future<HttpReply> reply(Call call, Answer first, Source source) {
+    return reply(call, "", first, source);
+  }
+
+  /** Like the other, where queries with the same login and parameters differ by a variant. */
+  public Future<HttpReply> reply(Call call, String variant, Answer first, Source source) {
     long index = call.clientIndex();
     long waitNs = waitNs(call);
     if (!blocking.mustWait(index, first)) {
       return Future.succeededFuture(toReply(first));
     }
-    // The keys that a source watches may depend on whether anything was found.
-    String topic = JsonArray.of(call.selector(), user, first.reply().status()).encode();
+    // The keys that a source watches may depend on whether anything was found. A topic reads
+    // with the login of its first query, so all of its queries must have sent that.
+    String login = call.requester().fingerprint();
+    String topic = JsonArray.of(call.selector(), login, variant, first.reply().status()).encode();
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {

@@ -6,7 +6,6 @@ import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
-import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.dialect.DialectLoop;
@@ -221,14 +220,13 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
             .put(OwnKeys.LAST_DIRECT_WRITE, JsonObject.of(REVISION, write.revision()).encode());
     // A store that has been emptied meanwhile stays empty.
     Transaction unlessEmptied = new Transaction();
-    Requester root = store.root();
     if (write.deleted()) {
-      root = root.onReserve();
+      marks.onReserve();
       marks.nested(IndexMarks.forPastDeleteIn(write.directory()));
       unlessEmptied.ifAbsent(Keys.key(OwnKeys.LAST_WRITE));
     } else {
       unlessEmptied.ifAbsent(Keys.prefix(write.directory()));
     }
-    return transactions.commit(root, unlessEmptied.otherwise(marks));
+    return transactions.commit(store.root(), unlessEmptied.otherwise(marks));
   }
 }

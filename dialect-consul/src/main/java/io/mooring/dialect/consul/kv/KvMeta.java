@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul.kv;
 
+import com.google.protobuf.ByteString;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.dialect.consul.http.JsonFields;
@@ -17,6 +18,11 @@ import org.jspecify.annotations.Nullable;
 public record KvMeta(long flags, long lockIndex, String session) {
 
   static final KvMeta NONE = new KvMeta(0, 0, "");
+
+  /**
+   * In a full store, a release may write a value of this size even if the stored one is smaller.
+   */
+  private static final int RELEASE_VALUE_BYTES = 1 << 10;
 
   /** Reads the meta key of a value. */
   public static KvMeta of(StoredKey value, @Nullable StoredKey meta) {
@@ -46,6 +52,16 @@ public record KvMeta(long flags, long lockIndex, String session) {
 
   KvMeta unlocked() {
     return new KvMeta(flags, lockIndex, "");
+  }
+
+  /**
+   * Adds the put of a value to a transaction that replaces this meta with another. A full store
+   * takes it if it frees a lock, unless it brings a larger value: that is new data like any other.
+   */
+  Transaction putValue(Transaction transaction, StoredKey stored, ByteString value, KvMeta next) {
+    transaction.put(stored.key(), value);
+    boolean fits = value.size() <= Math.max(RELEASE_VALUE_BYTES, stored.value().size());
+    return isLocked() && !next.isLocked() && fits ? transaction.onReserve() : transaction;
   }
 
   /** Adds the write of this to a transaction that writes the value of a key. */

@@ -69,13 +69,8 @@ public final class KvRoutes {
     Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
     Query query = new Query(scope, content, call.mode().ofStore(), call.clientIndex());
     indexed.requireLeader(call);
-    return store
-        .user(call.requester())
-        .compose(
-            user ->
-                read(call.requester(), call, query)
-                    .compose(
-                        first -> indexed.reply(call, user, first, source(call, query, first))));
+    return read(call.requester(), call, query)
+        .compose(first -> indexed.reply(call, first, source(call, query, first)));
   }
 
   /** Spring waits for its prefixes in turn, so any write must end the wait for an unused one. */

@@ -363,15 +363,13 @@ final class KvTransaction {
               transaction.nested(change(key, copy));
             }
           });
-      transaction.touch(OwnKeys.LAST_WRITE);
-      boolean onlyDeletes = copies.values().stream().noneMatch(copy -> copy.written);
-      return onlyDeletes ? transaction.onReserve() : transaction;
+      return transaction.touch(OwnKeys.LAST_WRITE);
     }
 
     private Transaction change(String key, Copy copy) {
       Transaction step = copy.meta.writeTo(new Transaction(), key);
       if (copy.written) {
-        step.put(key, copy.value);
+        copy.storedMeta.putValue(step, copy.stored, copy.value, copy.meta);
       } else {
         mark(step.delete(key), OwnKeys.directoryOf(key));
       }

@@ -21,20 +21,12 @@ import java.util.function.Function;
  * Writes, locks and deletes values of the KV, together with their {@link OwnKeys}. A result of
  * false means that a condition of the caller does not hold. Confined to its loop.
  *
- * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder. What deletes a
- * key or frees a lock draws on the reserve of a full store, since it also writes marks.
+ * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder.
  */
 public final class KvWriter {
 
-  private static final String SUBJECT = "the key";
-
   /** Up to this size, a second copy of a value in the log costs less than a read of its key. */
   private static final int SMALL_VALUE_BYTES = 4 << 10;
-
-  /**
-   * In a full store, a release may write a value of this size even if the stored one is smaller.
-   */
-  private static final int RELEASE_VALUE_BYTES = 1 << 10;
 
   /** A value for a whole key of the store. Flags that are left out are 0 again. */
   record Put(String key, ByteString value, long flags) {}
@@ -91,7 +83,6 @@ public final class KvWriter {
     all.addAll(lock.all());
     return transactions.update(
         root,
-        SUBJECT,
         all,
         found -> {
           if (!lock.hasValidSession(found)) {
@@ -107,10 +98,7 @@ public final class KvWriter {
         });
   }
 
-  /**
-   * Writes and unlocks, if the session holds the key. No lock delay follows. A release that brings
-   * a larger value stores new data, so a full store refuses it like any put.
-   */
+  /** Writes and unlocks, if the session holds the key. No lock delay follows. */
   Future<Boolean> release(Requester root, Put put, String sessionId) {
     return update(
         root,
@@ -120,9 +108,6 @@ public final class KvWriter {
             return Decision.done(false);
           }
           Transaction unlocking = new Transaction().delete(OwnKeys.held(sessionId, put.key()));
-          if (put.value().size() <= Math.max(RELEASE_VALUE_BYTES, current.value.value().size())) {
-            unlocking.onReserve();
-          }
           return write(current, put, current.meta.unlocked(), unlocking);
         });
   }
@@ -135,7 +120,8 @@ public final class KvWriter {
     if (sameValue && meta.equals(current.meta)) {
       return Decision.done(true);
     }
-    transaction.ifUnchanged(current.metaKey).put(put.key(), put.value());
+    current.meta.putValue(
+        transaction.ifUnchanged(current.metaKey), current.value, put.value(), meta);
     if (current.value.exists() && meta.equals(current.meta)) {
       // The meta keeps its revision, so that plain puts do not fail each other's condition. It is
       // written only if the value has been deleted through etcd's API meanwhile.
@@ -161,7 +147,7 @@ public final class KvWriter {
     Transaction unlessAbsent =
         new Transaction().ifAbsent(Keys.key(key)).otherwise(new Transaction().nested(deletion));
     return transactions
-        .commit(root.onReserve(), unlessAbsent)
+        .commit(root, unlessAbsent)
         .map(result -> result.succeeded() || result.nestedSucceeded());
   }
 
@@ -174,7 +160,7 @@ public final class KvWriter {
         new Transaction().delete(Keys.prefix(prefix)).delete(Keys.prefix(OwnKeys.meta(prefix)));
     IndexMarks.markEmptied(deletion, prefix).touch(OwnKeys.LAST_WRITE);
     Transaction unlessAbsent = new Transaction().ifAbsent(Keys.prefix(prefix)).otherwise(deletion);
-    return transactions.commit(root.onReserve(), unlessAbsent).map(true);
+    return transactions.commit(root, unlessAbsent).map(true);
   }
 
   /**
@@ -185,13 +171,13 @@ public final class KvWriter {
   public Future<Boolean> abandon(
       Requester root, String key, String sessionId, boolean delete, long delayLeaseId) {
     return update(
-        root.onReserve(),
+        root,
         key,
         current -> {
           if (!current.meta.session().equals(sessionId)) {
             return Decision.done(false);
           }
-          Transaction transaction = new Transaction().ifUnchanged(current.value);
+          Transaction transaction = new Transaction().ifUnchanged(current.value).onReserve();
           if (delete) {
             addDeletion(transaction, key);
           } else {
@@ -209,7 +195,7 @@ public final class KvWriter {
       Requester root, String key, Function<Current, Decision<Boolean>> decide) {
     KeyReads reads = new KeyReads(key);
     return transactions.update(
-        root, SUBJECT, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
+        root, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
   }
 
   /** A key as an attempt has read it. */

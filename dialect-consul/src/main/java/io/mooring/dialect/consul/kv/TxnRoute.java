@@ -51,7 +51,7 @@ public final class TxnRoute {
     return store
         .transactions()
         .withMaxReplyBytes(ConsulLimits.TXN_BYTES)
-        .updateWithRevision(asRoot, "the keys", transaction.reads(), transaction::decide)
+        .updateWithRevision(asRoot, transaction.reads(), transaction::decide)
         .compose(
             updated ->
                 treesBeforeWrite(asRoot, transaction, updated)

@@ -240,7 +240,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
 
   private Future<Boolean> remove(StoredKey orphan, Transaction transaction) {
     transaction.ifUnchanged(orphan).delete(orphan.key());
-    return transactions.commit(root().onReserve(), transaction).map(true);
+    return transactions.commit(root(), transaction).map(true);
   }
 
   private Requester root() {

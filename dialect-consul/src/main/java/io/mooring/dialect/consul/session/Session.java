@@ -62,7 +62,7 @@ public record Session(
   /**
    * Who has created a session, and in which namespace.
    *
-   * @param user empty while users are off
+   * @param user while users are off, the one that the request names; may be empty then
    */
   public record Owner(String user, String namespace) {}
 

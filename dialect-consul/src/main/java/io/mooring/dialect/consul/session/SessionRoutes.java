@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 
 /**
  * The routes below {@code session}. A session exists only in its namespace. There a user sees,
- * renews and destroys its own sessions, and root all.
+ * renews and destroys its own sessions, and root all. A session from before users were turned on
+ * belongs to the user that its token named. Without such a name, it is for whoever has its id.
  */
 public final class SessionRoutes {
 
@@ -68,13 +69,17 @@ public final class SessionRoutes {
   }
 
   /** A session serves only to lock keys, so its user must be allowed to write at least one. */
+  private Future<?> requireUseOfSessions(Call call) {
+    return store.requireWriteOfAny(
+        call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())));
+  }
+
   private Future<HttpReply> create(Call call) {
     Fields body = call.body();
     String namespace = call.namespace().name();
     String id = Session.newId(namespace);
     indexed.requireLeader(call);
-    return store
-        .requireWriteOfAny(call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())))
+    return requireUseOfSessions(call)
         .compose(allowed -> store.user(call.requester()))
         .map(user -> Session.define(body, id, call.node(), new Session.Owner(user, namespace)))
         .compose(session -> checks.create(call, session))
@@ -119,15 +124,17 @@ public final class SessionRoutes {
             caller ->
                 lookup
                     .as(store.asRoot(call.requester()))
-                    .map(found -> own(caller, found.first().items())));
+                    .compose(found -> own(call, caller, found.first().items())));
   }
 
-  private static Optional<Session> own(Caller caller, List<Session> found) {
+  private Future<Optional<Session>> own(Call call, Caller caller, List<Session> found) {
     Optional<Session> session = found.stream().filter(caller::sharesNamespace).findAny();
-    if (session.isPresent() && !caller.owns(session.get())) {
-      throw EtcdError.PERMISSION_DENIED.exception();
+    if (session.isEmpty() || caller.owns(session.get())) {
+      return Future.succeededFuture(session);
     }
-    return session;
+    return session.get().owner().user().isEmpty()
+        ? requireUseOfSessions(call).map(session)
+        : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception());
   }
 
   private Future<HttpReply> listOfNode(Call call) {
@@ -147,12 +154,7 @@ public final class SessionRoutes {
     BlockingQueries.Source source =
         indexed.ofKeys(Keys.key(OwnKeys.LAST_SESSION), () -> read.apply(call.renewedRequester()));
     indexed.requireLeader(call);
-    return store
-        .user(call.requester())
-        .compose(
-            user ->
-                read.apply(call.requester())
-                    .compose(first -> indexed.reply(call, user, first, source)));
+    return read.apply(call.requester()).compose(first -> indexed.reply(call, first, source));
   }
 
   private static Answer encode(Listing<Session> found, Predicate<Session> shown) {

@@ -173,11 +173,10 @@ public final class Sessions {
   }
 
   /** Takes a session from any state to its end, also in a full store. */
-  Future<?> destroy(Requester requester, String id) {
-    Requester root = requester.onReserve();
+  Future<?> destroy(Requester root, String id) {
     return readAlive(root, id)
         .compose(alive -> end(root, alive))
-        .compose(ended -> finish(requester, id, () -> LOCKS_PER_STEP));
+        .compose(ended -> finish(root, id, () -> LOCKS_PER_STEP));
   }
 
   private Future<?> end(Requester root, StoredKey alive) {
@@ -197,8 +196,7 @@ public final class Sessions {
    *
    * @param locksPerStep asked before each step; from 1 to {@link #LOCKS_PER_STEP}
    */
-  Future<?> finish(Requester requester, String id, IntSupplier locksPerStep) {
-    Requester root = requester.onReserve();
+  Future<?> finish(Requester root, String id, IntSupplier locksPerStep) {
     Read record = Read.key(OwnKeys.session(id));
     Read held = Read.prefix(OwnKeys.held(id, "/")).limit(locksPerStep.getAsInt());
     int keyStart = OwnKeys.held(id, "").length();
@@ -224,7 +222,7 @@ public final class Sessions {
                       forgotten ->
                           isLast
                               ? Future.succeededFuture()
-                              : finish(requester, id, locksPerStep).mapEmpty());
+                              : finish(root, id, locksPerStep).mapEmpty());
             });
   }
 
@@ -242,13 +240,17 @@ public final class Sessions {
     if (keys.isEmpty()) {
       return Future.succeededFuture();
     }
-    return grant(root, session.lockDelaySeconds())
-        .compose(
-            delayLeaseId ->
-                Future.all(
-                    keys.stream()
-                        .map(key -> kv.abandon(root, key, session.id(), delete, delayLeaseId))
-                        .toList()));
+    long delaySeconds = session.lockDelaySeconds();
+    Future<Long> delayLease =
+        delaySeconds == 0
+            ? Future.succeededFuture(0L)
+            : transactions.grantOnReserve(root, delaySeconds);
+    return delayLease.compose(
+        delayLeaseId ->
+            Future.all(
+                keys.stream()
+                    .map(key -> kv.abandon(root, key, session.id(), delete, delayLeaseId))
+                    .toList()));
   }
 
   /** Returns the ids of the sessions that have ended, and are not gone yet. */

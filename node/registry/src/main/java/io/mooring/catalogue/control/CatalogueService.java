@@ -35,6 +35,8 @@ public final class CatalogueService {
   /** A list does not wait longer for the leader; it then goes without the times of leases. */
   private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long LOGIN_WAIT_NS = TimeUnit.SECONDS.toNanos(15);
+
   /** Questions of one list that are on their way to the leader, beside the renewals of clients. */
   private static final int PARALLEL_QUESTIONS = 16;
 
@@ -100,18 +102,22 @@ public final class CatalogueService {
   }
 
   /**
-   * Returns a reader with the permissions that its user has now. A stream may outlive its token.
+   * Returns the reader of a stream with the permissions that its user has now. A password is
+   * checked again, but a stream may outlive its token.
    *
-   * @throws io.mooring.api.error.EtcdException if the user is gone, or if users were enabled
+   * @return fails if the user is gone, or if users were enabled and it has none
    */
-  public Reader refresh(Reader reader) {
+  public Future<Reader> refresh(CallContext context, Reader reader) {
+    if (context.credentials().password() != null) {
+      return reader(context.derive(context.loop().nowNs() + LOGIN_WAIT_NS, context.credentials()));
+    }
     View view = consensus.view();
     AuthTable auth = view.auth();
     if (auth.enabled() && auth.user(reader.user()) == null) {
-      throw (reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED)
-          .exception();
+      EtcdError gone = reader.user().isEmpty() ? EtcdError.USER_EMPTY : EtcdError.PERMISSION_DENIED;
+      return Future.failedFuture(gone.exception());
     }
-    return new Reader(new Caller(reader.user(), auth.revision()), view);
+    return Future.succeededFuture(new Reader(Caller.timeless(reader.user()), view));
   }
 
   /** Returns the id of the cluster, which a restore changes. */

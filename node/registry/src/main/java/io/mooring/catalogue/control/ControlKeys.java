@@ -78,7 +78,6 @@ public final class ControlKeys {
     Read control = Read.key(name.controlKey());
     return transactions.update(
         requester,
-        "the control key",
         List.of(control),
         found -> new Decision<>(write(found.one(control), edit), true));
   }
@@ -96,8 +95,8 @@ public final class ControlKeys {
   }
 
   private static Claim claimOf(String before, String after) {
-    if (drains(after) && !drains(before)) {
-      return Claim.REMOVAL;
+    if (drains(after)) {
+      return drains(before) ? Claim.RECOVERY : Claim.REMOVAL;
     }
     return after.length() < before.length() ? Claim.RECOVERY : Claim.NONE;
   }

@@ -142,19 +142,23 @@ final class InstanceKeys {
     return write.claiming(claimOf(wanted, value));
   }
 
-  /** A full store takes no further instance, but the statuses of those that it has stay true. */
+  /**
+   * A full store takes no further instance, but the statuses of those that it has stay true. What
+   * keeps an instance out of service may change, too, since that decides when it returns.
+   */
   private Claim claimOf(Draft wanted, InstanceRecord value) {
     if (before == null) {
-      return Claim.NONE;
+      boolean takesInstancesOut = name.service().ofNodes() && !value.isServing();
+      return takesInstancesOut ? Claim.RECOVERY : Claim.NONE;
     }
     if (serving.exists() && !value.isServing()) {
       return Claim.REMOVAL;
     }
-    boolean statusChanges =
-        value.status() != InstanceRecord.of(storedJson, serving.exists()).status();
-    boolean resultsChange =
-        before.checks().stream().anyMatch(check -> !check.equals(wanted.check(check.id())));
-    return statusChanges || resultsChange ? Claim.RECOVERY : Claim.NONE;
+    return !serving.exists() || resultsChange(before, wanted) ? Claim.RECOVERY : Claim.NONE;
+  }
+
+  private static boolean resultsChange(Draft before, Draft wanted) {
+    return before.checks().stream().anyMatch(check -> !check.equals(wanted.check(check.id())));
   }
 
   private Transaction ifUnchanged() {

@@ -30,8 +30,12 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.leader.LeaseClient;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +47,9 @@ import org.jspecify.annotations.Nullable;
  *       local read shows it.
  *   <li>Apply the rule of {@link Ownership}, and then the change, to a {@link Draft}.
  *   <li>Admit what it adds against the share of its namespace, see {@link Admissions}.
- *   <li>Renew or grant the leases that the draft asks for.
+ *   <li>Start the times of the checks that it registers again, and renew or grant its leases.
  *   <li>Write what differs, on condition that the keys are unchanged; otherwise read them again.
+ *   <li>Revoke the leases that the instance no longer needs, and those of attempts that failed.
  * </ol>
  *
  * <p>An instance that the catalogue does not know is most likely new. Its registration skips the
@@ -57,8 +62,6 @@ import org.jspecify.annotations.Nullable;
  * <p>One for each loop that uses it, and confined to that.
  */
 public final class InstanceRegistrar {
-
-  private static final String SUBJECT = "the instance";
 
   /** An instance may grow by so much unasked: a full catalogue must not refuse its new status. */
   private static final int FREE_GROWTH_BYTES = 2_048;
@@ -128,7 +131,7 @@ public final class InstanceRegistrar {
 
   /** Returns the requester of a write that no request causes, and which is made as root. */
   public Requester member() {
-    return Requester.member(loop, consensus);
+    return Requester.member(loop);
   }
 
   Transactions transactions() {
@@ -184,7 +187,12 @@ public final class InstanceRegistrar {
     return Future.succeededFuture(wanted)
         .compose(admitted -> commitWithLeases(requester, admitted))
         .compose(this::awaitListed, InstanceRegistrar::falseIfWorthReading)
-        .andThen(done -> catalogue.admissions().release(grant));
+        .andThen(done -> catalogue.admissions().release(grant))
+        .compose(
+            created ->
+                created
+                    ? Future.succeededFuture(true)
+                    : release(requester, leasesOf(wanted)).map(false));
   }
 
   private Future<Transactions.Result> commitWithLeases(Requester requester, Draft wanted) {
@@ -258,24 +266,8 @@ public final class InstanceRegistrar {
    * @return whether the instance existed before
    */
   public Future<Boolean> edit(Requester requester, InstanceName name, Edit edit) {
-    InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
-    List<Admissions.Grant> grants = new ArrayList<>(1);
     // Checked here, since an edit that changes nothing writes nothing, and may still renew.
-    return requireWrite(requester, name)
-        .compose(
-            allowed ->
-                transactions.updateAsync(
-                    requester,
-                    SUBJECT,
-                    reads.all(),
-                    found -> decide(requester, new InstanceKeys(reads, found), edit, grants)))
-        .andThen(done -> releaseWhenListed(grants));
-  }
-
-  private void releaseWhenListed(List<Admissions.Grant> grants) {
-    if (!grants.isEmpty()) {
-      catalogue.current(loop).onComplete(listed -> grants.forEach(catalogue.admissions()::release));
-    }
+    return requireWrite(requester, name).compose(allowed -> new Editor(requester, edit).run(name));
   }
 
   /** Fails unless the requester may write both keys of an instance. */
@@ -288,21 +280,122 @@ public final class InstanceRegistrar {
     return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
   }
 
-  /** Makes one attempt of an edit, and adds what it is granted of the catalogue to a list. */
-  private Future<Decision<Boolean>> decide(
-      Requester requester, InstanceKeys keys, Edit edit, List<Admissions.Grant> grants) {
-    Draft before = keys.before();
-    boolean existed = before != null;
-    Draft wanted = apply(edit, keys.draft());
-    if (wanted == null) {
-      return Future.succeededFuture(new Decision<>(keys.write(null), existed));
+  /** One edit, through all of its attempts. */
+  private final class Editor {
+    private final Requester requester;
+    private final Edit edit;
+
+    /** What it may add to the catalogue; null until it needs that. */
+    private Admissions.@Nullable Grant admitted;
+
+    /** The leases that any attempt has granted. */
+    private final Set<Long> granted = new HashSet<>();
+
+    /** The leases that have no use if the latest attempt succeeds. */
+    private final Set<Long> unused = new HashSet<>();
+
+    Editor(Requester requester, Edit edit) {
+      this.requester = requester;
+      this.edit = edit;
     }
-    int growthBytes = wanted.sizeBytes() - (before == null ? 0 : before.sizeBytes());
-    if (grants.isEmpty() && (!existed || growthBytes > FREE_GROWTH_BYTES)) {
-      grants.add(catalogue.admissions().admit(wanted.name().service(), growthBytes));
+
+    /** After a failure it revokes no lease, since a write that has timed out may still need it. */
+    Future<Boolean> run(InstanceName name) {
+      InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
+      return transactions
+          .updateAsync(requester, reads.all(), found -> decide(new InstanceKeys(reads, found)))
+          .andThen(done -> endAdmissionWhenListed())
+          .compose(existed -> release(requester, unused).map(existed));
     }
-    return attachLeases(requester, wanted, before)
-        .map(ready -> new Decision<>(keys.write(wanted), existed));
+
+    private void endAdmissionWhenListed() {
+      Admissions.Grant grant = admitted;
+      if (grant != null) {
+        catalogue.current(loop).onComplete(listed -> catalogue.admissions().release(grant));
+      }
+    }
+
+    private Future<Decision<Boolean>> decide(InstanceKeys keys) {
+      Draft before = keys.before();
+      Draft wanted = apply(edit, keys.draft());
+      if (wanted == null) {
+        return Future.succeededFuture(decision(keys, null));
+      }
+      int growthBytes = wanted.sizeBytes() - (before == null ? 0 : before.sizeBytes());
+      if (admitted == null && (before == null || growthBytes > FREE_GROWTH_BYTES)) {
+        admitted = catalogue.admissions().admit(wanted.name().service(), growthBytes);
+      }
+      if (before != null) {
+        restartRemovals(wanted, before);
+      }
+      return attachLeases(wanted, before).map(ready -> decision(keys, wanted));
+    }
+
+    private Decision<Boolean> decision(InstanceKeys keys, @Nullable Draft wanted) {
+      unused.clear();
+      unused.addAll(granted);
+      unused.addAll(leasesOf(keys.before()));
+      unused.removeAll(leasesOf(wanted));
+      return new Decision<>(keys.write(wanted), keys.before() != null);
+    }
+
+    /** Gives a draft the leases that it asks for. */
+    private Future<?> attachLeases(Draft wanted, @Nullable Draft before) {
+      List<Future<?>> attached = new ArrayList<>();
+      if (wanted.ownLeaseSeconds() > 0) {
+        long leaseId =
+            before != null && Ownership.belongsTo(wanted.via(), before) ? before.leaseId() : 0;
+        attached.add(
+            renewOrGrant(leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
+      }
+      for (HealthCheck check : wanted.renewing()) {
+        HealthCheck earlier = before == null ? null : before.check(check.id());
+        long leaseId = earlier == null ? 0 : earlier.leaseId();
+        // A check that has lapsed in a full store needs a new lease to recover.
+        Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
+        attached.add(
+            renewOrGrant(leaseId, check.ttlSeconds(), claim)
+                .map(lease -> wanted.put(check.onLease(lease))));
+      }
+      return Future.all(attached);
+    }
+
+    /** Renews a lease if it is alive and has the TTL; otherwise grants one. Returns the id. */
+    private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
+      Lease lease = consensus.view().leases().get(leaseId);
+      boolean fits = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
+      return renewLease(requester, fits ? leaseId : 0)
+          .compose(
+              alive ->
+                  alive
+                      ? Future.succeededFuture(leaseId)
+                      : transactions.grant(requester, ttlSeconds, claim).onSuccess(granted::add));
+    }
+  }
+
+  private static void restartRemovals(Draft wanted, Draft before) {
+    for (HealthCheck check : wanted.registered()) {
+      HealthCheck earlier = before.check(check.id());
+      if (earlier != null) {
+        wanted.put(check.replacing(earlier));
+      }
+    }
+  }
+
+  /** Returns the leases that members have granted for an instance and its checks. */
+  private static Set<Long> leasesOf(@Nullable Draft instance) {
+    Set<Long> ids = new HashSet<>();
+    if (instance != null) {
+      instance.checks().forEach(check -> ids.add(check.leaseId()));
+      ids.add(Ownership.hasOwnLease(instance) ? instance.leaseId() : 0);
+      ids.remove(0L);
+    }
+    return ids;
+  }
+
+  /** A lease that has keys stays, since anyone may have written its id into a value. */
+  private Future<?> release(Requester requester, Set<Long> leaseIds) {
+    return Future.all(leaseIds.stream().map(id -> transactions.release(requester, id)).toList());
   }
 
   private static @Nullable Draft apply(Edit edit, @Nullable Draft stored) {
@@ -324,75 +417,86 @@ public final class InstanceRegistrar {
     throw TOO_LARGE.exception();
   }
 
-  /** Gives a draft the leases that it asks for. One that is not used afterwards expires empty. */
-  private Future<?> attachLeases(Requester requester, Draft wanted, @Nullable Draft before) {
-    List<Future<?>> attached = new ArrayList<>();
-    if (wanted.ownLeaseSeconds() > 0) {
-      boolean sameDoor = before != null && Ownership.belongsTo(wanted.via(), before);
-      long leaseId = before != null && sameDoor ? before.leaseId() : 0;
-      attached.add(renewOrGrant(requester, leaseId, wanted.ownLeaseSeconds()).map(wanted::lease));
-    }
-    for (HealthCheck check : wanted.renewing()) {
-      HealthCheck earlier = before == null ? null : before.check(check.id());
-      long leaseId = earlier == null ? 0 : earlier.leaseId();
-      // A check that has lapsed in a full store needs a new lease to recover.
-      Requester renewer = requester.claiming(earlier == null ? Claim.NONE : Claim.RECOVERY);
-      attached.add(
-          renewOrGrant(renewer, leaseId, check.ttlSeconds())
-              .map(lease -> wanted.put(check.onLease(lease))));
-    }
-    return Future.all(attached);
-  }
-
-  /** Renews a lease if it is alive and has the TTL; otherwise grants one. Returns the id. */
-  private Future<Long> renewOrGrant(Requester requester, long leaseId, long ttlSeconds) {
-    Lease lease = consensus.view().leases().get(leaseId);
-    if (lease == null || lease.ttlSeconds() != Math.max(minTtlSeconds, ttlSeconds)) {
-      return transactions.grant(requester, ttlSeconds);
-    }
-    return renewLease(requester, leaseId)
-        .compose(
-            alive ->
-                alive
-                    ? Future.succeededFuture(leaseId)
-                    : transactions.grant(requester, ttlSeconds));
-  }
-
   /**
    * Renews a lease, if the requester may write its keys: its id may come from a value that the
    * requester has written.
    *
-   * @return false if the lease has expired
+   * @return false if the lease has expired, and for 0
    */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
+    if (leaseId == 0) {
+      return Future.succeededFuture(false);
+    }
     return access
         .local(requester.context(), () -> Access.writingKeysOf(leaseId))
         .compose(allowed -> leases.renew(leaseId))
         .map(ttlSeconds -> ttlSeconds > 0);
   }
 
+  /** Returns a view of the catalogue with every write that was acknowledged before this call. */
+  public Future<CatalogueView> currentView(Requester requester) {
+    return consensus
+        .linearizable(loop, requester.context().deadlineNs())
+        .compose(
+            applied -> catalogue.current(loop),
+            cause ->
+                Transactions.isRefusal(cause, EtcdError.LEADER_CHANGED)
+                    ? currentView(requester)
+                    : Future.failedFuture(cause));
+  }
+
+  /**
+   * Serves a heartbeat without a write. This member may lag, so its catalogue only says which lease
+   * to try. It catches up beside the renewal, and the instance as it is then decides.
+   *
+   * @param leaseOf returns the lease that the heartbeat renews; 0 if a renewal is not enough
+   * @return the instance as the cluster has it; empty unless its lease was renewed
+   */
+  public Future<Optional<Instance>> renew(
+      Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
+    Instance known = catalogue.view().instance(name);
+    long triedId = known == null ? 0 : leaseOf.applyAsLong(known);
+    Future<Boolean> tried = renewLease(requester, triedId);
+    Future<CatalogueView> caughtUp = currentView(requester);
+    return tried
+        .compose(any -> caughtUp)
+        .compose(
+            view -> {
+              Instance current = view.instance(name);
+              if (current == null) {
+                return Future.succeededFuture(Optional.empty());
+              }
+              long leaseId = isSameVersion(current, known) ? triedId : leaseOf.applyAsLong(current);
+              return (leaseId == triedId ? tried : renewLease(requester, leaseId))
+                  .map(alive -> alive ? Optional.of(current) : Optional.empty());
+            });
+  }
+
+  private static boolean isSameVersion(Instance one, @Nullable Instance other) {
+    return other != null && one.modRevision() == other.modRevision();
+  }
+
   /**
    * Starts the time of a TTL check again, and sets its status. While that stays the same, nothing
    * is written, not even a new reason.
    *
-   * @param known the instance as this member's catalogue has it, which may lag; null if not at all
    * @return false if the cluster has no such TTL check
    */
   public Future<Boolean> renewCheck(
       Requester requester,
       InstanceName name,
-      @Nullable Instance known,
       String checkId,
       HealthCheck.State state,
       String reason) {
-    HealthCheck check = known == null ? null : known.check(checkId);
-    if (check == null || !isAliveIn(state, check)) {
-      return writeCheck(requester, name, checkId, state, reason);
-    }
-    return renewLease(requester, check.leaseId())
+    ToLongFunction<Instance> leaseIfUnchanged =
+        instance -> {
+          HealthCheck check = instance.check(checkId);
+          return check != null && isAliveIn(state, check) ? check.leaseId() : 0;
+        };
+    return renew(requester, name, leaseIfUnchanged)
         .compose(
-            alive ->
-                alive
+            renewed ->
+                renewed.isPresent()
                     ? Future.succeededFuture(true)
                     : writeCheck(requester, name, checkId, state, reason));
   }
@@ -436,7 +540,6 @@ public final class InstanceRegistrar {
     return transactions
         .update(
             member(),
-            SUBJECT,
             all,
             found -> {
               InstanceKeys keys = new InstanceKeys(reads, found);

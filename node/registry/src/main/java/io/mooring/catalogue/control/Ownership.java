@@ -21,6 +21,9 @@ import io.mooring.catalogue.Draft;
  */
 public final class Ownership {
 
+  /** The door of the catalogue's own API. */
+  public static final String JSON_API = "api";
+
   /** Refuses a replacement or a removal. Over HTTP it is 409. */
   public static final WireError KEPT_BY_PROGRAM =
       new TransportError(
@@ -37,6 +40,11 @@ public final class Ownership {
 
   static boolean belongsTo(String door, Draft stored) {
     return stored.via().equals(door);
+  }
+
+  /** Returns whether a member has granted an instance's lease. The JSON API takes the caller's. */
+  static boolean hasOwnLease(Draft stored) {
+    return stored.leaseId() != 0 && !stored.via().isEmpty() && !belongsTo(JSON_API, stored);
   }
 
   static void checkMayReplace(String door, Draft stored) {

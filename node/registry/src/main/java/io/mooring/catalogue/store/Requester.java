@@ -2,11 +2,9 @@ package io.mooring.catalogue.store;
 
 import io.mooring.admission.Reserve.Claim;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.auth.AuthTable;
-import io.mooring.machine.auth.Caller;
-import io.mooring.raft.Consensus;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.PasswordLogins;
 import java.util.concurrent.TimeUnit;
 
 /** The credentials and the deadline with which the registry reads and writes. Immutable. */
@@ -27,9 +25,8 @@ public final class Requester {
   }
 
   /** Returns the member itself, which acts as root, for work on a loop that no request causes. */
-  public static Requester member(Loop loop, Consensus consensus) {
-    Caller root = new Caller(AuthTable.ROOT, consensus.view().auth().revision());
-    return of(new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.of(root), false));
+  public static Requester member(Loop loop) {
+    return of(new CallContext(loop, loop.nowNs() + OWN_TIMEOUT_NS, Credentials.MEMBER, false));
   }
 
   /** Returns these credentials with a deadline from now on, as for a query that has waited. */
@@ -49,17 +46,15 @@ public final class Requester {
     return of(context.derive(deadlineNs, context.credentials()));
   }
 
-  /**
-   * Returns a requester whose transactions and grants pass in a full store. It is only for what
-   * ends a session, frees a lock or deletes a key. Another deadline ends this, so call it last.
-   */
-  public Requester onReserve() {
-    return claiming(Claim.REMOVAL);
+  /** Returns a text that two requesters share only if they have sent the same password, or none. */
+  public String fingerprint() {
+    PasswordLogins.Password password = context.credentials().password();
+    return password == null ? "" : password.fingerprint();
   }
 
-  /** Like {@link #onReserve}, with any claim; {@code NONE} changes nothing. */
-  public Requester claiming(Claim claim) {
-    return claim == Claim.NONE ? this : of(context.onReserve(claim));
+  /** Returns the context of a write with a claim on the reserve of a full store. */
+  CallContext context(Claim claim) {
+    return claim == Claim.NONE ? context : context.onReserve(claim);
   }
 
   /** Returns the form in which the services of the member take it. */

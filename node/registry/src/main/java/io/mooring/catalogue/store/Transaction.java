@@ -7,15 +7,24 @@ import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds writes that take effect together, in their order, if all conditions hold. Each method
  * changes this object and returns it. Not thread-safe.
+ *
+ * <p>A full store refuses it only if it {@linkplain #put puts} a value, unless it is {@link
+ * #claiming} the reserve. So deletes always pass, together with the marks that they {@link #touch}.
  */
 public final class Transaction {
 
   private final TxnRequest.Builder request = TxnRequest.newBuilder();
-  private Claim claim = Claim.NONE;
+
+  /** The most of the reserve that all of its steps may use. */
+  private Claim claimOfSteps = Claim.REMOVAL;
+
+  /** Null unless it is stated. */
+  private @Nullable Claim statedClaim;
 
   /** Adds the condition that a key is as a read has found it, present or absent. */
   public Transaction ifUnchanged(StoredKey found) {
@@ -67,6 +76,11 @@ public final class Transaction {
 
   /** Writes a key that ends with a lease; 0 for none. */
   public Transaction put(String key, ByteString value, long leaseId) {
+    limitClaimTo(Claim.NONE);
+    return addPut(key, value, leaseId);
+  }
+
+  private Transaction addPut(String key, ByteString value, long leaseId) {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value);
     request.addSuccess(RequestOp.newBuilder().setRequestPut(put.setLease(leaseId)));
@@ -75,7 +89,7 @@ public final class Transaction {
 
   /** Writes a key of which only the revision counts. */
   public Transaction touch(String key) {
-    return put(key, ByteString.EMPTY);
+    return addPut(key, ByteString.EMPTY, 0);
   }
 
   public Transaction delete(String key) {
@@ -92,12 +106,14 @@ public final class Transaction {
 
   /** Adds a transaction as one step. Its conditions see the store before any write of this one. */
   public Transaction nested(Transaction inner) {
+    limitClaimTo(inner.claim());
     request.addSuccess(inner.asStep());
     return this;
   }
 
   /** Adds what happens if a condition fails: the writes of another transaction, under its own. */
   public Transaction otherwise(Transaction alternative) {
+    limitClaimTo(alternative.claim());
     if (alternative.request.getCompareCount() == 0) {
       request.addAllFailure(alternative.request.getSuccessList());
     } else {
@@ -106,19 +122,25 @@ public final class Transaction {
     return this;
   }
 
-  /** Lets it draw on the reserve of a full store. */
-  public Transaction claiming(Claim onReserve) {
-    claim = onReserve;
+  /** States how much of the reserve its puts may use, since they take something out or back in. */
+  public Transaction claiming(Claim claim) {
+    statedClaim = claim;
     return this;
   }
 
-  /** Lets it pass in a full store, like {@link Requester#onReserve}. */
+  /** Lets a full store take its puts, since they belong to a removal or a release. */
   public Transaction onReserve() {
     return claiming(Claim.REMOVAL);
   }
 
   Claim claim() {
-    return claim;
+    return statedClaim == null ? claimOfSteps : statedClaim;
+  }
+
+  private void limitClaimTo(Claim claim) {
+    if (claim.compareTo(claimOfSteps) < 0) {
+      claimOfSteps = claim;
+    }
   }
 
   private RequestOp asStep() {

@@ -1,20 +1,23 @@
 package io.mooring.catalogue.store;
 
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.CallContext;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Runs the reads and writes of the registry. A future fails with the refusal of the KV service,
@@ -24,9 +27,6 @@ import java.util.function.Function;
  * <p>One for each loop that uses it, and confined to that.
  */
 public final class Transactions {
-
-  /** An attempt fails only because another writer has succeeded, so the store makes progress. */
-  static final int MAX_ATTEMPTS = 20;
 
   /**
    * The outcome of a transaction.
@@ -68,20 +68,26 @@ public final class Transactions {
   private final LocalClient client;
   private final int maxReplyBytes;
   private final LeaseIds leaseIds;
+  private final Turns turns;
 
   public Transactions(LocalClient client) {
-    this(client, Integer.MAX_VALUE, new LeaseIds(new SecureRandom()));
+    this(client, new SecureRandom());
   }
 
-  private Transactions(LocalClient client, int maxReplyBytes, LeaseIds leaseIds) {
+  private Transactions(LocalClient client, Random random) {
+    this(client, Integer.MAX_VALUE, new LeaseIds(random), new Turns(random));
+  }
+
+  private Transactions(LocalClient client, int maxReplyBytes, LeaseIds leaseIds, Turns turns) {
     this.client = client;
     this.maxReplyBytes = maxReplyBytes;
     this.leaseIds = leaseIds;
+    this.turns = turns;
   }
 
   /** Returns transactions whose reads fail with {@link Code#RESOURCE_EXHAUSTED} beyond a size. */
   public Transactions withMaxReplyBytes(int bytes) {
-    return new Transactions(client, bytes, leaseIds);
+    return new Transactions(client, bytes, leaseIds, turns);
   }
 
   /** Makes some reads in one state of the store. */
@@ -114,44 +120,32 @@ public final class Transactions {
   /** Runs a transaction once. */
   public Future<Result> commit(Requester requester, Transaction transaction) {
     return client
-        .txn(requester.claiming(transaction.claim()).context(), transaction.request())
+        .txn(requester.context(transaction.claim()), transaction.request())
         .map(Result::of);
   }
 
   /**
    * Reads keys, decides on a write, and commits that. If a condition of the write fails, it begins
-   * again; after {@value #MAX_ATTEMPTS} attempts it fails with {@link Code#ABORTED}.
+   * again, for as long as the requester's deadline allows. Updates that contend take {@link Turns}.
    *
-   * @param subject what is changed, for the text of that error: "the instance"
    * @param reads they are linearizable
    * @param decide called once for each attempt; what it throws ends the update
    */
   public <T> Future<T> update(
-      Requester requester,
-      String subject,
-      List<Read> reads,
-      Function<ReadResult, Decision<T>> decide) {
-    return updateAsync(
-        requester, subject, reads, found -> Future.succeededFuture(decide.apply(found)));
+      Requester requester, List<Read> reads, Function<ReadResult, Decision<T>> decide) {
+    return updateAsync(requester, reads, found -> Future.succeededFuture(decide.apply(found)));
   }
 
   /** Like {@link #update}, for a decision that needs further requests, such as for a lease. */
   public <T> Future<T> updateAsync(
-      Requester requester,
-      String subject,
-      List<Read> reads,
-      Function<ReadResult, Future<Decision<T>>> decide) {
-    return new Update<>(requester, subject, reads, decide).attempt().map(Updated::result);
+      Requester requester, List<Read> reads, Function<ReadResult, Future<Decision<T>>> decide) {
+    return new Update<>(requester, reads, decide).run().map(Updated::result);
   }
 
   /** Like {@link #update}, for a caller that reports the revision. */
   public <T> Future<Updated<T>> updateWithRevision(
-      Requester requester,
-      String subject,
-      List<Read> reads,
-      Function<ReadResult, Decision<T>> decide) {
-    return new Update<>(requester, subject, reads, decide.andThen(Future::succeededFuture))
-        .attempt();
+      Requester requester, List<Read> reads, Function<ReadResult, Decision<T>> decide) {
+    return new Update<>(requester, reads, decide.andThen(Future::succeededFuture)).run();
   }
 
   /** Returns whether a request has failed with a refusal. */
@@ -159,9 +153,28 @@ public final class Transactions {
     return cause instanceof EtcdException refused && refused.error() == refusal;
   }
 
-  /** Grants a lease, and returns its id. */
+  /**
+   * Grants a lease, and returns its id.
+   *
+   * @param claim that of the write which needs it
+   */
+  public Future<Long> grant(Requester requester, long ttlSeconds, Claim claim) {
+    return client.grant(requester.context(claim), ttlSeconds);
+  }
+
+  /** Grants a lease that a full store refuses. */
   public Future<Long> grant(Requester requester, long ttlSeconds) {
-    return client.grant(requester.context(), ttlSeconds);
+    return grant(requester, ttlSeconds, Claim.NONE);
+  }
+
+  /** Grants the lease of a transaction that is {@link Transaction#onReserve}. */
+  public Future<Long> grantOnReserve(Requester requester, long ttlSeconds) {
+    return grant(requester, ttlSeconds, Claim.REMOVAL);
+  }
+
+  /** Revokes a lease unless it has keys. It never fails: such a lease would expire anyway. */
+  public Future<Void> release(Requester requester, long leaseId) {
+    return client.revokeIfEmpty(requester.context(), leaseId).otherwiseEmpty();
   }
 
   /**
@@ -177,36 +190,46 @@ public final class Transactions {
 
   private final class Update<T> {
     private final Requester requester;
-    private final String subject;
+
     private final List<Read> reads;
     private final Function<ReadResult, Future<Decision<T>>> decide;
-    private int attempts;
 
     Update(
-        Requester requester,
-        String subject,
-        List<Read> reads,
-        Function<ReadResult, Future<Decision<T>>> decide) {
+        Requester requester, List<Read> reads, Function<ReadResult, Future<Decision<T>>> decide) {
       this.requester = requester;
-      this.subject = subject;
+
       this.reads = reads;
       this.decide = decide;
     }
 
-    Future<Updated<T>> attempt() {
-      if (attempts++ == MAX_ATTEMPTS) {
-        String text = "mooring: others keep changing " + subject + "; try again";
-        return Future.failedFuture(new TransportError(Code.ABORTED, text).exception());
-      }
+    Future<Updated<T>> run() {
+      return turns.hasLineFor(reads) ? inTurn() : attempt(this::inTurn);
+    }
+
+    private Future<Updated<T>> inTurn() {
+      return turns.take(requester.context().loop(), reads, this::untilDone);
+    }
+
+    private Future<Updated<T>> untilDone() {
+      CallContext call = requester.context();
+      return call.loop().nowNs() >= call.deadlineNs()
+          ? Future.failedFuture(EtcdError.DEADLINE_EXCEEDED.exception())
+          : attempt(this::untilDone);
+    }
+
+    private Future<Updated<T>> attempt(Supplier<Future<Updated<T>>> afterConflict) {
       return read(requester, Consistency.LINEARIZABLE, reads)
           .compose(
               found -> {
                 long readRevision = found.revision();
-                return decide.apply(found).compose(decision -> carryOut(decision, readRevision));
+                return decide
+                    .apply(found)
+                    .compose(decision -> carryOut(decision, readRevision, afterConflict));
               });
     }
 
-    private Future<Updated<T>> carryOut(Decision<T> decision, long readRevision) {
+    private Future<Updated<T>> carryOut(
+        Decision<T> decision, long readRevision, Supplier<Future<Updated<T>>> afterConflict) {
       Transaction write = decision.write();
       if (write == null) {
         return Future.succeededFuture(new Updated<>(decision.result(), readRevision));
@@ -216,7 +239,7 @@ public final class Transactions {
               outcome ->
                   outcome.succeeded()
                       ? Future.succeededFuture(new Updated<>(decision.result(), outcome.revision()))
-                      : attempt());
+                      : afterConflict.get());
     }
   }
 }

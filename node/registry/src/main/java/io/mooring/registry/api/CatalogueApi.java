@@ -162,13 +162,14 @@ public final class CatalogueApi {
         .reader(context)
         .map(
             reader ->
-                new ChangeStream(loop, catalogue, service, reader, arguments, routing.response()))
+                new ChangeStream(
+                    context, catalogue, service, reader, arguments, routing.response()))
         .compose(stream -> open(context, stream, routing));
   }
 
   private Future<Void> open(CallContext context, ChangeStream stream, RoutingContext routing) {
     return stream
-        .continuesHistory(context)
+        .continuesHistory()
         .compose(
             continues ->
                 catalogue

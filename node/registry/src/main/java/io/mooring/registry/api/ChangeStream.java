@@ -1,6 +1,5 @@
 package io.mooring.registry.api;
 
-import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
@@ -12,6 +11,7 @@ import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.eventloop.CoalescingTask;
 import io.mooring.eventloop.Loop;
+import io.mooring.net.grpc.StatusMapper;
 import io.mooring.registry.web.Arguments;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.Future;
@@ -36,6 +36,7 @@ final class ChangeStream {
   private static final int TURN_BYTES = 32 << 10;
 
   private final Loop loop;
+  private final CallContext context;
   private final CoalescingTask nextTurn;
   private final CatalogueService access;
   private final HttpServerResponse response;
@@ -52,18 +53,20 @@ final class ChangeStream {
   private long knownUpTo;
 
   private boolean progressDue;
+  private boolean checkingLogin;
   private boolean closed;
   private Loop.@Nullable Timer progress;
 
   /** Checks the arguments, and writes nothing yet. */
   ChangeStream(
-      Loop loop,
+      CallContext context,
       CatalogueReader catalogue,
       CatalogueService access,
       Reader reader,
       Arguments arguments,
       HttpServerResponse response) {
-    this.loop = loop;
+    this.loop = context.loop();
+    this.context = context;
     this.nextTurn = CoalescingTask.soon(loop, this::turn);
     this.cursor = new CatalogueCursor(catalogue);
     this.access = access;
@@ -81,7 +84,7 @@ final class ChangeStream {
    * Returns whether the client's revision belongs to the history of this store, as far as that can
    * be known. A restore makes another cluster; a forced new cluster may lack the newest revisions.
    */
-  Future<Boolean> continuesHistory(CallContext context) {
+  Future<Boolean> continuesHistory() {
     return wantedCluster == access.clusterId()
         ? access.hasReached(context, wantedAfter)
         : Future.succeededFuture(false);
@@ -125,13 +128,24 @@ final class ChangeStream {
   }
 
   private void turn() {
-    if (closed || response.closed() || response.ended() || response.writeQueueFull()) {
+    if (checkingLogin || !isWritable()) {
       return;
     }
-    try {
-      reader = access.refresh(reader);
-    } catch (EtcdException refused) {
-      end(refused.error());
+    checkingLogin = true;
+    access
+        .refresh(context, reader)
+        .andThen(checked -> checkingLogin = false)
+        .onComplete(
+            this::deliver, cause -> end(StatusMapper.errorOf(cause, "a stream of changes")));
+  }
+
+  private boolean isWritable() {
+    return !closed && !response.closed() && !response.ended() && !response.writeQueueFull();
+  }
+
+  private void deliver(Reader current) {
+    reader = current;
+    if (!isWritable()) {
       return;
     }
     Buffer lines = Buffer.buffer();

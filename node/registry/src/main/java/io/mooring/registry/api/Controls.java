@@ -14,6 +14,7 @@ import io.mooring.catalogue.Service;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.catalogue.control.ControlKeys;
+import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
@@ -37,10 +38,16 @@ public final class Controls {
   private final Loop loop;
   private final Catalogue catalogue;
   private final CatalogueService service;
+  private final InstanceRegistrar registrar;
   private final ControlKeys controlKeys;
 
   public Controls(
-      Loop loop, Catalogue catalogue, CatalogueService service, ControlKeys controlKeys) {
+      Loop loop,
+      Catalogue catalogue,
+      CatalogueService service,
+      InstanceRegistrar registrar,
+      ControlKeys controlKeys) {
+    this.registrar = registrar;
     this.loop = loop;
     this.catalogue = catalogue;
     this.service = service;
@@ -73,8 +80,8 @@ public final class Controls {
         .writer(context, name.controlKey())
         .compose(
             caller ->
-                catalogue
-                    .current(loop)
+                registrar
+                    .currentView(Requester.of(context))
                     .map(view -> target(view, caller, arguments))
                     .compose(
                         instances ->

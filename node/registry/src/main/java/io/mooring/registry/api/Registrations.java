@@ -11,6 +11,7 @@ import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
+import io.mooring.catalogue.control.Ownership;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Registrations {
 
-  private static final String VIA = "api";
+  private static final String VIA = Ownership.JSON_API;
   static final List<String> CHECK_FIELDS =
       List.of(
           "id",
@@ -119,7 +120,7 @@ public final class Registrations {
         if (draft.check(check.id()) != null) {
           throw Arguments.invalid("checks of the same kind need an \"id\" each");
         }
-        draft.renew(check);
+        draft.register(check);
       }
       return draft;
     } catch (IllegalArgumentException e) {
@@ -197,12 +198,8 @@ public final class Registrations {
       throw Arguments.invalid("\"status\" must be passing, warning or critical");
     }
     String reason = Objects.requireNonNullElse(arguments.optional("reason"), "");
-    return catalogue
-        .current(loop)
-        .compose(
-            view ->
-                registrar.renewCheck(
-                    Requester.of(context), name, view.instance(name), check, state, reason))
+    return registrar
+        .renewCheck(Requester.of(context), name, check, state, reason)
         .map(
             found -> {
               if (!found) {

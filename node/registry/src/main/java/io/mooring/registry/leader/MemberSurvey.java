@@ -144,7 +144,7 @@ public final class MemberSurvey {
   }
 
   private Future<?> ask(long memberId, Other other) {
-    Requester root = Requester.member(loop, cluster.consensus);
+    Requester root = Requester.member(loop);
     return cluster
         .inquiries
         .get()

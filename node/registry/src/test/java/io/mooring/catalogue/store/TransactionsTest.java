@@ -2,6 +2,7 @@ package io.mooring.catalogue.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
@@ -17,6 +18,7 @@ import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,21 +28,24 @@ import org.junit.jupiter.api.io.TempDir;
 /** On a real state machine, which applies each request at once. */
 class TransactionsTest {
 
+  private static final SimScheduler SCHEDULER = new SimScheduler(1);
+
   private static MemberFixture member;
+  private static Loop loop;
   private static Transactions transactions;
   private static Requester root;
 
   @BeforeAll
   static void open(@TempDir Path directory) throws Exception {
     member = new MemberFixture(directory);
-    Loop loop = new SimScheduler(1).loop("client");
+    loop = SCHEDULER.loop("client");
     LocalClient.Methods methods =
-        new LocalClient.Methods(null, TransactionsTest::apply, null, null);
+        new LocalClient.Methods(null, TransactionsTest::apply, null, null, null);
     transactions =
         new Transactions(
             new LocalClient(
                 member.consensus, OpenAccess.over(member.consensus, loop), methods, null));
-    root = Requester.member(loop, member.consensus);
+    root = Requester.member(loop);
   }
 
   @AfterAll
@@ -72,33 +77,49 @@ class TransactionsTest {
   private static Future<Integer> append(String key, int interferences) {
     Read value = Read.key(key);
     AtomicInteger attempts = new AtomicInteger();
-    return transactions.update(
-        root,
-        "the text",
-        List.of(value),
-        found -> {
-          StoredKey stored = found.one(value);
-          if (attempts.incrementAndGet() <= interferences) {
-            commit(new Transaction().put(key, stored.text() + "o"));
-          }
-          Transaction write = new Transaction().ifUnchanged(stored).put(key, stored.text() + "!");
-          return Decision.commit(write, attempts.get());
-        });
+    Future<Integer> update =
+        transactions.update(
+            Requester.member(loop),
+            List.of(value),
+            found -> {
+              StoredKey stored = found.one(value);
+              if (attempts.incrementAndGet() <= interferences) {
+                commit(new Transaction().put(key, stored.text() + "o"));
+              }
+              if (interferences == Integer.MAX_VALUE) {
+                SCHEDULER.advance(TimeUnit.MILLISECONDS.toNanos(500));
+              }
+              Transaction write =
+                  new Transaction().ifUnchanged(stored).put(key, stored.text() + "!");
+              return Decision.commit(write, attempts.get());
+            });
+    SCHEDULER.runUntil(update::isComplete, 1_000);
+    return update;
   }
 
   @Test
   void anUpdateBeginsAgainAndLosesNoOtherWrite() {
-    assertThat(append("twice", 2).result()).isEqualTo(3);
-    Read value = Read.key("twice");
-    assertThat(read(value).one(value).text()).isEqualTo("oo!");
+    assertThat(append("often", 50).result()).isEqualTo(51);
+    Read value = Read.key("often");
+    assertThat(read(value).one(value).text()).isEqualTo("o".repeat(50) + "!");
   }
 
   @Test
-  void anUpdateGivesUpWithoutAWrite() {
+  void anUpdateGivesUpAtItsDeadlineWithoutAWrite() {
     assertThat(append("always", Integer.MAX_VALUE).cause())
-        .hasMessageContaining("others keep changing the text");
+        .hasMessageContaining("deadline exceeded");
     Read value = Read.key("always");
-    assertThat(read(value).one(value).text()).isEqualTo("o".repeat(Transactions.MAX_ATTEMPTS));
+    assertThat(read(value).one(value).text()).matches("o+");
+  }
+
+  @Test
+  void onlyThePutOfAValueTakesATransactionOffTheReserve() {
+    Transaction marks = new Transaction().delete("a").touch("mark");
+    Transaction release = new Transaction().put("a", "1").onReserve();
+
+    assertThat(new Transaction().nested(marks).nested(release).claim()).isEqualTo(Claim.REMOVAL);
+    assertThat(new Transaction().nested(release).put("b", "1").claim()).isEqualTo(Claim.NONE);
+    assertThat(marks.otherwise(new Transaction().put("b", "1")).claim()).isEqualTo(Claim.NONE);
   }
 
   @Test

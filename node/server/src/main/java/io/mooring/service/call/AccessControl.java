@@ -110,10 +110,10 @@ public final class AccessControl {
   }
 
   /**
-   * Finds the user of a call. Completes at once, unless this member does not know the token yet.
+   * Finds the user of a call. Completes at once, unless its token or password is new here.
    *
    * @return {@link Caller#ANONYMOUS} without credentials, or while authentication is off; fails if
-   *     the token is not valid
+   *     the token or the password is not valid
    */
   @SuppressWarnings("ReferenceEquality") // identity is meant
   public Future<Caller> authenticate(CallContext context) {
@@ -134,6 +134,9 @@ public final class AccessControl {
           : tokens
               .verifyNew(context.loop(), context.deadlineNs(), token, view)
               .compose(AccessControl::valid);
+    }
+    if (credentials.password() != null) {
+      return credentials.password().check(context.loop(), context.deadlineNs());
     }
     String name = credentials.certificateName();
     return name == null ? ANONYMOUS : Future.succeededFuture(new Caller(name, auth.revision()));

@@ -1,5 +1,6 @@
 package io.mooring.service.call;
 
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Caller;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +13,13 @@ import org.jspecify.annotations.Nullable;
  * @param token the token as sent, without {@code Bearer }
  * @param certificateName the common name of the client's verified certificate. Only set with {@code
  *     --client-cert-auth}, and never for calls through the JSON gateway
+ * @param password sent with the request, by a program that cannot renew a token
  */
 public record Credentials(
-    @Nullable Caller caller, @Nullable String token, @Nullable String certificateName) {
+    @Nullable Caller caller,
+    @Nullable String token,
+    @Nullable String certificateName,
+    PasswordLogins.@Nullable Password password) {
 
   /** Leaves out the token, with which anyone could act as its user. */
   @Override
@@ -23,17 +28,20 @@ public record Credentials(
   }
 
   /** A call without credentials. */
-  public static final Credentials NONE = new Credentials(null, null, null);
+  public static final Credentials NONE = new Credentials(null, null, null, null);
+
+  /** The member itself, which acts as root however the users change. */
+  public static final Credentials MEMBER = of(Caller.timeless(AuthTable.ROOT));
 
   /** Returns the credentials that a client has sent. */
   public static Credentials of(@Nullable String token, @Nullable String certificateName) {
     return token == null && certificateName == null
         ? NONE
-        : new Credentials(null, token, certificateName);
+        : new Credentials(null, token, certificateName, null);
   }
 
   /** Returns the credentials of a call from another member. */
   public static Credentials of(Caller caller) {
-    return new Credentials(caller, null, null);
+    return new Credentials(caller, null, null, null);
   }
 }

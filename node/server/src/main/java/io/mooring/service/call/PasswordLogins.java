@@ -14,6 +14,7 @@ import io.vertx.core.Future;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -52,37 +53,79 @@ public final class PasswordLogins {
   }
 
   /**
-   * Checks a password against this member's state.
+   * Returns the credentials for a password. While users are on, it fails if that is wrong.
    *
    * @param login {@code user:password}; null for none
-   * @return no credentials while users are off; fails if the password is wrong
    */
   public Future<Credentials> check(Loop loop, long deadlineNs, @Nullable String login) {
-    AuthTable auth = consensus.view().auth();
-    if (!auth.enabled() || login == null) {
+    if (login == null) {
       return Future.succeededFuture(Credentials.NONE);
     }
-    String[] parts = login.split(":", 2);
-    String name = parts[0];
-    String password = parts.length == 2 ? parts[1] : "";
-    User user = auth.user(name);
-    ByteString hash = user == null ? ByteString.EMPTY : user.getPassword();
-    byte[] digest = digest(hash, password);
-    Verified known = verified.get(name);
-    if (known != null && known.hash.equals(hash) && MessageDigest.isEqual(known.digest, digest)) {
-      return Future.succeededFuture(Credentials.of(new Caller(name, auth.revision())));
+    Password password = new Password(login);
+    Credentials credentials = new Credentials(null, null, null, password);
+    return consensus.view().auth().enabled()
+        ? password.check(loop, deadlineNs).map(credentials)
+        : Future.succeededFuture(credentials);
+  }
+
+  /**
+   * The password of one request. {@link AccessControl} checks it at each step of the request,
+   * against the users of that moment. So a query that waits outlasts any change of other users, and
+   * also that users are turned on, but not a change of its own password.
+   */
+  public final class Password {
+    private final String user;
+    private final String text;
+
+    /** The stored hash that it is known to match; null before its first check. */
+    private volatile @Nullable ByteString matchedHash;
+
+    private Password(String login) {
+      // Without a colon it is another system's token, which must not be shown as a name.
+      int colon = login.indexOf(':');
+      this.user = colon < 0 ? "" : login.substring(0, colon);
+      this.text = login.substring(colon + 1);
     }
-    return passwords
-        .verify(loop, deadlineNs, name, password, hash.toStringUtf8())
-        .compose(
-            right -> {
-              if (!right || hash.isEmpty()) {
-                return Future.failedFuture(EtcdError.AUTH_FAILED.exception());
-              }
-              verified.keySet().removeIf(other -> !other.equals(name) && auth.user(other) == null);
-              verified.put(name, new Verified(hash, digest));
-              return check(loop, deadlineNs, login); // the password may have changed meanwhile
-            });
+
+    /** Returns the name that comes with it, unchecked. */
+    public String user() {
+      return user;
+    }
+
+    /** Returns a text that is equal only for the same user and password, and shows neither. */
+    public String fingerprint() {
+      return HexFormat.of().formatHex(digest(ByteString.copyFromUtf8(user + ":"), text));
+    }
+
+    Future<Caller> check(Loop loop, long deadlineNs) {
+      AuthTable auth = consensus.view().auth();
+      User stored = auth.user(user);
+      ByteString hash = stored == null ? ByteString.EMPTY : stored.getPassword();
+      if (hash.equals(matchedHash) || isVerified(hash)) {
+        matchedHash = hash;
+        return Future.succeededFuture(new Caller(user, auth.revision()));
+      }
+      return passwords
+          .verify(loop, deadlineNs, user, text, hash.toStringUtf8())
+          .compose(
+              right -> {
+                if (!right || hash.isEmpty()) {
+                  return Future.failedFuture(EtcdError.AUTH_FAILED.exception());
+                }
+                verified
+                    .keySet()
+                    .removeIf(other -> !other.equals(user) && auth.user(other) == null);
+                verified.put(user, new Verified(hash, digest(hash, text)));
+                return check(loop, deadlineNs); // the password may have changed meanwhile
+              });
+    }
+
+    private boolean isVerified(ByteString hash) {
+      Verified known = verified.get(user);
+      return known != null
+          && known.hash.equals(hash)
+          && MessageDigest.isEqual(known.digest, digest(hash, text));
+    }
   }
 
   private static byte[] digest(ByteString salt, String password) {

@@ -36,6 +36,7 @@ import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +61,8 @@ public final class LocalClient {
       Method<RangeRequest> range,
       Method<TxnRequest> txn,
       Method<DeleteRangeRequest> deleteRange,
-      Method<LeaseGrantRequest> grant) {}
+      Method<LeaseGrantRequest> grant,
+      BiFunction<CallContext, Long, Future<Void>> revokeIfEmpty) {}
 
   private final Consensus consensus;
   private final AccessControl access;
@@ -135,6 +137,11 @@ public final class LocalClient {
         .map(reply -> parse(reply, LeaseGrantResponse.parser()).getID());
   }
 
+  /** Revokes a lease unless it has keys in this member's state. */
+  public Future<Void> revokeIfEmpty(CallContext context, long leaseId) {
+    return methods.revokeIfEmpty.apply(context, leaseId);
+  }
+
   private static <R extends MessageLite> R parse(ReplyBuffer reply, Parser<R> parser) {
     try (reply) {
       return parse(reply.bytes(), parser);
@@ -180,9 +187,7 @@ public final class LocalClient {
       // The session sets no deadline, so only the server's own timeouts end its requests. A read is
       // out of range when a compaction has overtaken it.
       case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, OUT_OF_RANGE -> true;
-      default ->
-          refused.error() == EtcdError.TOO_MANY_REQUESTS
-              || refused.error() == EtcdError.OLD_AUTH_REVISION;
+      default -> refused.error() == EtcdError.TOO_MANY_REQUESTS;
     };
   }
 
@@ -228,7 +233,7 @@ public final class LocalClient {
       // A call that began while authentication was off has no user, but may have a certificate.
       String certified = call.credentials().certificateName();
       String user = caller.user().isEmpty() && certified != null ? certified : caller.user();
-      return new Caller(user, consensus.view().auth().revision());
+      return Caller.timeless(user);
     }
 
     /** Returns whether the user may still read the keys of the session. */

@@ -13,6 +13,11 @@ public record Caller(String user, long authRevision) {
   /** No user: the request had no token, or authentication is off. */
   public static final Caller ANONYMOUS = new Caller("", 0);
 
+  /** Returns a caller whose login no change of the users outdates. Its permissions still apply. */
+  public static Caller timeless(String user) {
+    return new Caller(user, -1);
+  }
+
   /** Returns the caller of a command. */
   public static Caller of(Command command) {
     return command.getUser().isEmpty() && command.getAuthRevision() == 0

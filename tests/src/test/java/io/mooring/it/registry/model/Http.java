@@ -33,7 +33,7 @@ record Http(URI base) {
   record Reply(int status, String text, long index) {
 
     private static final Pattern TRANSIENT =
-        Pattern.compile("leader|timed out|in time|stopped|too many requests|keep changing");
+        Pattern.compile("leader|timed out|in time|stopped|too many requests");
 
     static Reply of(HttpResponse<String> response) {
       return new Reply(

@@ -86,7 +86,7 @@ class EveryRouteIT {
       }
       site.closeClients();
       if (answersLost) {
-        site.cluster.advance(Duration.ofHours(3)); // nobody knows the lease of a lost grant
+        site.cluster.advance(Duration.ofHours(3)); // nobody knows what a lost answer has granted
       }
       checkNothingIsLeft(site, before);
     } catch (AssertionError | RuntimeException e) {

@@ -3,6 +3,7 @@ package io.mooring.it.registry.table;
 import io.mooring.it.registry.table.Answer.Outcome;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
+import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpResponse;
@@ -61,6 +62,9 @@ record Request(Api api, String method, String path, String body) implements Call
         return firstLine(http.send(line, "", BodyHandlers.ofLines()));
       }
       HttpResponse<String> reply = http.send(line, trial.expand(body, number).replace('\'', '"'));
+      if (path.endsWith("session/create") && reply.statusCode() == 200) {
+        trial.keepSession(new JsonObject(reply.body()).getString("ID"));
+      }
       String error = reply.headers().firstValue("X-Mooring-Error").orElse("");
       return answer(reply.statusCode(), reply.body() + error);
     } catch (UncheckedIOException e) {

@@ -31,6 +31,9 @@ final class Site implements AutoCloseable {
   /** Of the session that a Java client shares among the trials. */
   static final Duration SHARED_SESSION_TTL = Duration.ofMinutes(30);
 
+  /** All namespaces share it, so the noisy one must not reach it. */
+  private static final long QUOTA_BYTES = 256 << 20;
+
   final MooringCluster cluster;
 
   /** Gets the calls of the samples. It begins as a follower, if there is one. */
@@ -57,7 +60,13 @@ final class Site implements AutoCloseable {
         });
     probed.start();
     cluster =
-        MooringCluster.builder().members(memberCount).eureka().consul().healthChecks().start();
+        MooringCluster.builder()
+            .members(memberCount)
+            .eureka()
+            .consul()
+            .healthChecks()
+            .flag("quota-backend-bytes", Long.toString(QUOTA_BYTES))
+            .start();
     other = cluster.leader();
     target = memberCount == 1 ? other : cluster.followers().get(0);
     root = clientOf(other).user("root", PASSWORD).build();

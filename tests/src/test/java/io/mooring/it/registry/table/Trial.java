@@ -9,8 +9,6 @@ import io.mooring.client.Lease;
 import io.mooring.client.Session;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -28,7 +26,9 @@ final class Trial {
   /** What the calls of the Java client have returned, the newest first. */
   private final Deque<Object> results = new ConcurrentLinkedDeque<>();
 
-  private String session = "";
+  /** The ids of the sessions that it has created, the newest first. */
+  private final Deque<String> sessions = new ConcurrentLinkedDeque<>();
+
   private String index = "";
 
   Trial(Site site, Sample sample, String name) {
@@ -44,7 +44,7 @@ final class Trial {
    *   $s        the name of the trial
    *   $n        the number of the caller
    *   $b        a value with that number, in Base64
-   *   $id       the session that a step has created
+   *   $id       the session that the trial has created
    *   $index    Consul's index of what the last step has written
    *   $probe    a URL that passes a check
    * </pre>
@@ -53,7 +53,7 @@ final class Trial {
     return text.replace("$s", name)
         .replace("$b", JsonClient.base64("new" + number))
         .replace("$n", Integer.toString(number))
-        .replace("$id", session)
+        .replace("$id", String.valueOf(sessions.peekFirst()))
         .replace("$index", index)
         .replace("$probe", site.probeUrl());
   }
@@ -64,15 +64,12 @@ final class Trial {
       Answer answer = step.make(this, step instanceof JavaCall ? site.target : site.other, 0);
       assertThat(answer.isDone()).as("%s: the step %s: %s", sample, step, answer).isTrue();
       if (step instanceof Request request && request.api() == CONSUL) {
-        remember(request, answer);
+        readIndex(request);
       }
     }
   }
 
-  private void remember(Request step, Answer answer) {
-    if (step.path().endsWith("session/create")) {
-      session = new JsonObject(answer.text()).getString("ID");
-    }
+  private void readIndex(Request step) {
     String written = step.path().startsWith("/v1/kv/") ? "kv/k" : "health/service/" + name;
     index =
         CONSUL
@@ -85,6 +82,10 @@ final class Trial {
 
   Answer send(ClusterMember member, int number) {
     return sample.call().make(this, member, number);
+  }
+
+  void keepSession(String id) {
+    sessions.addFirst(id);
   }
 
   void keep(Object result) {
@@ -112,8 +113,8 @@ final class Trial {
   }
 
   private void deregisterFromConsul() {
-    for (Object one : new JsonArray(remove(CONSUL.request("GET session/list")).text())) {
-      remove(CONSUL.request("PUT session/destroy/" + ((JsonObject) one).getString("ID")));
+    for (String id : sessions) {
+      remove(CONSUL.request("PUT session/destroy/" + id));
     }
     remove(CONSUL.request("DELETE kv/?recurse"));
     for (String node : List.of("127.0.0.1", "db")) {
