@@ -34,10 +34,8 @@ import picocli.CommandLine.Option;
     })
 public final class InitCommand implements Command {
 
-  private static final String TIMEOUT = "--command-timeout";
-
   @Option(
-      names = TIMEOUT,
+      names = "--command-timeout",
       paramLabel = "DURATION",
       description = "how long to wait for all founders [60s]")
   private String timeout = "60s";
@@ -49,12 +47,12 @@ public final class InitCommand implements Command {
     List<String> own = new ArrayList<>();
     for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
       String word = rest.next();
-      if (word.equals(TIMEOUT) && rest.hasNext()) {
-        own.addAll(List.of(word, rest.next()));
-      } else if (word.equals(TIMEOUT) || word.startsWith(TIMEOUT + "=")) {
-        own.add(word);
-      } else {
+      if (!word.matches("--?command-timeout(=.*)?")) {
         flags.add(word);
+      } else if (!word.contains("=") && rest.hasNext()) {
+        own.addAll(List.of(word, rest.next()));
+      } else {
+        own.add(word);
       }
     }
     return own;
@@ -65,6 +63,10 @@ public final class InitCommand implements Command {
     invocation.host().silenceLog();
     Duration limit = Values.duration("command-timeout", timeout);
     CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
+    if (parsed.action() != CommandLineParser.Action.START) {
+      throw UsageException.syntax("init takes only settings; see mooring help init");
+    }
+    parsed.notes().forEach(note -> invocation.err().println("mooring: " + SafeText.of(note)));
     Settings settings = Settings.resolve(parsed.flags(), invocation.environment());
     NodeConfig config = NodeConfig.read(settings, Program.engineNames());
     if (settings.get("initial-cluster").source() == Setting.Source.DEFAULT

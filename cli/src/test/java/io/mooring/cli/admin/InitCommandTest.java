@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.MooringMember;
 import io.mooring.cli.Terminal;
+import io.mooring.cli.command.UsageException;
 import io.mooring.testing.Tools;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +14,30 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class InitCommandTest {
+
+  /** Nothing listens there, so the command gives up after its first attempt. */
+  private final String absentFounder = "--initial-cluster=a=http://127.0.0.1:" + Tools.freePort();
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--version", "-help"})
+  void aRequestForTheVersionOrForHelpFoundsNothing(String flag) {
+    assertThatThrownBy(() -> new Terminal().run("init --command-timeout=1ms", absentFounder, flag))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining("mooring help init");
+  }
+
+  @Test
+  void theTimeoutMayHaveOneDashAndAFlagWithoutEffectIsNamed() {
+    Terminal terminal = new Terminal();
+    assertThatThrownBy(
+            () -> terminal.run("init -command-timeout 1ms --experimental-x", absentFounder))
+        .hasMessageContaining("timed out: waiting for the founder a");
+    assertThat(terminal.err()).contains("experimental-x is accepted and has no effect");
+  }
 
   @Test
   @Tag("long")
