@@ -224,6 +224,11 @@ public final class MemberStorage {
           "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
               + " never use it for data that matters");
     }
+    if (!config.rules().movedFrom().isEmpty()) {
+      LOG.warn(
+          "moved-from is needed for one start only; remove it from the settings, since no copy of a"
+              + " member with that name is refused while it is set");
+    }
     directory.seal();
     directory.warnIfShared();
     directories().started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);

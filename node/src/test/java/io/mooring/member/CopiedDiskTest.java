@@ -5,6 +5,7 @@ import static io.mooring.testing.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.base.CapturedLog;
 import io.mooring.member.Machines.Machine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +71,10 @@ class CopiedDiskTest {
   @Test
   void aMemberMovesIfTheOperatorSaysSoOrItKeepsItsName() {
     clone.flags.put("moved-from", "c");
-    serve(clone);
+    try (CapturedLog log = CapturedLog.of(MemberStorage.class)) {
+      serve(clone);
+      assertThat(log.take()).anyMatch(line -> line.matches("WARN moved-from .*remove it.*"));
+    }
     clone.kill();
     clone.flags.clear();
     serve(clone);

@@ -21,8 +21,8 @@ import java.util.Locale;
  *   has another name and other addresses         a copy
  * </pre>
  *
- * <p>The operator names the member that has moved. That permission ends with the move, since the
- * directory then has another name, so it does not pass to a later clone of the machine.
+ * <p>The operator names the member that has moved. If the move gives it another name, the setting
+ * no longer matches, so a later clone of the machine is refused although it has the setting, too.
  */
 public final class CopyDecision {
 
@@ -53,8 +53,8 @@ public final class CopyDecision {
   }
 
   /**
-   * Returns whether a start must be refused. The only member of a cluster need not ask: it has
-   * promised nothing to others.
+   * Returns whether a start must be refused. The caller exempts the only member of a cluster, whose
+   * votes and acknowledgements no other member relies on.
    *
    * @param previous of the directory's previous start
    * @param refusedAsCopy whether another member has then refused it, in favour of the original
