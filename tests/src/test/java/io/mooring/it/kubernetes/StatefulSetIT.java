@@ -94,7 +94,9 @@ class StatefulSetIT {
   @Test
   void aClusterWithTlsAndUsersIsRecovered() {
     foundWithTlsAndUsers();
-    run("kubectl delete pvc/data-mooring-0 pvc/data-mooring-1 pod/mooring-0 pod/mooring-1");
+    run(
+        "kubectl delete pvc/data-mooring-0 pvc/data-mooring-1 pod/mooring-0 pod/mooring-1"
+            + " --wait=false");
     until(
         () ->
             kubelet.sync().isEmpty()
@@ -167,9 +169,7 @@ class StatefulSetIT {
 
   /** Runs a line of kubectl to its end, while the kubelet works. */
   private ServerProcess finish(String line) {
-    // kubectl may wait for ever for a deletion if the controller makes an object of the same name.
-    String whole = line.startsWith("kubectl delete ") ? line + " --wait=false" : line;
-    List<String> words = List.of(whole.replace(" conf/", " " + CONF + "/").split(" "));
+    List<String> words = List.of(line.replace(" conf/", " " + CONF + "/").split(" "));
     AtomicReference<ServerProcess> command = new AtomicReference<>();
     until(
         () -> {
