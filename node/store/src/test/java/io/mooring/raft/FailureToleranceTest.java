@@ -14,6 +14,7 @@ class FailureToleranceTest {
           """
           1|1|0|0|false|1 of 1 voting member up: the cluster survives no failure.
           1|1|1|0|false|1 of 1 voting member up, and 1 learner: the cluster survives no failure.
+          2|2|0|0|false|2 of 2 voting members up: the cluster survives no failure.
           2|2|1|0|true|and 1 learner: the cluster survives no failure, instead of 1.
           3|3|0|1|false|3 of 3 voting members up: the cluster survives 1 failure.
           3|3|1|1|false|and 1 learner: the cluster survives 1 failure.
