@@ -144,9 +144,9 @@ final class Exclusion implements DirectoryGuard.Listener {
   }
 
   /**
-   * What the former cluster says of a recovered member does not count. That member calls it until
-   * it has replayed the forced entry, and is then the only voter, which no one can exclude. Others
-   * lose nothing by this, since they are refused again after their replay.
+   * Whether refusals by other members must be ignored. A recovered member connects to its former
+   * cluster until it has replayed the forced entry, and is then the only voter, which cannot be
+   * excluded. A member that was not recovered is refused again after its replay, and exits then.
    */
   private boolean mayBeRecovered() {
     View view = core.apply().view();

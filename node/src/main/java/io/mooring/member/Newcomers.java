@@ -46,11 +46,11 @@ final class Newcomers {
         config.timing().electionTimeoutNs());
   }
 
-  /** A connection that is already open may lead to where the URL has pointed before. */
+  /** Opens a new connection, since an open one may lead to an earlier address of the host. */
   private static Future<ClusterDescription> probe(
       MemberCore core, String url, long newcomerId, long timeoutNs) {
     NodeConfig config = core.config();
-    // A newcomer of an older version has auto, and shows its id only to one with the same founders.
+    // A newcomer of an older version runs with auto, and reveals its id only for this digest.
     ByteString digest =
         Newcomer.foundingDigest(AutoBootstrap.founders(config), config.cluster().token(), false);
     DescribeCluster request =

@@ -290,7 +290,7 @@ class AccessTableTest {
           case "Lock/Unlock" -> users.subList(0, denied.size() + 1);
           // These read before they write, and are denied there.
           case "Lock/Lock", "Election/Campaign" -> permitted;
-          // Its password is wrong, whoever calls.
+          // Its password is wrong for every caller.
           case "Auth/Authenticate" -> Collections.nCopies(row.need().refusals.size(), "");
           case "Maintenance/Alarm" -> row.request().isEmpty() ? List.of() : users;
           default -> CHANGES_NOTHING.matcher(row.rpc()).matches() ? List.of() : users;

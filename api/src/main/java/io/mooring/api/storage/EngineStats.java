@@ -16,8 +16,8 @@ package io.mooring.api.storage;
  * @param removedVersions versions that compaction has removed since the engine was opened,
  *     tombstones included
  * @param openSnapshots snapshots that are not closed yet
- * @param diskBytesScattered the part of the free room inside the files that a large value cannot
- *     use, because it is in small pieces; {@code diskGrowthBytes} counts it as room
+ * @param diskBytesScattered the part of the free space inside the files that a large value cannot
+ *     use, because it is in small pieces; {@code diskGrowthBytes} counts it as free
  * @param maxDiskBytes the size beyond which the files cannot grow on any disk; {@link
  *     Long#MAX_VALUE} for no limit. A member treats it like the end of a disk
  */
@@ -33,7 +33,7 @@ public record EngineStats(
     long diskBytesScattered,
     long maxDiskBytes) {
 
-  /** Statistics of an engine that can use all its free room, and that only the disk limits. */
+  /** Statistics of an engine that can use all its free space, and that only the disk limits. */
   public EngineStats(
       long diskBytes,
       long diskBytesInUse,

@@ -46,7 +46,7 @@ class StatusCommandTest {
   }
 
   @Test
-  void aSurvivorShowsItsStateAlthoughNobodyCanLogIn() {
+  void aSurvivorShowsItsStateAlthoughLoginsFail() {
     terminal().output("user add root:secret");
     terminal().output("auth enable");
     String login = " --user root:secret";

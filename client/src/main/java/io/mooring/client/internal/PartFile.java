@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /**
  * The file {@code TARGET.NUMBER.part}, which gets the name of its target when it is complete and
- * synced. So nobody finds half a backup, and two downloads may have the same target.
+ * synced. So the target is never incomplete, and two downloads may have the same target.
  *
  * <p>Its writer locks it. A part without a lock is that of a killed process, and the next download
  * into the directory deletes it.

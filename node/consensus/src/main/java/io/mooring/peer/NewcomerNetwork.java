@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The network of a member that has no place in a cluster yet, and so no {@link PeerNetwork}. It
- * calls peer URLs, and answers on its own. Whoever calls such a member uses it, too. Confined to
- * one event loop.
+ * calls peer URLs, and answers on its own. Running members and {@code mooring init} also use it to
+ * call such a member. Confined to one event loop.
  */
 public final class NewcomerNetwork {
 

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the lines for failed logins, with which strangers could otherwise fill the queue or the
- * disk to hide a change. A failure begins a minute, and a line at its end says how many were left
- * out. Any loop.
+ * Bounds the lines for failed logins, with which a client without a password could otherwise fill
+ * the queue or the disk to hide a change. The first failure opens a window of one minute, and a
+ * line at its end says how many were left out. Any loop.
  */
 public final class FailedLogins {
 

@@ -152,7 +152,7 @@ public final class ClusterInit {
         && cluster.getMembersList().stream().noneMatch(member -> member.getName().isEmpty());
   }
 
-  /** Returns the answers by peer URL, and puts the reason of each silence into the failures. */
+  /** Returns the answers by peer URL, and records in the failures why a URL gave none. */
   private Future<Map<String, ClusterDescription>> describeAll(Map<String, String> failures) {
     Map<String, ClusterDescription> answers = new TreeMap<>();
     List<Future<ClusterDescription>> calls = new ArrayList<>();

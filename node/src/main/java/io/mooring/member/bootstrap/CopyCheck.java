@@ -32,7 +32,7 @@ public final class CopyCheck {
       NodeConfig config, long memberId, DirectoryFile file, SegmentLog log, MvccEngine engine) {
     Location now = location(config);
     String movedFrom = config.rules().movedFrom();
-    // The engine's table may be out of date, but spares most starts the preview of the log.
+    // The engine's member table may be out of date, but with it most starts need not read the log.
     Location previous = file.location() != null ? file.location() : stored(engine, memberId);
     if (previous != null && !CopyDecision.isCopy(previous, file.refusedAsCopy(), now, movedFrom)) {
       return;

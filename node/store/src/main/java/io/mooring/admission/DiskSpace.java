@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * eighth of it. Where log and engine share one, the log's floor is a quarter of the engine's: the
  * file of LMDB grows up to the engine's floor and never shrinks, and must leave that of the log.
  *
- * <p>Free room inside the engine's files counts as space, within two bounds. Room that is too
- * scattered for large values counts for at most half of the space, so that the other half takes any
+ * <p>Free pages inside the engine's files count as space, within two bounds. Those that are too
+ * scattered for large values count for at most half of the space, so that the other half takes any
  * write. And a quarter of the floor must be free outside the files. A largest size of the files,
  * such as LMDB's map, is a further disk under the same rule.
  *
@@ -316,7 +316,7 @@ public final class DiskSpace {
         : new Disk(Math.max(0, maxBytes - stats.diskBytes()), maxBytes);
   }
 
-  /** The engine's growth on a disk, without the scattered room that does not count there. */
+  /** The engine's growth on a disk, without the scattered pages that do not count there. */
   private static long growthBytes(Disk disk, EngineStats stats) {
     long scatteredBytes = stats.diskBytesScattered();
     long largeGrowthBytes = stats.diskGrowthBytes() + scatteredBytes;

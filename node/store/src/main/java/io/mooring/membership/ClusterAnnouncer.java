@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 /**
  * Tells empty members at addresses that have left the cluster that the cluster still exists (R31).
  *
- * <p>Raft calls only the members in its table. After a recovery that is nobody, and founders may
- * also have been removed one by one. Started on empty disks, they would ask only each other, and
- * found a second cluster. So a member goes on calling them, with a request that only a member
- * without data heeds. Confined to one loop, except where a method says otherwise.
+ * <p>Raft connects only to the members in its table. A recovery removes all others from it, and
+ * founders may also have been removed one by one. Started on empty disks, they would ask only each
+ * other, and found a second cluster. So a member goes on calling them, with a request that has no
+ * effect on a member with data. Confined to one loop, except where a method says otherwise.
  */
 public final class ClusterAnnouncer {
 

@@ -141,14 +141,15 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
-    // A cluster with another token may call an address that it has used before.
+    // The digest excludes a cluster with another token, whose former member had this address.
     KnownCluster told = request.getKnown();
     if (request.getKnownDigest().equals(Newcomer.knownDigest(told.getClusterId(), self.token()))) {
       learn(told.getClusterId(), told.getPeerUrlsList());
     }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
     answer.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
-    // A founder of an older version ignores what this one knows, but cannot found without its id.
+    // A founder of an older version ignores the field known. Withholding this member's id keeps it
+    // from founding a cluster.
     boolean foundsWithCaller =
         known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
     if (foundsWithCaller || request.getNewcomerId() == self.member().getID()) {
@@ -178,7 +179,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     return answer.future();
   }
 
-  /** If all founders have lost their disks, a call is the only sign of those that joined later. */
+  /** After the loss of all founders' disks, only a greeting reveals members that joined later. */
   @Override
   public void greeted(PeerGreeting greeting) {
     learn(greeting.getClusterId(), greeting.getPeerUrlsList());

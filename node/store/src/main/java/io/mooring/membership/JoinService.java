@@ -44,7 +44,7 @@ public final class JoinService {
 
   private static final int PROBE_TIMEOUTS = 2;
 
-  /** Asks who answers at a peer URL. */
+  /** Finds out which member answers at a peer URL. */
   public interface Prober {
 
     /**
@@ -120,7 +120,9 @@ public final class JoinService {
         .map(JoinService::answer);
   }
 
-  /** Others are served meanwhile, or a stray copy at a silent URL would keep them all out. */
+  /**
+   * Other newcomers are served during the probe, or one with an unreachable URL would block them.
+   */
   private Future<Step> joinAfter(
       Probe probe, JoinRequest request, boolean certified, long deadlineNs) {
     long newcomerId = request.getMember().getID();

@@ -40,7 +40,7 @@ public record Newcomer(
   }
 
   /**
-   * Returns what is equal for founders that mean the same cluster. It differs between auto and
+   * Returns a digest that is equal for founders with the same settings. It differs between auto and
    * join, so a founder that waits for {@code mooring init} is no part of a cluster founded without.
    */
   public static ByteString foundingDigest(
@@ -48,7 +48,7 @@ public record Newcomer(
     return digest((needsInit ? "join" : "") + founders + token);
   }
 
-  /** Returns what shows that news of a cluster comes from a member with a token. */
+  /** Returns the digest that an announcement of a cluster carries to show the sender's token. */
   static ByteString knownDigest(long clusterId, String token) {
     return digest(Long.toHexString(clusterId) + " " + token);
   }

@@ -421,7 +421,7 @@ enum Mutant {
       "if (nowNs - caughtUpNs > MAX_LAG_TIMEOUTS * electionTimeoutNs) {",
       "if (nowNs == caughtUpNs) {"),
   RECOVERED_MEMBER_SILENT(
-      "a recovered member calls nobody, and the emptied founders ask only each other",
+      "a recovered member calls no peer, and the emptied founders ask only each other",
       "R31",
       "membership.ClusterAnnouncer",
       "loop.execute(() -> urls.forEach(this::announce));",
