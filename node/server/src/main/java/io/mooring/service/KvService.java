@@ -84,7 +84,11 @@ public final class KvService {
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Claim ofMove = InstanceMoves.claimOf(request);
-    CallContext context = ofMove == Claim.NONE ? call : call.onReserve(ofMove);
+    return ownTxn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request);
+  }
+
+  /** Runs a transaction of the member's own, whose context has its claim on the reserve. */
+  Future<ReplyBuffer> ownTxn(CallContext context, TxnRequest request) {
     WireError refusal =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
     if (refusal == null) {

@@ -265,7 +265,7 @@ public final class ServiceFactory {
         consensus,
         access,
         new LocalClient.Methods(
-            kv::range, kv::txn, kv::deleteRange, lease::grant, lease::revokeIfEmpty),
+            kv::range, kv::ownTxn, kv::deleteRange, lease::grant, lease::revokeIfEmpty),
         hub);
   }
 
