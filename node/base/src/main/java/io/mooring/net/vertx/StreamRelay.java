@@ -5,7 +5,6 @@ import static io.netty.handler.codec.http2.Http2CodecUtil.MAX_HEADER_LIST_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE;
 
-import io.mooring.eventloop.CoalescingTask;
 import io.mooring.net.http2.FrameWriter;
 import io.mooring.net.http2.HeaderBlock;
 import io.mooring.net.http2.ServerConnection;
@@ -62,12 +61,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   @SuppressWarnings("NullAway.Init")
   private FrameWriter toBackend;
 
-  /** Unlike a plain task, a scheduled one lets the event loop read from its sockets first. */
-  private final CoalescingTask nextExchange =
-      new CoalescingTask(
-          task -> context.executor().schedule(task, 0, TimeUnit.NANOSECONDS), this::exchange);
-
   private @Nullable ByteBuf fromBackend;
+  private boolean scheduled;
   private int headerBytes;
 
   /** Whether the backend has sent GOAWAY, after which it would ignore a new stream. */
@@ -77,7 +72,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
     connection = added.pipeline().get(ServerConnection.class);
-    toBackend = new FrameWriter(added.alloc(), nextExchange::schedule);
+    toBackend = new FrameWriter(added.alloc(), this::scheduleExchange);
     // The backend has read the first settings of the real client. These replace them.
     toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
     toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
@@ -127,7 +122,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     fromBackend.writeBytes(bytes);
     bytes.release();
     writes.add(promise);
-    nextExchange.schedule();
+    scheduleExchange();
   }
 
   /** The backend closes when its own streams have ended, but there may be others. */
@@ -137,7 +132,15 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     context.channel().closeFuture().addListener(closed -> promise.trySuccess());
   }
 
+  private void scheduleExchange() {
+    if (!scheduled) {
+      scheduled = true;
+      context.executor().schedule(this::exchange, 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
   private void exchange() {
+    scheduled = false;
     headerBytes = 0;
     readResponses();
     ByteBuf frames = toBackend.take();
