@@ -34,6 +34,12 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Where a test has the client, the kit closes its registrations at a reset. -->
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-client</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>

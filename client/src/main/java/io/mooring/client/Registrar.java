@@ -3,6 +3,7 @@ package io.mooring.client;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.internal.LeaseKeeper;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.RegistrationObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -81,6 +82,13 @@ final class Registrar {
             return;
           }
           Registration registration = new Registration(this, publication, instance);
+          for (RegistrationObserver observer : RegistrationObserver.ALL) {
+            observer.opened(
+                registration,
+                client.transport().initialEndpoints(),
+                registration::closeAsync,
+                registration.ended());
+          }
           made.complete(registration);
           publication.open(registration, result, instance, stored);
           steps.then(stored, done -> {}, error -> withdraw.run());

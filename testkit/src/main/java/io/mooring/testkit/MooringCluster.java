@@ -1,6 +1,7 @@
 package io.mooring.testkit;
 
 import io.mooring.testkit.internal.ClusterHandle;
+import io.mooring.testkit.internal.Stubs;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import io.mooring.testkit.internal.bridge.ClusterSpec;
 import io.mooring.testkit.internal.bridge.MemberIdentity;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,7 @@ public final class MooringCluster implements AutoCloseable {
   private final ClusterHandle handle;
   private final ClusterControl control;
   private final List<ClusterMember> members;
+  private final Stubs stubs;
 
   private MooringCluster(ClusterHandle handle) {
     this.handle = handle;
@@ -48,6 +51,7 @@ public final class MooringCluster implements AutoCloseable {
       started.add(new ClusterMember(handle, started.size(), identity));
     }
     this.members = List.copyOf(started);
+    this.stubs = Stubs.of(clientUrls());
   }
 
   /** Starts a cluster of one member, as {@link #start(int)} does. */
@@ -130,12 +134,25 @@ public final class MooringCluster implements AutoCloseable {
    * builder. Clients stay connected and their watchers see the deletes. The revision goes on from
    * where it was.
    *
+   * <p>It closes the registrations that Mooring's Java clients in this JVM have made in the
+   * cluster, which would otherwise return. Two kinds stay open: that of a Spring application
+   * itself, and those made outside the tests of a {@link MooringExtension}, as in a BeforeAll
+   * method.
+   *
    * <p>If a test has changed the membership through the API, or a member has failed, the cluster is
    * instead founded again at the same URLs, and its revision begins at 1. Clients that watch or
    * cache must then be created anew.
    */
   public void reset() {
+    // Their clients may be able to finish only when the faults have ended.
+    CompletableFuture<Void> stubsClosed = stubs.closeAll();
     control.reset();
+    stubsClosed.join();
+  }
+
+  /** Says whether a test is running, whose registrations the next reset closes. */
+  void setInTest(boolean inTest) {
+    stubs.collect(inTest);
   }
 
   /**
@@ -210,6 +227,7 @@ public final class MooringCluster implements AutoCloseable {
   /** Ends the members, frees their ports and deletes their files. A second call has no effect. */
   @Override
   public void close() {
+    stubs.close();
     handle.close();
   }
 

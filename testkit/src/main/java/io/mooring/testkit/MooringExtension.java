@@ -52,6 +52,8 @@ public final class MooringExtension
   /** The classes that are running with this extension: more than one if they are nested. */
   private int openClasses;
 
+  private boolean inTest;
+
   /** Creates an extension for a cluster of one member, as {@code ExtendWith} does. */
   public MooringExtension() {
     this(MooringCluster.builder(), true);
@@ -84,6 +86,7 @@ public final class MooringExtension
   private static synchronized MooringCluster sharedCluster() {
     if (sharedCluster == null) {
       sharedCluster = MooringCluster.start(1);
+      sharedCluster.setInTest(false);
     }
     return sharedCluster;
   }
@@ -106,6 +109,7 @@ public final class MooringExtension
     }
     if (cluster == null) {
       cluster = builder.start();
+      cluster.setInTest(inTest);
     }
     return cluster;
   }
@@ -122,10 +126,12 @@ public final class MooringExtension
     if (resets && usedBefore) {
       cluster().reset();
     }
+    setInTest(true);
   }
 
   @Override
   public synchronized void afterEach(ExtensionContext context) {
+    setInTest(false);
     FailureLogs logs = context.getStore(NAMESPACE).remove(this, FailureLogs.class);
     if (logs != null) { // null if an earlier extension has failed in its beforeEach
       logs.end(context.getDisplayName(), context.getExecutionException().orElse(null));
@@ -153,6 +159,13 @@ public final class MooringExtension
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     return cluster();
+  }
+
+  private void setInTest(boolean running) {
+    inTest = running;
+    if (builder == null || cluster != null) {
+      cluster().setInTest(running);
+    }
   }
 
   private void closeUnlessInUse() {

@@ -90,6 +90,11 @@ public final class Transport {
                 });
   }
 
+  /** Returns the endpoints of the settings, without those that the members have advertised. */
+  public List<Endpoint> initialEndpoints() {
+    return endpoints(settings);
+  }
+
   private static List<Endpoint> endpoints(Settings settings) {
     if (settings.endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoint is set");

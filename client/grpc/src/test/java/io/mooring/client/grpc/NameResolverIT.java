@@ -20,6 +20,7 @@ import io.grpc.stub.ServerCalls;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
+import io.mooring.client.internal.RegistrationObserver;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringTest;
 import java.io.ByteArrayInputStream;
@@ -155,7 +156,8 @@ class NameResolverIT {
   @Test
   @Tag("long")
   void callsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
-    register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
+    Registration a = register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
+    RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it
     for (int i = 0; i < 20; i++) {
       mooring.blocking().put("history", "v");
     }
