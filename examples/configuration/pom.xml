@@ -7,7 +7,7 @@
   <groupId>com.example</groupId>
   <artifactId>configuration</artifactId>
   <version>1</version>
-  <description>Compares configuration from Mooring with the same documents as files, on Boot 4, or with -Pboot3 on Boot 3</description>
+  <description>Tests configuration and weights on the newest Boot, with -Pboot4.0 on 4.0, and with -Pboot3 on 3.5</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -44,6 +44,10 @@
       <groupId>io.mooring</groupId>
       <artifactId>mooring-spring-boot-starter</artifactId>
       <version>${mooring.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-web</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.ulisesbocchio</groupId>
@@ -88,6 +92,15 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>boot4.0</id>
+      <properties>
+        <spring-boot.version>4.0.8</spring-boot.version>
+        <spring-cloud.version>2025.1.3</spring-cloud.version>
+        <!-- It still has the old interface, and loads the post-processors of both. -->
+        <other-boot>None</other-boot>
+      </properties>
+    </profile>
     <profile>
       <id>boot3</id>
       <properties>

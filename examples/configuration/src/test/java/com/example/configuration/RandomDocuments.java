@@ -29,7 +29,7 @@ final class RandomDocuments {
   private static final List<String> CONDITIONS =
       List.of("eu", "prod", "!prod", "eu & prod", "eu | blue-green", "default", "prod,blue-green");
 
-  private static final String FOR_SPRING_CLOUD =
+  static final String FOR_SPRING_CLOUD =
       "{cipher}" + new EncryptorFactory().create(PASSWORD).encrypt("from Spring Cloud");
   private static final String FOR_JASYPT = "ENC(" + encryptForJasypt("from Jasypt") + ")";
 

@@ -61,8 +61,17 @@ final class ConfigAutoConfiguration {
       ConfigurableApplicationContext context,
       Connection connection,
       ConfigReader.Imported imported,
-      ConfigEnvironments environments) {
-    return new ConfigReload(context, connection.client, imported, environments);
+      ConfigEnvironments environments,
+      PropertyReads reads) {
+    return new ConfigReload(context, connection.client, imported, environments, reads);
+  }
+
+  /** Takes the place and the name of Spring Cloud's bean. */
+  @Bean
+  @ConditionalOnMissingBean
+  @ConditionalOnProperty(name = "spring.cloud.refresh.enabled", matchIfMissing = true)
+  static RefreshScope refreshScope() {
+    return new SelectiveRefreshScope();
   }
 
   @Bean
@@ -72,7 +81,7 @@ final class ConfigAutoConfiguration {
     return new ConfigWatch(connection.client, imported, reload);
   }
 
-  /** Makes {@code /actuator/refresh} and a {@code RefreshEvent} do what a push does. */
+  /** Makes {@code /actuator/refresh} and a {@code RefreshEvent} reload as a push does. */
   @Bean
   @ConditionalOnBootstrapDisabled
   @ConditionalOnMissingBean(ContextRefresher.class)

@@ -120,6 +120,7 @@ final class ConfigEnvironments {
         previous = source.getName();
       }
     }
+    PropertyReads.keepFirst(sources);
     wrapForJasypt(context, sources);
     return sources.stream().toList();
   }
@@ -151,6 +152,7 @@ final class ConfigEnvironments {
     Set<String> gone = namesOf(from);
     gone.removeAll(namesOf(to));
     gone.forEach(sources::remove);
+    PropertyReads.keepFirst(sources);
     sources.remove(cover.getName());
   }
 

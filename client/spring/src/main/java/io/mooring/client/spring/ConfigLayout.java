@@ -4,29 +4,41 @@ import io.mooring.client.KeyValue;
 import io.mooring.client.internal.NamespaceKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.util.StringUtils;
 
 /**
  * Which directories and keys an application imports, and in which order. Documents are named as
- * Boot names files.
+ * Boot names files. Config Server is Boot with {@code spring.config.name=application,APPLICATION},
+ * so {@code shop.yml} and {@code shop-prod.yml} are such names, too.
  *
  * @param root the directory of the namespace's configuration
  * @param ownName the name of the application's own directory
- * @param fileNames the names after which a hyphen introduces a profile
+ * @param fileNames the names after which a hyphen introduces a profile, in any directory
  * @param profiles a later one overrides
+ * @param importsDefault whether {@code mooring:} is among the locations
  */
-record ConfigLayout(String root, String ownName, List<String> fileNames, List<String> profiles) {
+record ConfigLayout(
+    String root,
+    String ownName,
+    List<String> fileNames,
+    List<String> profiles,
+    boolean importsDefault) {
 
   /** The name of the directory of all applications, and Boot's default name of a file. */
   static final String SHARED = "application";
 
-  static ConfigLayout of(ConfigSettings settings, ConfigImport.Request request) {
-    List<String> fileNames = new ArrayList<>(List.of(SHARED));
+  /** Takes the layout of the application's earlier location, if there was one. */
+  static ConfigLayout of(
+      ConfigSettings settings, ConfigImport.Request request, @Nullable ConfigLayout earlier) {
+    List<String> fileNames = new ArrayList<>(List.of(SHARED, settings.name()));
     request
         .binder()
         .bind("spring.config.name", Bindable.listOf(String.class))
@@ -35,7 +47,8 @@ record ConfigLayout(String root, String ownName, List<String> fileNames, List<St
         new NamespaceKeys(settings.properties().namespace()).config(),
         settings.name(),
         fileNames,
-        request.profiles().getAccepted());
+        request.profiles().getAccepted(),
+        request.name().isEmpty() || (earlier != null && earlier.importsDefault));
   }
 
   /** Returns the directories of the location {@code mooring:NAME}. A later one overrides. */
@@ -52,12 +65,43 @@ record ConfigLayout(String root, String ownName, List<String> fileNames, List<St
   List<KeyValue> select(List<KeyValue> keys) {
     Comparator<String> order =
         Comparator.<String>comparingInt(this::profileRank)
-            .thenComparing(key -> StringUtils.stripFilenameExtension(key) + ".")
+            .thenComparing(this::sortName)
+            .thenComparing(this::hasApplicationsName)
             .thenComparingInt(ConfigDocuments::formatRank);
     return keys.stream()
         .filter(found -> profileRank(found.key().toString()) >= 0)
         .sorted(Comparator.comparing(found -> found.key().toString(), order))
         .toList();
+  }
+
+  /**
+   * Gives Config Server's order to an application that has a document with its name. There any
+   * profile outranks any name: {@code application.yml}, {@code shop.yml}, {@code
+   * application-prod.yml}, {@code shop-prod.yml}. So the shared documents of profiles move into the
+   * application's own directory, each before its own of that profile.
+   *
+   * @param directories the keys of each, in the order of {@link #select}
+   */
+  Map<String, List<KeyValue>> interleave(Map<String, List<KeyValue>> directories) {
+    String sharedPath = root + SHARED + "/";
+    String ownPath = root + ownName + "/";
+    List<KeyValue> own = directories.getOrDefault(ownPath, List.of());
+    if (!importsDefault
+        || own.stream().noneMatch(found -> hasApplicationsName(found.key().toString()))) {
+      return directories;
+    }
+    List<KeyValue> shared = new ArrayList<>();
+    List<KeyValue> merged = new ArrayList<>();
+    for (KeyValue found : directories.getOrDefault(sharedPath, List.of())) {
+      (profileRank(found.key().toString()) > 0 ? merged : shared).add(found);
+    }
+    merged.addAll(own);
+    merged.sort(Comparator.comparingInt(found -> profileRank(found.key().toString())));
+
+    Map<String, List<KeyValue>> result = new LinkedHashMap<>(directories);
+    result.put(sharedPath, shared);
+    result.put(ownPath, merged);
+    return result;
   }
 
   /** Returns 0 for a key of all profiles, more for an active profile, and -1 for another. */
@@ -69,35 +113,64 @@ record ConfigLayout(String root, String ownName, List<String> fileNames, List<St
     return profiles.contains(profile) ? profiles.indexOf(profile) + 1 : -1;
   }
 
+  /** Documents apply by name, but {@code account.yml} must not precede {@code application.yml}. */
+  private String sortName(String key) {
+    String name = StringUtils.stripFilenameExtension(key) + ".";
+    if (!hasApplicationsName(key)) {
+      return name;
+    }
+    String profile = profileOf(key);
+    String shared =
+        key.substring(0, key.lastIndexOf('/') + 1)
+            + SHARED
+            + (profile == null ? "." : "-" + profile + ".");
+    return name.compareTo(shared) > 0 ? name : shared;
+  }
+
+  /** Whether a document is named after the application or its directory, with a profile or not. */
+  private boolean hasApplicationsName(String key) {
+    String name = fileNameOf(key);
+    return name != null
+        && !name.equals(SHARED)
+        && (name.equals(ownName) || name.equals(directoryNameOf(key)));
+  }
+
   private @Nullable String profileOf(String key) {
+    String name = fileNameOf(key);
     String stem = stemOf(key);
-    if (!ConfigDocuments.isDocument(key) || fileNames.contains(stem)) {
+    return name == null || name.equals(stem) ? null : stem.substring(name.length() + 1);
+  }
+
+  /** Returns the longest known name that a document has, alone or before a hyphen. */
+  private @Nullable String fileNameOf(String key) {
+    if (!ConfigDocuments.isDocument(key)) {
       return null;
     }
-    for (String name : fileNames) {
-      if (stem.startsWith(name + "-")) {
-        return stem.substring(name.length() + 1);
-      }
-    }
-    return null;
+    String stem = stemOf(key);
+    return Stream.concat(fileNames.stream(), Stream.of(directoryNameOf(key)))
+        .filter(name -> stem.equals(name) || stem.startsWith(name + "-"))
+        .max(Comparator.comparingInt(String::length))
+        .orElse(null);
+  }
+
+  /** Returns {@code shop} for a key in {@code shop/} or {@code shop,eu/}. */
+  private String directoryNameOf(String key) {
+    return key.substring(root.length()).split("[,/]", 2)[0];
   }
 
   /**
    * Returns the documents that apply to all profiles, though their names suggest one: {@code
-   * shop-prod.yml} beside {@code shop.yml}, or in the directory {@code shop}.
+   * db-prod.yml} beside {@code db.yml}.
    */
-  List<String> misleadingNames(String directory, List<KeyValue> keys) {
+  List<String> misleadingNames(List<KeyValue> keys) {
     List<String> documents =
         keys.stream()
             .map(found -> found.key().toString())
-            .filter(key -> ConfigDocuments.isDocument(key) && profileOf(key) == null)
+            .filter(ConfigDocuments::isDocument)
             .toList();
-    List<String> bases = new ArrayList<>();
-    bases.add(directory.substring(root.length(), directory.length() - 1));
-    documents.forEach(key -> bases.add(stemOf(key)));
     return documents.stream()
-        .filter(key -> !fileNames.contains(stemOf(key)))
-        .filter(key -> bases.stream().anyMatch(base -> stemOf(key).startsWith(base + "-")))
+        .filter(key -> fileNameOf(key) == null)
+        .filter(key -> documents.stream().anyMatch(it -> stemOf(key).startsWith(stemOf(it) + "-")))
         .toList();
   }
 

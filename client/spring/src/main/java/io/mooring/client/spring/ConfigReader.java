@@ -52,7 +52,7 @@ final class ConfigReader implements ConfigImport.Reader {
       request.log().info("Importing nothing from Mooring, since mooring.enabled is false");
       return Map.of();
     }
-    layout = ConfigLayout.of(settings, request);
+    layout = ConfigLayout.of(settings, request, layout);
     List<String> paths = layout.directories(request.name());
     directories.addAll(paths);
     optional &= request.optional();
@@ -68,7 +68,7 @@ final class ConfigReader implements ConfigImport.Reader {
         fail(e, denied ? forbidden(client.blocking(), paths) : paths, properties, request);
       }
     }
-    return snapshot.select(paths);
+    return snapshot.select(layout, request.name());
   }
 
   /** Returns the settings of the import, or null if the application has no import. */
@@ -99,11 +99,11 @@ final class ConfigReader implements ConfigImport.Reader {
         .forEach(
             (path, keys) -> {
               contents.add(path + " " + summary(path, keys));
-              for (String key : layout.misleadingNames(path, keys)) {
+              for (String key : layout.misleadingNames(keys)) {
                 log.warn(
                     ConfigRefusal.printable(key)
                         + " applies to all profiles. The document of one profile is named"
-                        + " application-PROFILE");
+                        + " application-PROFILE, or after the application or its directory");
               }
             });
     log.info(

@@ -5,17 +5,12 @@ import io.mooring.client.MooringException;
 import io.mooring.client.spring.ConfigEnvironments.Processed;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 
 /**
@@ -52,12 +47,13 @@ final class ConfigReload implements SmartInitializingSingleton {
       ConfigurableApplicationContext context,
       MooringClient client,
       ConfigReader.Imported imported,
-      ConfigEnvironments environments) {
+      ConfigEnvironments environments,
+      PropertyReads reads) {
     this.context = context;
     this.client = client;
     this.imported = imported;
     this.environments = environments;
-    switcher = new ConfigSwitch(context);
+    switcher = new ConfigSwitch(context, reads);
     applied = imported.snapshot();
     status = new Status(applied.revision(), malformedIn(applied));
   }
@@ -66,7 +62,7 @@ final class ConfigReload implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     imported.settings().requireFinalIn(context.getEnvironment());
-    switcher.guardRefreshScope();
+    switcher.prepare();
     try {
       // By the first reload a file may be gone, and its source would not be known as removable.
       var unused = processed();
@@ -96,6 +92,7 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   /**
    * Reloads on request, even if nothing has changed in Mooring: files and other imports may have.
+   * It refreshes all beans, as Spring Cloud does, since they may read more than properties.
    *
    * @return the names of the properties that have changed
    * @throws ConfigRefusal if the application keeps its configuration
@@ -118,13 +115,13 @@ final class ConfigReload implements SmartInitializingSingleton {
         client.blocking(), imported.layout(), imported.directories(), applied);
   }
 
-  private Set<String> reload(ConfigSnapshot next, boolean alwaysNotify) {
+  private Set<String> reload(ConfigSnapshot next, boolean refreshAll) {
     Set<String> keys = next.changedSince(applied);
     String what = keys.isEmpty() ? "the refresh" : "the change of " + String.join(", ", keys);
     what += " at revision " + next.revision();
     Set<String> names;
     try {
-      names = switchTo(next, alwaysNotify);
+      names = switchTo(next, refreshAll);
     } catch (RuntimeException e) {
       ConfigRefusal refusal =
           new ConfigRefusal(
@@ -141,7 +138,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     return names;
   }
 
-  private Set<String> switchTo(ConfigSnapshot next, boolean alwaysNotify) {
+  private Set<String> switchTo(ConfigSnapshot next, boolean refreshAll) {
     Processed earlier = processed();
     Processed later = process(next);
 
@@ -153,15 +150,15 @@ final class ConfigReload implements SmartInitializingSingleton {
     imported.settings().requireFinalIn(candidate);
     ConfigTrial.check(context, candidate);
 
-    Set<String> names = differences(valuesOf(before, earlier), valuesOf(after, later));
-    ConfigSwitch.Change change = new ConfigSwitch.Change(before, after, names);
-    if (names.isEmpty() && !alwaysNotify) {
+    PropertyChanges properties = PropertyChanges.between(before, earlier, after, later);
+    ConfigSwitch.Change change = new ConfigSwitch.Change(before, after, properties, refreshAll);
+    if (properties.names().isEmpty() && !refreshAll) {
       switcher.applySilently(change);
     } else {
       switcher.apply(change);
     }
     processed = later;
-    return names;
+    return properties.names();
   }
 
   /**
@@ -177,7 +174,7 @@ final class ConfigReload implements SmartInitializingSingleton {
   private Processed process(ConfigSnapshot snapshot) {
     try {
       return environments.process(
-          context, request -> snapshot.select(imported.layout().directories(request.name())));
+          context, request -> snapshot.select(imported.layout(), request.name()));
     } catch (RuntimeException e) {
       // Another import, such as Vault, may be unavailable for a while.
       throw new ConfigRefusal(ConfigRefusal.reasonOf(e), /* retryable= */ true);
@@ -204,53 +201,5 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   private static List<String> malformedIn(ConfigSnapshot snapshot) {
     return snapshot.malformed().stream().map(Object::toString).toList();
-  }
-
-  /**
-   * A property in one source. That an equal value moves matters, since a list is bound from one.
-   */
-  private record Place(String source, String property) {}
-
-  private static Map<Place, String> valuesOf(List<PropertySource<?>> sources, Processed run) {
-    Map<Place, String> values = new HashMap<>();
-    for (PropertySource<?> source : sources) {
-      if (run.added().contains(source.getName())) {
-        addValues(source, values);
-      }
-    }
-    return values;
-  }
-
-  private static void addValues(PropertySource<?> source, Map<Place, String> values) {
-    if (source instanceof CompositePropertySource composite) {
-      composite.getPropertySources().forEach(part -> addValues(part, values));
-    } else if (source instanceof EnumerablePropertySource<?> enumerable) {
-      for (String name : enumerable.getPropertyNames()) {
-        values.put(new Place(source.getName(), name), textOf(source, name));
-      }
-    }
-  }
-
-  /** Jasypt throws for a value with another's password, which is no fault until it is used. */
-  private static String textOf(PropertySource<?> source, String name) {
-    try {
-      return String.valueOf(source.getProperty(name));
-    } catch (RuntimeException e) {
-      return e.getClass().getName();
-    }
-  }
-
-  private static Set<String> differences(Map<Place, String> before, Map<Place, String> after) {
-    Set<String> names = new TreeSet<>();
-    before.forEach(
-        (place, value) -> {
-          if (!value.equals(after.get(place))) {
-            names.add(place.property);
-          }
-        });
-    after.keySet().stream()
-        .filter(place -> !before.containsKey(place))
-        .forEach(place -> names.add(place.property));
-    return names;
   }
 }

@@ -106,10 +106,11 @@ record ConfigSnapshot(
         Stream.concat(malformed.stream(), later.malformed.stream()).distinct().toList());
   }
 
-  /** Returns the keys of some directories, in the order of these. */
-  Map<String, List<KeyValue>> select(List<String> paths) {
+  /** Returns the keys of the location {@code mooring:NAME}. A later directory or key overrides. */
+  Map<String, List<KeyValue>> select(ConfigLayout layout, String name) {
+    Map<String, List<KeyValue>> all = layout.interleave(directories);
     Map<String, List<KeyValue>> selected = new LinkedHashMap<>();
-    paths.forEach(path -> selected.put(path, directories.getOrDefault(path, List.of())));
+    layout.directories(name).forEach(path -> selected.put(path, all.getOrDefault(path, List.of())));
     return selected;
   }
 

@@ -80,6 +80,7 @@ final class ConfigStart implements ApplicationListener<SpringApplicationEvent>, 
     if (settings.enabled()) {
       context.getBeanFactory().registerSingleton("mooringImported", start.reader.imported());
       context.getBeanFactory().registerSingleton("mooringEnvironments", start.environments);
+      PropertyReads.install(context);
     }
   }
 }

@@ -2,17 +2,13 @@ package io.mooring.client.spring;
 
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.target.SimpleBeanTargetSource;
 import org.springframework.beans.BeansException;
-import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
-import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertySource;
 
@@ -34,13 +30,18 @@ final class ConfigSwitch {
   /**
    * A change of the environment.
    *
-   * @param names the properties that differ
+   * @param refreshAll whether to refresh the beans that it does not concern, too
    */
-  record Change(List<PropertySource<?>> before, List<PropertySource<?>> after, Set<String> names) {}
+  record Change(
+      List<PropertySource<?>> before,
+      List<PropertySource<?>> after,
+      PropertyChanges properties,
+      boolean refreshAll) {}
 
   private record Pending(Change change, ConfigUndo undo) {}
 
   private final ConfigurableApplicationContext context;
+  private final BeanRefresh beans;
 
   /** Guards the two fields below, and the sources of the environment. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -50,13 +51,15 @@ final class ConfigSwitch {
 
   private @Nullable RuntimeException failure;
 
-  ConfigSwitch(ConfigurableApplicationContext context) {
+  ConfigSwitch(ConfigurableApplicationContext context, PropertyReads reads) {
     this.context = context;
+    beans = new BeanRefresh(context, reads);
   }
 
   /** Called once, when the proxies of the {@code @RefreshScope} beans exist. */
-  void guardRefreshScope() {
-    for (String target : refreshScoped()) {
+  void prepare() {
+    beans.interceptRebinders();
+    for (String target : beans.refreshScoped()) {
       if (ScopedProxyUtils.isScopedTarget(target)
           && context.getBean(ScopedProxyUtils.getOriginalBeanName(target)) instanceof Advised proxy
           && proxy.getTargetSource().getClass() == SimpleBeanTargetSource.class) {
@@ -75,12 +78,12 @@ final class ConfigSwitch {
 
   /** Applies a change, or throws with the earlier sources in place. One thread at a time. */
   void apply(Change change) {
-    ConfigUndo undo = new ConfigUndo(context.getBeanFactory(), change.names);
+    ConfigUndo undo = new ConfigUndo(context.getBeanFactory(), change.properties.names());
     try {
       begin(change, undo);
-      destroyRefreshScope();
+      beans.destroy(change);
       // A bad value must fail here, and not in the next call of a bean.
-      for (String name : refreshScoped()) {
+      for (String name : beans.refreshScoped()) {
         if (!context.getBeanFactory().getBeanDefinition(name).isLazyInit()) {
           var unused = context.getBean(name);
         }
@@ -95,7 +98,7 @@ final class ConfigSwitch {
     }
     RuntimeException cause = end();
     if (cause != null) {
-      destroyRefreshScope(); // Other beans may have taken the change.
+      beans.destroy(change); // Other beans may have taken the change.
       throw cause;
     }
   }
@@ -106,7 +109,7 @@ final class ConfigSwitch {
       pending = new Pending(change, undo);
       failure = null;
       switchOver(change.before, change.after);
-      publish(change);
+      beans.rebind(change);
     } finally {
       lock.unlock();
     }
@@ -133,7 +136,7 @@ final class ConfigSwitch {
     try {
       switchOver(failed.change.after, failed.change.before);
       failed.undo.restore();
-      publish(failed.change);
+      beans.rebind(failed.change);
     } catch (RuntimeException e) {
       LOG.log(Level.WARNING, "Also with the earlier configuration, " + ConfigRefusal.reasonOf(e));
     }
@@ -141,21 +144,6 @@ final class ConfigSwitch {
 
   private void switchOver(List<PropertySource<?>> from, List<PropertySource<?>> to) {
     ConfigEnvironments.switchOver(context.getEnvironment().getPropertySources(), from, to);
-  }
-
-  private void publish(Change change) {
-    context.publishEvent(new EnvironmentChangeEvent(context, change.names));
-  }
-
-  private void destroyRefreshScope() {
-    context.getBeanProvider(RefreshScope.class).ifAvailable(RefreshScope::refreshAll);
-  }
-
-  private List<String> refreshScoped() {
-    return Stream.of(context.getBeanDefinitionNames())
-        .filter(
-            name -> "refresh".equals(context.getBeanFactory().getBeanDefinition(name).getScope()))
-        .toList();
   }
 
   /** Supplies the proxy of a {@code @RefreshScope} bean with the current bean. */

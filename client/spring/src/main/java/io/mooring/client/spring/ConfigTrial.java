@@ -140,8 +140,8 @@ final class ConfigTrial implements AutoCloseable {
     }
   }
 
-  private static List<DependencyDescriptor> injectionPoints(
-      RootBeanDefinition definition, Class<?> type) {
+  /** Returns each field and parameter of a bean through which it might get something. */
+  static List<DependencyDescriptor> injectionPoints(RootBeanDefinition definition, Class<?> type) {
     List<Executable> executables = new ArrayList<>();
     Method factory = definition.getResolvedFactoryMethod();
     executables.addAll(

@@ -5,6 +5,7 @@ import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -15,7 +16,10 @@ import org.springframework.cloud.client.ConditionalOnDiscoveryEnabled;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.cloud.commons.util.InetUtils;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClients;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
@@ -89,7 +93,20 @@ public final class MooringAutoConfiguration {
   @ConditionalOnDiscoveryEnabled
   @ConditionalOnClass(
       name = "org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager")
+  @LoadBalancerClients(defaultConfiguration = WeightedBalancing.class)
   static class LoadBalancerConfiguration {
+    /** This bean only logs that a cache should be faster, which Mooring's lists bypass. */
+    private static final String CAFFEINE_WARNING = "caffeineWarnLogger";
+
+    @Bean
+    static BeanDefinitionRegistryPostProcessor mooringNoCaffeineWarning() {
+      return definitions -> {
+        if (definitions.containsBeanDefinition(CAFFEINE_WARNING)) {
+          definitions.removeBeanDefinition(CAFFEINE_WARNING);
+        }
+      };
+    }
+
     @Bean
     static LoadBalancerCacheBypass mooringLoadBalancerCacheBypass() {
       return new LoadBalancerCacheBypass();
@@ -121,6 +138,16 @@ public final class MooringAutoConfiguration {
     MooringServiceRegistry mooringServiceRegistry(
         MooringClient client, MooringProperties properties) {
       return new MooringServiceRegistry(client.registry(), properties);
+    }
+
+    @Bean
+    ApplicationListener<EnvironmentChangeEvent> mooringRegistrationUpdate(
+        OwnRegistration own, MooringServiceRegistry registry) {
+      return change -> {
+        if (own.rebind()) {
+          registry.offerUpdate(own);
+        }
+      };
     }
 
     /** Created after Boot's listener, so that the probe knows a new state when it is asked. */

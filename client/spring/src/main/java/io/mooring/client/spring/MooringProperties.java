@@ -3,6 +3,7 @@ package io.mooring.client.spring;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Tls;
+import io.mooring.client.internal.ControlValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +96,16 @@ record MooringProperties(
       @Nullable String zone,
       @DefaultValue Map<String, String> metadata,
       @Nullable String healthCheck,
-      @DefaultValue("10s") Duration healthCheckInterval) {}
+      @DefaultValue("10s") Duration healthCheckInterval) {
+
+    /** Here, so that a change with such a weight is refused before any bean sees it. */
+    Instance {
+      String effective = weight != null ? weight.toString() : metadata.get("weight");
+      if (enabled && effective != null && ControlValue.parseWeight(effective) == 0) {
+        throw new ConfigRefusal("mooring.registration.weight must be an integer of at least 1");
+      }
+    }
+  }
 
   /**
    * @param name Name of the application's own directory of configuration. Defaults to

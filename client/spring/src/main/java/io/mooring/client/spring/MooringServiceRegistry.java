@@ -9,6 +9,7 @@ import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.RegistrationObserver;
 import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
@@ -89,6 +90,24 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
           "cannot register in Mooring: " + explain(e, instance.name()) + bypass, e);
     }
     whenStored.run();
+  }
+
+  /** Stores the application's instance again without waiting, if it is registered. */
+  synchronized void offerUpdate(OwnRegistration own) {
+    Entry entry =
+        entries.values().stream().filter(it -> it.followsReadiness).findFirst().orElse(null);
+    if (entry == null) {
+      return;
+    }
+    entry.instance = own.describe();
+    var unused =
+        store(entry)
+            .exceptionally(
+                failure -> {
+                  String cause = explain(failure, entry.service);
+                  LOG.log(Level.WARNING, "The changed registration is not stored: " + cause);
+                  return null;
+                });
   }
 
   @Override
@@ -210,10 +229,19 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     }
     ServiceInstance instance = entry.instance.toBuilder().status(status(entry)).build();
     if (entry.stored != null) {
-      return entry.stored.update(instance);
+      return entry.stored.update(instance).exceptionallyCompose(e -> reopenIfClosed(entry, e));
     }
     entry.registering = registry.register(instance);
     return entry.registering.thenAccept(stored -> adopt(entry, stored, instance.status()));
+  }
+
+  /** The test kit's reset closes the registration of a stub, which the next test may repeat. */
+  private synchronized CompletableFuture<Void> reopenIfClosed(Entry entry, Throwable failure) {
+    if (failure instanceof MooringException error && error.reason() == Reason.CLOSED) {
+      entry.stored = null;
+      return write(entry);
+    }
+    return CompletableFuture.failedFuture(failure);
   }
 
   private synchronized void adopt(
@@ -224,6 +252,9 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     }
     LOG.log(Level.INFO, "Registered in Mooring: " + entry.key);
     entry.stored = stored;
+    if (entry.followsReadiness) {
+      RegistrationObserver.ALL.forEach(testKit -> testKit.ownedByApplication(stored));
+    }
     if (status(entry) != written) {
       var unused = storeStatus(entry);
     }

@@ -3,6 +3,9 @@ package io.mooring.client.spring;
 import io.mooring.client.ServiceInstance;
 import java.net.InetAddress;
 import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,21 +25,66 @@ import org.springframework.util.function.SingletonSupplier;
  * properties, because the server's classes moved between Boot 3 and 4.
  */
 final class OwnRegistration implements Registration {
+  /** The properties of the start, which say who and where the instance is. */
   private final MooringProperties.Instance given;
+
   private final Environment environment;
   private final HealthCheckPath checkPath;
   private final Supplier<String> host;
   private final Map<String, String> metadata;
+  private volatile Details details;
+
+  /** What follows a change of the properties. */
+  private record Details(
+      Map<String, String> metadata,
+      List<String> endpoints,
+      @Nullable String version,
+      @Nullable String healthCheck,
+      Duration healthCheckInterval) {}
 
   OwnRegistration(MooringProperties.Instance given, ApplicationContext context, InetUtils network) {
     this.given = given;
     environment = context.getEnvironment();
     checkPath = new HealthCheckPath(context);
     host = SingletonSupplier.of(() -> bracketed(findHost(network)))::obtain;
-    metadata = new ConcurrentHashMap<>(given.metadata());
-    Optional.ofNullable(given.weight()).ifPresent(it -> metadata.put("weight", it.toString()));
-    Optional.ofNullable(either(given.zone(), "spring.cloud.loadbalancer.zone"))
-        .ifPresent(zone -> metadata.put("zone", zone));
+    details = detailsOf(given);
+    metadata = new ConcurrentHashMap<>(details.metadata);
+  }
+
+  /**
+   * Takes the properties that the environment has now, and returns whether they differ. Metadata
+   * that code has set stays, unless its own property has changed.
+   */
+  synchronized boolean rebind() {
+    Details old = details;
+    Details next =
+        detailsOf(
+            Binder.get(environment)
+                .bindOrCreate("mooring.registration", MooringProperties.Instance.class));
+    old.metadata.keySet().stream()
+        .filter(key -> !next.metadata.containsKey(key))
+        .forEach(metadata::remove);
+    next.metadata.forEach(
+        (key, value) -> {
+          if (!value.equals(old.metadata.get(key))) {
+            metadata.put(key, value);
+          }
+        });
+    details = next;
+    return !next.equals(old);
+  }
+
+  private Details detailsOf(MooringProperties.Instance properties) {
+    Map<String, String> all = new HashMap<>(properties.metadata());
+    Optional.ofNullable(properties.weight()).ifPresent(it -> all.put("weight", it.toString()));
+    Optional.ofNullable(either(properties.zone(), "spring.cloud.loadbalancer.zone"))
+        .ifPresent(zone -> all.put("zone", zone));
+    return new Details(
+        all,
+        properties.endpoints(),
+        properties.version(),
+        properties.healthCheck(),
+        properties.healthCheckInterval());
   }
 
   /** Call it when the web server has started. */
@@ -53,12 +101,13 @@ final class OwnRegistration implements Registration {
     if (managementPort > 0 && managementPort != serverPort()) {
       builder.metadata("management.port", Integer.toString(managementPort));
     }
-    given.endpoints().forEach(builder::endpoint);
-    Optional.ofNullable(given.version()).ifPresent(builder::version);
-    String check = given.healthCheck();
+    Details now = details;
+    now.endpoints().forEach(builder::endpoint);
+    Optional.ofNullable(now.version()).ifPresent(builder::version);
+    String check = now.healthCheck();
     if (check != null) {
       String url = check.startsWith("/") ? healthCheckUrl(check, managementPort) : check;
-      builder.healthCheck(url, given.healthCheckInterval());
+      builder.healthCheck(url, now.healthCheckInterval());
     }
     return builder.metadata(metadata).build();
   }

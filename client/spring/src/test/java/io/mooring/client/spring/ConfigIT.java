@@ -282,11 +282,27 @@ class ConfigIT extends StarterFixture {
 
   @Test
   @Tag("long")
+  void aNamedDirectoryHasProfilesUnderItsOwnNameAndNamingTheOwnOneLosesNothing() {
+    put("/config/application/application-eu.yml", "a: shared-eu");
+    put("/config/shop/shop.yml", "a: own");
+    put("/config/kafka/kafka.yml", "b: all");
+    put("/config/kafka/kafka-eu.yml", "b: eu");
+    put("/config/kafka/kafka-us.yml", "b: us");
+    Environment environment =
+        start("mooring:,mooring:shop,mooring:kafka", "spring.profiles.active=eu").getEnvironment();
+    assertThat(Stream.of("a", "b").map(environment::getProperty))
+        .containsExactly("shared-eu", "eu");
+  }
+
+  @Test
+  @Tag("long")
   void theStartSaysWhatItImportedAndEachValueNamesItsKey() {
     put(DOCUMENT, "a: base\nb: base");
     put("/config/shop/application-eu.yml", "a: eu");
     put("/config/shop/application-prod.yml", "b: [not even valid");
-    put("/config/shop/shop-prod.yml", "d: everywhere");
+    put("/config/shop/shop-prod.yml", "b: another profile");
+    put("/config/shop/db.yml", "");
+    put("/config/shop/db-prod.yml", "d: everywhere");
     put("/config/shop/c", "single");
     LogLines log = new LogLines();
     Environment environment =
@@ -302,8 +318,8 @@ class ConfigIT extends StarterFixture {
     assertThat(log.toString())
         .contains(
             "/config/application/ (empty)",
-            "/config/shop/ (application.yml, shop-prod.yml, application-eu.yml, 1 property)",
-            "WARN /config/shop/shop-prod.yml applies to all profiles")
+            "/config/shop/ (application.yml, db-prod.yml, db.yml, application-eu.yml, 1 property)",
+            "WARN /config/shop/db-prod.yml applies to all profiles")
         .doesNotContain("everywhere", "single");
     assertThat(origins(environment, "b")).containsExactly("Mooring key '" + DOCUMENT + "' - 2:4");
     assertThat(origins(environment, "c")).containsExactly("Mooring key '/config/shop/c'");

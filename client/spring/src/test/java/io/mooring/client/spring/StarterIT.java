@@ -8,6 +8,7 @@ import io.mooring.client.MooringException;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.spring.internal.SpringInstance;
 import io.mooring.testkit.ClientCertificates;
 import io.mooring.testkit.MooringCluster;
 import java.net.URI;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.ApplicationRunner;
@@ -67,6 +69,50 @@ class StarterIT extends StarterFixture {
     awaitStatuses(Status.UP);
     context.close();
     assertThat(statuses()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void theRegistrationFollowsItsPushedProperties() {
+    String document = "/config/shop/application.yml";
+    mooring.put(document, "mooring.registration.metadata: {team: red, old: x}").join();
+    ConfigurableApplicationContext context =
+        run(shop().properties("spring.config.import=mooring:"));
+    awaitStatuses(Status.UP);
+    context.getBean(OwnRegistration.class).getMetadata().put("code", "kept");
+    Callable<ServiceInstance> stored = () -> mooring.registry().instances("shop").join().get(0);
+
+    mooring
+        .put(document, "mooring.registration: {weight: 7, version: b, metadata.team: blue}")
+        .join();
+    Map<String, String> pushed = Map.of("team", "blue", "weight", "7", "code", "kept");
+    ServiceInstance changed = soon().until(stored, it -> it.metadata().equals(pushed));
+    assertThat(changed.version()).isEqualTo("b");
+    assertThat(changed.status()).isEqualTo(Status.UP);
+
+    ConfigReload reload = context.getBean(ConfigReload.class);
+    mooring.put(document, "mooring.registration.weight: 0").join();
+    soon().until(() -> reload.status().refused().toString().contains("weight must be an integer"));
+    assertThat(context.getBean(OwnRegistration.class).getMetadata()).isEqualTo(pushed);
+
+    mooring.put(document, "a: b").join();
+    soon().until(stored, it -> it.metadata().equals(Map.of("weight", "100", "code", "kept")));
+  }
+
+  @Test
+  @Tag("long")
+  void aResetEndsAStubButNotTheApplicationsRegistration(MooringCluster cluster) {
+    MooringServiceRegistry registry = run(shop()).getBean(MooringServiceRegistry.class);
+    SpringInstance stub =
+        new SpringInstance(ServiceInstance.builder("pay", "http://pay:1").build());
+    registry.register(stub);
+
+    cluster.reset();
+
+    awaitStatuses(Status.UP);
+    assertThat(mooring.blocking().services()).containsExactly("shop");
+    registry.register(stub);
+    assertThat(mooring.blocking().services()).containsExactly("pay", "shop");
   }
 
   @Test

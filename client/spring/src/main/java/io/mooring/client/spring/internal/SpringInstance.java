@@ -36,6 +36,11 @@ public final class SpringInstance implements Registration {
     return ejectedUntilNs - System.nanoTime() > 0;
   }
 
+  /** Returns its share of the traffic, with an operator's weight. */
+  public int weight() {
+    return instance.weight();
+  }
+
   @Override
   public String getInstanceId() {
     return instance.id();

@@ -1,0 +1,158 @@
+package io.mooring.client.spring;
+
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.cloud.context.properties.ConfigurationPropertiesRebinder;
+import org.springframework.cloud.context.scope.refresh.RefreshScope;
+import org.springframework.cloud.logging.LoggingRebinder;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ApplicationEventMulticaster;
+import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.core.Ordered;
+
+/**
+ * Brings a change of the environment to the beans, with Spring Cloud's rebinders and refresh scope.
+ * Spring Cloud would refresh everything, which resets values, and makes the calls of each bean wait
+ * for the slowest one under way. So a push refreshes only the {@link StaleBeans}. The application's
+ * listeners get the same two events as from Spring Cloud.
+ */
+final class BeanRefresh {
+
+  private final ConfigurableApplicationContext context;
+  private final PropertyReads reads;
+
+  BeanRefresh(ConfigurableApplicationContext context, PropertyReads reads) {
+    this.context = context;
+    this.reads = reads;
+  }
+
+  /** Called once, when the singletons exist. */
+  void interceptRebinders() {
+    intercept(ConfigurationPropertiesRebinder.class, this::rebindProperties);
+    intercept(LoggingRebinder.class, this::rebindLogLevels);
+  }
+
+  /** Publishes the {@link EnvironmentChangeEvent}, upon which the rebinders act. */
+  void rebind(ConfigSwitch.Change change) {
+    context.publishEvent(
+        isSelective(change)
+            ? new SelectiveEvent(context, change.properties())
+            : new EnvironmentChangeEvent(context, change.properties().names()));
+  }
+
+  /** Destroys {@code @RefreshScope} beans. It waits for the calls that are under way in these. */
+  void destroy(ConfigSwitch.Change change) {
+    RefreshScope scope = context.getBeanProvider(RefreshScope.class).getIfAvailable();
+    if (scope instanceof SelectiveRefreshScope selective && isSelective(change)) {
+      selective.refreshOnly(stale(change.properties()).toRecreate(refreshScoped()));
+    } else if (scope != null) {
+      scope.refreshAll();
+    }
+  }
+
+  /** Returns the names of the {@code @RefreshScope} beans behind their proxies. */
+  List<String> refreshScoped() {
+    return Stream.of(context.getBeanDefinitionNames())
+        .filter(
+            name -> "refresh".equals(context.getBeanFactory().getBeanDefinition(name).getScope()))
+        .toList();
+  }
+
+  private boolean isSelective(ConfigSwitch.Change change) {
+    return !change.refreshAll() && reads.isRecording();
+  }
+
+  private StaleBeans stale(PropertyChanges changes) {
+    return new StaleBeans(context.getBeanFactory(), reads, relaxedNames(changes));
+  }
+
+  private static List<ConfigurationPropertyName> relaxedNames(PropertyChanges changes) {
+    return changes.visible().stream().map(it -> ConfigurationPropertyName.adapt(it, '.')).toList();
+  }
+
+  private void rebindProperties(ConfigurationPropertiesRebinder rebinder, SelectiveEvent event) {
+    for (String name : stale(event.changes).toRebind(rebinder.getBeanNames())) {
+      rebinder.getErrors().remove(name); // An error makes the application's health DOWN.
+      var unused =
+          reads.knows(name)
+              ? reads.record(name, () -> rebinder.rebind(name))
+              : rebinder.rebind(name);
+    }
+  }
+
+  /** Or any push would undo a level that was set through the actuator. */
+  private void rebindLogLevels(LoggingRebinder rebinder, SelectiveEvent event) {
+    String reader = LoggingRebinder.class.getName();
+    Binder binder = Binder.get(context.getEnvironment());
+    var unused =
+        reads.record(
+            reader, () -> binder.bind("logging.level", Bindable.mapOf(String.class, String.class)));
+    if (reads.hasReadAny(reader, relaxedNames(event.changes))) {
+      rebinder.onApplicationEvent(event);
+    }
+  }
+
+  /** Leaves a subclass alone: it is the application's own, and decides for itself. */
+  private <T extends ApplicationListener<EnvironmentChangeEvent>> void intercept(
+      Class<T> type, BiConsumer<T, SelectiveEvent> onPush) {
+    ApplicationEventMulticaster listeners =
+        context.getBean(
+            AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME,
+            ApplicationEventMulticaster.class);
+    context
+        .getBeansOfType(type, false, false)
+        .forEach(
+            (name, rebinder) -> {
+              if (rebinder.getClass() == type) {
+                listeners.removeApplicationListenerBean(name);
+                context.removeApplicationListener(rebinder);
+                context.addApplicationListener(
+                    new Interceptor(rebinder, event -> onPush.accept(rebinder, event)));
+              }
+            });
+  }
+
+  @SuppressWarnings("serial") // Its source, the context, cannot be serialized either.
+  private static final class SelectiveEvent extends EnvironmentChangeEvent {
+    private final PropertyChanges changes;
+
+    SelectiveEvent(ConfigurableApplicationContext context, PropertyChanges changes) {
+      super(context, changes.names());
+      this.changes = changes;
+    }
+  }
+
+  /** Listens in the place of a rebinder, and passes on all events but those of a push. */
+  private final class Interceptor implements ApplicationListener<EnvironmentChangeEvent>, Ordered {
+    private final ApplicationListener<EnvironmentChangeEvent> rebinder;
+    private final Consumer<SelectiveEvent> onPush;
+
+    Interceptor(
+        ApplicationListener<EnvironmentChangeEvent> rebinder, Consumer<SelectiveEvent> onPush) {
+      this.rebinder = rebinder;
+      this.onPush = onPush;
+    }
+
+    /** Before the listeners without an order, which expect the new values in the beans. */
+    @Override
+    public int getOrder() {
+      return LOWEST_PRECEDENCE - 1;
+    }
+
+    @Override
+    public void onApplicationEvent(EnvironmentChangeEvent event) {
+      if (event instanceof SelectiveEvent push && context.equals(event.getSource())) {
+        onPush.accept(push);
+      } else {
+        rebinder.onApplicationEvent(event);
+      }
+    }
+  }
+}

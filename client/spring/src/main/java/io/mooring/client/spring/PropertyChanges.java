@@ -1,0 +1,142 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.spring.ConfigEnvironments.Processed;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
+import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.PropertySource;
+
+/**
+ * How two lists of property sources differ.
+ *
+ * @param names the properties that differ in any source
+ * @param visible those of them that a bean can notice, since no other source overrides them
+ */
+record PropertyChanges(Set<String> names, Set<String> visible) {
+
+  private static final Pattern INDEX = Pattern.compile("[.\\[]\\d+([.\\[\\]]|$)");
+
+  /**
+   * A property in one source. That an equal value moves matters, since a list is bound from one.
+   */
+  private record Place(String source, String property) {}
+
+  /** Compares the sources that two runs of the post-processors have added. */
+  static PropertyChanges between(
+      List<PropertySource<?>> before,
+      Processed earlier,
+      List<PropertySource<?>> after,
+      Processed later) {
+    Set<String> names = differences(valuesOf(before, earlier), valuesOf(after, later));
+    View old = new View(before);
+    View next = new View(after);
+    return new PropertyChanges(
+        names, names.stream().filter(name -> !isSame(name, old, next)).collect(Collectors.toSet()));
+  }
+
+  private static Map<Place, String> valuesOf(List<PropertySource<?>> sources, Processed run) {
+    Map<Place, String> values = new HashMap<>();
+    for (PropertySource<?> source : sources) {
+      if (run.added().contains(source.getName())) {
+        addValues(source, values);
+      }
+    }
+    return values;
+  }
+
+  private static void addValues(PropertySource<?> source, Map<Place, String> values) {
+    if (source instanceof CompositePropertySource composite) {
+      composite.getPropertySources().forEach(part -> addValues(part, values));
+    } else if (source instanceof EnumerablePropertySource<?> enumerable) {
+      for (String name : enumerable.getPropertyNames()) {
+        values.put(new Place(source.getName(), name), textOf(source, name));
+      }
+    }
+  }
+
+  /** Jasypt throws for a value with another's password, which is no fault until it is used. */
+  private static String textOf(PropertySource<?> source, String name) {
+    try {
+      return String.valueOf(source.getProperty(name));
+    } catch (RuntimeException e) {
+      return e.getClass().getName();
+    }
+  }
+
+  private static Set<String> differences(Map<Place, String> before, Map<Place, String> after) {
+    Set<String> names = new TreeSet<>();
+    before.forEach(
+        (place, value) -> {
+          if (!value.equals(after.get(place))) {
+            names.add(place.property);
+          }
+        });
+    after.keySet().stream()
+        .filter(place -> !before.containsKey(place))
+        .forEach(place -> names.add(place.property));
+    return names;
+  }
+
+  /** Says no for any part of a list, whose value depends on which source has which elements. */
+  private static boolean isSame(String name, View before, View after) {
+    ConfigurationPropertyName relaxed = ConfigurationPropertyName.adapt(name, '.');
+    try {
+      return !INDEX.matcher(name).find()
+          && !after.hasPropertiesBelow(relaxed)
+          && Objects.equals(before.valueOf(name), after.valueOf(name))
+          && Objects.equals(before.valueOf(relaxed), after.valueOf(relaxed));
+    } catch (RuntimeException e) {
+      return false; // Jasypt cannot decrypt it.
+    }
+  }
+
+  /** What readers get from a list of sources: by the exact name, or by any of its spellings. */
+  private record View(List<PropertySource<?>> exact, List<ConfigurationPropertySource> relaxed) {
+
+    View(List<PropertySource<?>> sources) {
+      this(
+          sources.stream()
+              .filter(it -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(it))
+              .toList(),
+          sources.stream()
+              .map(ConfigurationPropertySource::from)
+              .filter(Objects::nonNull)
+              .toList());
+    }
+
+    @Nullable Object valueOf(String name) {
+      return exact.stream()
+          .map(source -> source.getProperty(name))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .orElse(null);
+    }
+
+    @Nullable Object valueOf(ConfigurationPropertyName name) {
+      return relaxed.stream()
+          .map(source -> source.getConfigurationProperty(name))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .map(ConfigurationProperty::getValue)
+          .orElse(null);
+    }
+
+    boolean hasPropertiesBelow(ConfigurationPropertyName name) {
+      return relaxed.stream()
+          .anyMatch(it -> it.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT);
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package io.mooring.client.spring;
+
+import io.mooring.client.spring.internal.SpringInstance;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.loadbalancer.core.DelegatingServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.core.RoundRobinLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.core.WeightedServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.support.SimpleObjectProvider;
+import org.springframework.context.ApplicationContext;
+import reactor.core.publisher.Flux;
+
+/**
+ * Makes Spring's default load balancer obey Mooring's weights. It is a bean in the context of each
+ * service that the application calls. A balancer that the application declares stays as it is.
+ *
+ * <p>Spring's configuration {@code weighted} is no default to build on. It excludes those for zones
+ * and sticky sessions, gives an instance from Eureka 1 beside Mooring's 100, and allocates an array
+ * as long as the sum of the weights for each request.
+ */
+final class WeightedBalancing implements BeanPostProcessor {
+
+  private static final String DEFAULT_BALANCER = "reactorServiceInstanceLoadBalancer";
+
+  private final ApplicationContext context;
+
+  WeightedBalancing(ApplicationContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (!name.equals(DEFAULT_BALANCER) || bean.getClass() != RoundRobinLoadBalancer.class) {
+      return bean;
+    }
+    ServiceInstanceListSupplier supplier =
+        context.getBeanProvider(ServiceInstanceListSupplier.class).getIfUnique();
+    if (supplier == null || appliesWeights(supplier)) {
+      return bean;
+    }
+    return new RoundRobinLoadBalancer(
+        new SimpleObjectProvider<>(new Choice(supplier)), supplier.getServiceId());
+  }
+
+  private static boolean appliesWeights(ServiceInstanceListSupplier supplier) {
+    return supplier instanceof WeightedServiceInstanceListSupplier
+        || (supplier instanceof DelegatingServiceInstanceListSupplier outer
+            && appliesWeights(outer.getDelegate()));
+  }
+
+  /** Leaves the balancer one instance if the weights differ, and otherwise all. */
+  private static final class Choice extends DelegatingServiceInstanceListSupplier {
+
+    /** What Mooring gives an instance that names no weight. */
+    private static final int DEFAULT_WEIGHT = 100;
+
+    /** 2^64 divided by the golden ratio. Its multiples spread evenly, also over a few calls. */
+    private static final long STEP = 0x9E3779B97F4A7C15L;
+
+    private final AtomicLong position = new AtomicLong(ThreadLocalRandom.current().nextLong());
+
+    Choice(ServiceInstanceListSupplier delegate) {
+      super(delegate);
+    }
+
+    @Override
+    public Flux<List<ServiceInstance>> get() {
+      return delegate.get().map(this::choose);
+    }
+
+    @Override
+    @SuppressWarnings("rawtypes") // Spring's signature.
+    public Flux<List<ServiceInstance>> get(Request request) {
+      return delegate.get(request).map(this::choose);
+    }
+
+    private List<ServiceInstance> choose(List<ServiceInstance> instances) {
+      long total = 0;
+      boolean equal = true;
+      for (ServiceInstance instance : instances) {
+        total += weightOf(instance);
+        equal &= weightOf(instance) == weightOf(instances.get(0));
+      }
+      if (equal) {
+        return instances;
+      }
+      double fraction = (position.addAndGet(STEP) >>> 11) * 0x1.0p-53; // from 0 to below 1
+      long rest = (long) (fraction * (double) total);
+      for (ServiceInstance instance : instances) {
+        rest -= weightOf(instance);
+        if (rest < 0) {
+          return List.of(instance);
+        }
+      }
+      return instances;
+    }
+
+    private static int weightOf(ServiceInstance instance) {
+      return instance instanceof SpringInstance ours ? ours.weight() : DEFAULT_WEIGHT;
+    }
+  }
+}
