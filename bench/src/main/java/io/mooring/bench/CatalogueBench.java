@@ -1,6 +1,5 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.ChangeProbe;
 import io.mooring.bench.load.DnsLoad;
@@ -8,6 +7,10 @@ import io.mooring.bench.load.Instances;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -17,13 +20,21 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * What the catalogue and DNS give and cost. Each target gets two members with the same keys: one
  * with the catalogue and DNS, and one without.
  */
+@Command(
+    name = "catalogue",
+    header = "DNS answers a second, and what the catalogue costs",
+    description =
+        "Measures DNS answers a second, the time from a change to DNS and to the JSON API, "
+            + "and what the catalogue costs in heap and puts. It runs on lmdb, unless --engines "
+            + "names others.")
 final class CatalogueBench implements Workload {
 
   private static final int LOADING_SECONDS = 300;
@@ -31,11 +42,27 @@ final class CatalogueBench implements Workload {
   /** The loops of DNS and of the catalogue are small, and soon compiled. */
   private static final int SHORT_WARM_UP_SECONDS = 2;
 
-  private final BenchOptions options;
-  private final Connector connector;
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClientOptions clients;
+  @Mixin private final Turns turns;
+  @Mixin private final WarmUp warmUp;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "in services of 100 [100000]")
+  private int instanceCount = 100_000;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of each phase of a turn [3s]")
+  private int seconds = 3;
+
   private final Progress progress;
-  private final Instances instances;
-  private final WarmUp warmUp;
+  private final Latencies latenciesToDns = new Latencies("Changes, until DNS has them");
   private final List<String> warnings = new ArrayList<>();
 
   private final Metric addresses = rate("DNS answers, A", "each with all addresses of a service");
@@ -54,12 +81,12 @@ final class CatalogueBench implements Workload {
   private final Metric putsKept =
       new Metric("Puts with it, in %", "of those without it in the same round", Unit.COUNT, true);
 
-  CatalogueBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    this.instances = new Instances(options.instances(BenchOptions.CATALOGUE_INSTANCES));
-    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
+  CatalogueBench(Setup setup) {
+    store = setup.store();
+    clients = setup.clients();
+    turns = new Turns(setup.progress());
+    warmUp = new WarmUp(setup.progress());
+    progress = setup.progress();
   }
 
   private static Metric rate(String title, String explanation) {
@@ -71,66 +98,79 @@ final class CatalogueBench implements Workload {
         title + ", 99 %", "from sending the put " + explanation, Unit.MICROSECONDS, false);
   }
 
-  /** Returns about how long one target takes, beside the starts of its two members. */
-  static double seconds(BenchOptions options) {
-    return options.instances(BenchOptions.CATALOGUE_INSTANCES) / 8_000.0
-        + 3.0 * (options.warmUpSeconds() + SHORT_WARM_UP_SECONDS)
-        + 6.0 * options.rounds() * options.seconds();
+  @Override
+  public Scope scope() {
+    return Scope.OWN_MEMBERS;
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // The members that are measured do not run yet.
+  public double expectedSeconds() {
+    return 2 * Setup.START_SECONDS
+        + instanceCount / 8_000.0
+        + 3.0 * (warmUp.mostSeconds() + SHORT_WARM_UP_SECONDS)
+        + 6.0 * turns.rounds() * seconds;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    for (Subject subject : subjects) {
-      String target = subject.target.name();
-      progress.step(target + " starts with and without the catalogue");
-      InetSocketAddress address = LocalServers.freeDnsAddress();
-      try (Subject on =
-              start(
-                  subject,
-                  "on",
-                  "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
-                  "--dns-rate-limit=0",
-                  "--dns-max-udp-bytes=" + DnsLoad.UDP_BYTES);
-          Subject off = start(subject, "off", "--catalogue=false");
-          DnsLoad dns = new DnsLoad(address, instances)) {
-        dns.awaitAll(LOADING_SECONDS);
-        measureHeap(target, on, off);
-        measurePuts(target, on, off);
-        measureAnswers(target, on, dns);
-        measureChanges(target, on, dns);
-      }
+  public int progressSteps() {
+    return 5 + 3 * turns.rounds();
+  }
+
+  private Instances instances() {
+    return new Instances(instanceCount);
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    Turns.once(subjects, this::measure);
+  }
+
+  private void measure(Subject subject) throws IOException {
+    String target = subject.target.name();
+    progress.step(target + " starts with and without the catalogue");
+    InetSocketAddress address = LocalServers.freeDnsAddress();
+    List<String> dnsFlags =
+        List.of(
+            "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
+            "--dns-rate-limit=0",
+            "--dns-max-udp-bytes=" + DnsLoad.UDP_BYTES);
+    try (Subject on = start(subject, "on", dnsFlags);
+        Subject off = start(subject, "off", List.of("--catalogue=false"));
+        DnsLoad dns = new DnsLoad(address, instances())) {
+      dns.awaitAll(LOADING_SECONDS);
+      measureHeap(target, on, off);
+      measurePuts(target, on, off);
+      measureAnswers(target, on, dns);
+      measureChanges(target, on, dns);
     }
-    warnings.addAll(warmUp.warnings());
-    return new Section(
-        "catalogue",
+  }
+
+  @Override
+  public Section report() {
+    String description =
         ("%,d instances in %,d services on one member. DNS over UDP with %d queries at a time and"
-                + " no rate limit; gets and puts from %,d clients; %d changes a second, one at a"
+                + " no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
                 + " time, with no other load.")
             .formatted(
-                instances.count(),
-                instances.services(),
+                instanceCount,
+                instances().services(),
                 DnsLoad.WINDOW,
-                options.clients(),
-                ChangeProbe.PER_SECOND),
-        Stream.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept)
-            .filter(metric -> !metric.targets().isEmpty())
-            .toList(),
-        List.of(),
-        Map.of(),
-        0,
-        warnings);
+                clients.describe(),
+                store.data().describe(),
+                ChangeProbe.PER_SECOND);
+    List<Metric> metrics =
+        List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
+    List<String> all = new ArrayList<>(warnings);
+    all.addAll(warmUp.warnings());
+    return Section.of(name(), description, Metric.measured(metrics))
+        .withLatencies(latenciesToDns)
+        .withWarnings(all);
   }
 
-  private Subject start(Subject model, String suffix, String... flags) throws IOException {
-    LocalServers server = model.servers().startVariant(suffix, List.of(flags));
-    Subject subject = Subject.prepare(server, connector, options.space(), options);
+  private Subject start(Subject model, String suffix, List<String> flags) throws IOException {
+    Subject subject = model.startVariant(suffix, List.of(flags));
     subject.fill();
-    subject.load().register(instances);
+    subject.load().register(instances());
     return subject;
   }
 
@@ -143,7 +183,7 @@ final class CatalogueBench implements Workload {
     try {
       long with = LiveHeap.bytes(on.target.processes().get(0));
       long without = LiveHeap.bytes(off.target.processes().get(0));
-      heap.add(target, (double) Math.max(0, with - without) / instances.count());
+      heap.add(target, (double) Math.max(0, with - without) / instanceCount);
     } catch (IOException e) {
       warnings.add("The heap was not measured: " + e.getMessage());
     }
@@ -154,9 +194,9 @@ final class CatalogueBench implements Workload {
     for (Subject subject : both) {
       // Both for the same time: a store with more history is slower.
       progress.step(subject.target.name() + " warms up");
-      subject.put(options.warmUpSeconds(), Load.Progress.NONE);
+      subject.put(warmUp.mostSeconds(), Load.Progress.NONE);
     }
-    for (int round = 0; round < options.rounds(); round++) {
+    for (int round = 0; round < turns.rounds(); round++) {
       step("puts", round, target);
       double[] rates = new double[2];
       for (int i = 0; i < 2; i++) {
@@ -172,11 +212,11 @@ final class CatalogueBench implements Workload {
 
   private void measureAnswers(String target, Subject on, DnsLoad dns) throws IOException {
     Mix get = Mix.parse("get", on.space);
-    warmUp.run(on.target, watcher -> on.load().run(get, 0, options.warmUpSeconds(), watcher));
+    warmUp.run(on.target, watcher -> on.load().run(get, 0, warmUp.mostSeconds(), watcher));
     for (DnsLoad.Type type : DnsLoad.Type.values()) {
-      dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, options.warmUpSeconds()));
+      dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
     }
-    for (int round = 0; round < options.rounds(); round++) {
+    for (int round = 0; round < turns.rounds(); round++) {
       step("DNS and gets", round, target);
       addresses.add(target, perSecond(target, dns, DnsLoad.Type.A));
       services.add(target, perSecond(target, dns, DnsLoad.Type.SRV));
@@ -185,11 +225,12 @@ final class CatalogueBench implements Workload {
   }
 
   private void measureChanges(String target, Subject on, DnsLoad dns) throws IOException {
-    try (ChangeProbe probe = new ChangeProbe(connector, endpoint(on), instances, dns)) {
-      probe.run(Math.min(SHORT_WARM_UP_SECONDS, options.warmUpSeconds()));
-      for (int round = 0; round < options.rounds(); round++) {
+    try (ChangeProbe probe = new ChangeProbe(on.connector, endpoint(on), instances(), dns)) {
+      probe.run(Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
+      for (int round = 0; round < turns.rounds(); round++) {
         step("changes", round, target);
-        ChangeProbe.Latencies latencies = probe.run(options.seconds());
+        ChangeProbe.Latencies latencies = probe.run(seconds);
+        latenciesToDns.add(target, latencies.dns());
         toDns.add(target, (double) latencies.dns().getValueAtPercentile(99));
         toStream.add(target, (double) latencies.stream().getValueAtPercentile(99));
       }
@@ -197,19 +238,18 @@ final class CatalogueBench implements Workload {
   }
 
   private void step(String what, int round, String target) {
-    progress.step(
-        "catalogue: %s %d of %d, %s".formatted(what, round + 1, options.rounds(), target));
+    progress.step("catalogue: %s %d of %d, %s".formatted(what, round + 1, turns.rounds(), target));
   }
 
   private double perSecond(Subject subject, String operation) throws IOException {
     Mix mix = Mix.parse(operation, subject.space);
-    Recorder phase = subject.load().run(mix, 0, options.seconds(), Load.Progress.NONE);
+    Recorder phase = subject.load().run(mix, 0, seconds, Load.Progress.NONE);
     warnings.addAll(subject.failures(phase));
-    return (double) phase.succeededCalls() / options.seconds();
+    return (double) phase.succeededCalls() / seconds;
   }
 
   private double perSecond(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {
-    DnsLoad.Outcome outcome = dns.run(type, options.seconds());
+    DnsLoad.Outcome outcome = dns.run(type, seconds);
     if (outcome.failed() > 0) {
       warnings.add("%s: %,d DNS queries got no whole answer.".formatted(target, outcome.failed()));
     }

@@ -1,63 +1,107 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.HistoryWatch;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * Measures what writers lose to a watcher that is far behind. A round has two phases of puts: one
  * alone, and one in which a watcher reads the history as fast as the target sends it.
  */
+@Command(
+    name = "catch-up",
+    header = "puts beside a watcher that lags far behind, and without it",
+    description =
+        "Measures what writers lose to a watcher that reads the history as fast as the server"
+            + " sends it.")
 final class CatchUpBench implements Workload {
-  private final BenchOptions options;
-  private final Connector connector;
+
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClientOptions clients;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
+  @Mixin private final WarmUp warmUp;
+
+  @Option(
+      names = "--behind",
+      paramLabel = "N",
+      converter = Converters.Revisions.class,
+      description = "revisions by which the watcher lags [500000]")
+  private int behind = 500_000;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of each of the two phases of a turn [3s]")
+  private int seconds = 3;
+
   private final Progress progress;
-  private final WarmUp warmUp;
   private final Metric disturbed = new Metric("Puts beside the watcher", "", Unit.PER_SECOND, true);
   private final Metric alone = new Metric("Puts alone", "", Unit.PER_SECOND, true);
   private final Metric kept = new Metric("Share that writers keep", "", Unit.COUNT, true);
   private final Metric events = new Metric("Events to the watcher", "", Unit.PER_SECOND, true);
   private final List<String> warnings = new ArrayList<>();
 
-  CatchUpBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
+  CatchUpBench(Setup setup) {
+    store = setup.store();
+    clients = setup.clients();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
+    warmUp = new WarmUp(setup.progress());
+    progress = setup.progress();
+  }
+
+  @Override
+  public Scope scope() {
+    return Scope.ANY_SERVER;
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
+  }
+
+  @Override
+  public int progressSteps() {
+    return 2 + turns.rounds();
   }
 
   @Override
   public void warmUp(Subject subject) throws IOException {
     String target = subject.target.name();
-    long firstRevision = revision(subject);
+    long firstRevision = subject.revision();
     progress.step(target + " gets its history");
-    while (revision(subject) - firstRevision < options.behind()) {
-      Recorder puts = subject.put(options.seconds(), Load.Progress.NONE);
+    while (subject.revision() - firstRevision < behind) {
+      Recorder puts = subject.put(seconds, Load.Progress.NONE);
       if (puts.succeededCalls() == 0) {
         throw new IOException(target + " takes no puts: " + puts.failures().keySet());
       }
     }
     // Without the watcher here, its code would be compiled during the rounds and count as its cost.
     try (HistoryWatch unused = watch(subject)) {
-      warmUp.run(subject.target, trend -> subject.put(options.warmUpSeconds(), trend));
+      warmUp.run(subject.target, trend -> subject.put(warmUp.mostSeconds(), trend));
     }
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Turns.take(
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
         "catch-up",
-        options.rounds(),
         subjects,
-        progress,
         subject -> {
           String target = subject.target.name();
           Subject.awaitRest(subjects);
@@ -68,37 +112,30 @@ final class CatchUpBench implements Workload {
             double with = putRate(subject);
             disturbed.add(target, with);
             kept.add(target, with / Math.max(1, without));
-            events.add(target, (double) watch.events() / options.seconds());
+            events.add(target, (double) watch.events() / seconds);
           }
         });
-    warnings.addAll(warmUp.warnings());
-    return new Section(
-        "catch-up",
-        "%,d clients put values of %,d bytes, and a watcher begins %,d revisions back.%s"
-            .formatted(
-                options.clients(),
-                options.valueBytes(),
-                options.behind(),
-                options.recipients().describe(options.clusterSize())),
-        List.of(disturbed, alone, kept, events),
-        List.of(),
-        warmUp.curves(),
-        WarmUp.STEP_MS,
-        warnings);
+  }
+
+  @Override
+  public Section report() {
+    String description =
+        "%s put to %s, and a watcher begins %,d revisions back.%s"
+            .formatted(clients.describe(), store.data().describe(), behind, cluster.describe());
+    List<String> all = new ArrayList<>(warnings);
+    all.addAll(warmUp.warnings());
+    return Section.of(name(), description, List.of(disturbed, alone, kept, events))
+        .withCurves(warmUp.curves())
+        .withWarnings(all);
   }
 
   private HistoryWatch watch(Subject subject) throws IOException {
-    return HistoryWatch.open(connector, subject.recipients(), revision(subject) - options.behind());
-  }
-
-  private long revision(Subject subject) throws IOException {
-    Endpoint member = subject.recipients().get(0);
-    return Recipients.status(member, connector).getHeader().getRevision();
+    return HistoryWatch.open(subject.connector, subject.recipients(), subject.revision() - behind);
   }
 
   private double putRate(Subject subject) throws IOException {
-    Recorder puts = subject.put(options.seconds(), new Timeline(progress));
+    Recorder puts = subject.put(seconds, new Timeline(progress));
     warnings.addAll(subject.failures(puts));
-    return (double) puts.succeededCalls() / options.seconds();
+    return (double) puts.succeededCalls() / seconds;
   }
 }

@@ -1,7 +1,7 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.CheckedInstances;
+import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -12,20 +12,38 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** What health checks cost a cluster of three, and how soon a dead instance leaves DNS. */
+@Command(
+    name = "checks",
+    header = "the CPU time of health checks, and the time from a death to DNS",
+    description =
+        "Three members probe instances over HTTP. It measures their CPU time, and how soon a "
+            + "dead instance leaves DNS. It runs on lmdb, unless --engines names others.")
 final class ChecksBench implements Workload {
 
-  static final String NAME = "checks";
-
   private static final int MEMBERS = 3;
-  private static final int INSTANCES = 10_000;
   private static final int MORTALS = 10;
 
-  private final BenchOptions options;
-  private final Connector connector;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "each with a check [10000]")
+  private int instanceCount = 10_000;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of probes before the first round [15s]")
+  private int warmUpSeconds = 15;
+
   private final Progress progress;
   private final Metric probes =
       new Metric("Probes", "as the instances count them", Unit.PER_SECOND, true);
@@ -38,69 +56,61 @@ final class ChecksBench implements Workload {
           Unit.MICROSECONDS,
           false);
 
-  ChecksBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-  }
-
-  /** Returns about how long one target takes, beside the start of its members. */
-  static double seconds(BenchOptions options) {
-    return options.instances(INSTANCES) / 400.0
-        + options.warmUpSeconds()
-        + (options.rounds() + 2.0) * CheckedInstances.INTERVAL_SECONDS;
+  ChecksBench(Setup setup) {
+    turns = new Turns(setup.progress());
+    progress = setup.progress();
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // The members that are measured do not run yet.
+  public Scope scope() {
+    return Scope.OWN_MEMBERS;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    for (Subject subject : subjects) {
-      InetSocketAddress dns = LocalServers.freeDnsAddress();
-      List<List<String>> flags =
-          new ArrayList<>(
-              Collections.nCopies(MEMBERS, List.of("--health-check-networks=127.0.0.1")));
-      flags.set(
-          0,
-          List.of(
-              flags.get(0).get(0),
-              "--dns-rate-limit=0",
-              "--listen-dns=" + dns.getAddress().getHostAddress() + ":" + dns.getPort()));
-      try (Subject cluster =
-              Subject.prepare(
-                  subject.servers().startCluster(NAME, flags),
-                  connector,
-                  options.space(),
-                  options);
-          CheckedInstances instances =
-              new CheckedInstances(cluster.target.endpoints().get(0), dns)) {
-        measure(subject.target.name(), cluster.target.processes(), instances);
-      }
-    }
-    return new Section(
-        NAME,
-        "%,d instances on three members, each with an HTTP check every %d s over a new connection."
-            .formatted(options.instances(INSTANCES), CheckedInstances.INTERVAL_SECONDS),
-        List.of(probes, cpu, toDns),
-        List.of(),
-        Map.of(),
+  public double expectedSeconds() {
+    return 3 * Setup.START_SECONDS
+        + instanceCount / 400.0
+        + warmUpSeconds
+        + (turns.rounds() + 2.0) * CheckedInstances.INTERVAL_SECONDS;
+  }
+
+  @Override
+  public int progressSteps() {
+    return 2 + turns.rounds();
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    Turns.once(subjects, this::measure);
+  }
+
+  private void measure(Subject subject) throws IOException {
+    InetSocketAddress dns = LocalServers.freeDnsAddress();
+    String probesLoopback = "--health-check-networks=127.0.0.1";
+    List<List<String>> flags =
+        new ArrayList<>(Collections.nCopies(MEMBERS, List.of(probesLoopback)));
+    flags.set(
         0,
-        List.of());
+        List.of(
+            probesLoopback,
+            "--dns-rate-limit=0",
+            "--listen-dns=" + dns.getAddress().getHostAddress() + ":" + dns.getPort()));
+    try (Subject cluster = subject.startVariant(name(), flags);
+        CheckedInstances instances = new CheckedInstances(cluster.target.endpoints().get(0), dns)) {
+      measure(subject.target.name(), cluster.target.processes(), instances);
+    }
   }
 
   private void measure(String target, List<Long> members, CheckedInstances instances)
       throws IOException {
     progress.step("checks: the instances register, " + target);
-    instances.register(options.instances(INSTANCES));
-    pause(options.warmUpSeconds());
-    for (int round = 0; round < options.rounds(); round++) {
-      progress.step("checks: %d of %d, %s".formatted(round + 1, options.rounds(), target));
+    instances.register(instanceCount);
+    Subject.pause(1_000L * warmUpSeconds);
+    for (int round = 0; round < turns.rounds(); round++) {
+      progress.step("checks: %d of %d, %s".formatted(round + 1, turns.rounds(), target));
       long cpuMs = ProcessUsage.of(members).cpuMs();
       long count = instances.probes();
-      pause(CheckedInstances.INTERVAL_SECONDS);
+      Subject.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
       cpu.add(
           target,
           (ProcessUsage.of(members).cpuMs() - cpuMs) / 10.0 / CheckedInstances.INTERVAL_SECONDS);
@@ -110,11 +120,11 @@ final class ChecksBench implements Workload {
     toDns.add(target, (double) instances.kill(MORTALS));
   }
 
-  private static void pause(int seconds) throws IOException {
-    try {
-      TimeUnit.SECONDS.sleep(seconds);
-    } catch (InterruptedException e) {
-      throw new IOException("interrupted", e);
-    }
+  @Override
+  public Section report() {
+    String description =
+        "%,d instances on three members, each with an HTTP check every %d s over a new connection."
+            .formatted(instanceCount, CheckedInstances.INTERVAL_SECONDS);
+    return Section.of(name(), description, List.of(probes, cpu, toDns));
   }
 }

@@ -1,10 +1,13 @@
 package io.mooring.bench;
 
+import io.mooring.bench.options.RunOptions;
+import io.mooring.bench.report.Aspect;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.Disk;
 import io.mooring.bench.target.Machine;
 import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.ThreadTimes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,13 +29,20 @@ final class Cost {
     long run() throws IOException;
   }
 
-  private final int threads;
-  private final Disk disk;
+  private final RunOptions run;
   private final Metric cpu;
   private final Metric memory =
       new Metric("Resident memory", "cached files of the store included", Unit.BYTES, false);
   private final Metric ownMemory =
-      new Metric("Memory of its own", "the part that no cached file takes", Unit.BYTES, false);
+      new Metric("Memory of its own", "the part that no cached file takes", Unit.BYTES, false)
+          .weighedAs(Aspect.MEMORY);
+  private final Metric busiestThread =
+      new Metric(
+              "Busiest thread",
+              "its share of a member's CPU time: with 25 %, more than four cores do not help",
+              Unit.PERCENT,
+              false)
+          .unranked();
   private final Metric written;
   private final List<Double> otherWork = new ArrayList<>();
   private final List<String> generatorWasLimit = new ArrayList<>();
@@ -41,11 +51,9 @@ final class Cost {
    * Creates metrics without values.
    *
    * @param unit what is counted, such as {@code request}
-   * @param threads event loops of the load generator
    */
-  Cost(String unit, int threads, Disk disk) {
-    this.threads = threads;
-    this.disk = disk;
+  Cost(String unit, RunOptions run) {
+    this.run = run;
     this.cpu =
         new Metric(
             "CPU time for each " + unit, "of all cores, under full load", Unit.MICROSECONDS, false);
@@ -58,10 +66,12 @@ final class Cost {
     String target = subject.target.name();
     List<Long> ours = new ArrayList<>(List.of(ProcessHandle.current().pid()));
     all.forEach(one -> ours.addAll(one.target.processes()));
+    Disk disk = Disk.under(run.dataDirectory());
+    List<Long> members = subject.target.processes();
+    ThreadTimes threadsBefore = ThreadTimes.of(members);
     Machine.@Nullable Clock clockBefore = Machine.Clock.read();
     ProcessUsage oursBefore = ProcessUsage.of(ours);
     ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
-    List<Long> members = subject.target.processes();
     ProcessUsage before = ProcessUsage.of(members);
     long writtenBefore = disk.writtenBytes();
     long startNs = System.nanoTime();
@@ -77,6 +87,12 @@ final class Cost {
       cpu.add(target, (after.cpuMs() - before.cpuMs()) * 1_000.0 / count);
       memory.add(target, after.residentKib() * 1_024.0);
       ownMemory.add(target, after.privateKib() * 1_024.0);
+      // The work of Go moves from thread to thread, so theirs says nothing.
+      if (!target.equals(Targets.ETCD)) {
+        ThreadTimes.of(members)
+            .busiestShareSince(threadsBefore)
+            .ifPresent(share -> busiestThread.add(target, 100 * share));
+      }
       if (writtenBefore >= 0) {
         written.add(target, (double) (disk.writtenBytes() - writtenBefore) / count);
       }
@@ -89,7 +105,7 @@ final class Cost {
       int cores = Runtime.getRuntime().availableProcessors();
       otherWork.add(busy / Math.max(1, total) - oursMs / (elapsedMs * cores));
     }
-    if (generatorMs / elapsedMs > GENERATOR_LIMIT * threads
+    if (generatorMs / elapsedMs > GENERATOR_LIMIT * run.threads()
         && !generatorWasLimit.contains(target)) {
       generatorWasLimit.add(target);
     }
@@ -101,9 +117,10 @@ final class Cost {
    * @param writes whether the load writes so much that the disk matters
    */
   List<Metric> metrics(boolean writes) {
-    List<Metric> all =
-        writes ? List.of(cpu, memory, ownMemory, written) : List.of(cpu, memory, ownMemory);
-    return all.stream().filter(metric -> !metric.targets().isEmpty()).toList();
+    return Metric.measured(
+        writes
+            ? List.of(cpu, memory, ownMemory, written, busiestThread)
+            : List.of(cpu, memory, ownMemory, busiestThread));
   }
 
   /** Returns a warning if other programs have used the machine. */
@@ -123,7 +140,7 @@ final class Cost {
       all.add(
           ("The load generator was the limit for %s, which could be faster. --threads %d helps"
                   + " where cores are free.")
-              .formatted(String.join(", ", generatorWasLimit), threads + 1));
+              .formatted(String.join(", ", generatorWasLimit), run.threads() + 1));
     }
     return all;
   }

@@ -1,49 +1,44 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Http1Connections;
-import io.mooring.bench.load.EndingSessions;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Call;
-import io.mooring.bench.load.HttpCalls.Reply;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.RegistryServer;
-import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
-/** One member in the protocol of Eureka or Consul, beside a real server of that. */
-final class DialectBench implements Workload {
+/**
+ * One member in the protocol of another registry, beside a real server of that. Heartbeats and
+ * lists are alike in both protocols; the writes are those of the subclass.
+ */
+abstract sealed class DialectBench implements Workload permits EurekaBench, ConsulBench {
 
-  private static final int INSTANCES = 1_000;
+  static final int TTL_SECONDS = 3_600;
+
   private static final int LANES = 64;
-  private static final int TTL_SECONDS = 3_600;
-  private static final int WAITING_QUERIES = 10_000;
   private static final int READY_ATTEMPTS = 600;
   private static final int POLL_MS = 200;
-  private static final int WAKE_WARM_UPS = 2;
 
-  /** The time in which the server takes in the blocking queries. */
-  private static final int SETTLE_MS = 2_000;
-
-  /** About how long a server starts and takes its first registrations. */
-  private static final int NEW_SERVER_SECONDS = 12;
+  /** About how long both servers take to start and to list their instances. */
+  private static final int PREPARATION_SECONDS = 60;
 
   /** A part of the load that can be measured alone. */
   enum Job {
@@ -53,21 +48,57 @@ final class DialectBench implements Workload {
     WRITES
   }
 
-  record Server(String name, int port, List<Long> processes) {}
+  record Server(String name, int port, List<Long> processes) {
+    long cpuMs() {
+      return ProcessUsage.of(processes).cpuMs();
+    }
+
+    long compilerMs() {
+      return ProcessUsage.compilerMs(processes);
+    }
+  }
 
   @FunctionalInterface
   private interface Turn {
     void run(Server server) throws IOException;
   }
 
+  @Mixin final Turns turns;
+  @Mixin final WarmUp warmUp;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "that stay registered [1000]")
+  int instances = 1_000;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of each job in a turn [3s]")
+  int seconds = 3;
+
+  @Option(
+      names = "--jobs",
+      paramLabel = "A,B",
+      split = ",",
+      description = "what is measured: heartbeats, lists or writes [all]")
+  private List<Job> jobs = new ArrayList<>();
+
+  @Option(
+      names = "--peer",
+      paramLabel = "FILE",
+      converter = Converters.Input.class,
+      description = "a real server beside it: the jar of Eureka, or the program consul")
+  private @Nullable Path peerProgram;
+
+  final Progress progress;
+  final Metric writeCpu =
+      new Metric("CPU time of a write", "in the warm server", Unit.MICROSECONDS, false);
+
   private final OtherRegistry protocol;
-  private final BenchOptions options;
-  private final Connector connector;
-  private final Progress progress;
-  private final int instances;
-  private final Set<Job> jobs;
-  private final WarmUp warmUp;
-  private final DialectWriteJobs writes;
   private List<Report.TargetFacts> peers = List.of();
   private final Metric heartbeats =
       new Metric("Heartbeats", "from 64 connections", Unit.PER_SECOND, true);
@@ -75,83 +106,69 @@ final class DialectBench implements Workload {
       new Metric("Lists", "from 64 connections, which accept gzip", Unit.PER_SECOND, true);
   private final Metric memory =
       new Metric("Memory", "after each round, without files", Unit.BYTES, false);
-  private final Metric toQueries =
-      new Metric(
-          "Change to the last blocking query",
-          "from sending a registration until all that wait for its service have their answer",
-          Unit.MICROSECONDS,
-          false);
 
-  DialectBench(String name, BenchOptions options, Connector connector, Progress progress) {
-    this.protocol = OtherRegistry.valueOf(name.toUpperCase(Locale.ROOT));
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    this.instances = options.instances(INSTANCES);
-    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
-    this.jobs = options.jobs();
-    this.writes = new DialectWriteJobs(protocol, options, warmUp, instances);
+  DialectBench(OtherRegistry protocol, Setup setup) {
+    this.protocol = protocol;
+    turns = new Turns(setup.progress());
+    warmUp = new WarmUp(setup.progress());
+    progress = setup.progress();
   }
 
-  /** Returns about how long one target takes with a peer, beside its start. */
-  static double seconds(String name, BenchOptions options) {
-    int perJob = options.warmUpSeconds() + options.rounds() * options.seconds();
-    int perRound = name.equals("consul") ? EndingSessions.LIFE_SECONDS : NEW_SERVER_SECONDS;
-    int ofWrites = options.jobs().contains(Job.WRITES) ? options.rounds() * perRound : 0;
-    return 60 + 2.0 * (options.jobs().size() * perJob + ofWrites);
+  /** Starts the real server of the protocol. */
+  abstract RegistryServer startPeer(Path program) throws IOException;
+
+  /** Waits until the lists of a server have all instances. */
+  abstract void awaitLists(HttpCalls calls, int port) throws IOException;
+
+  /** Measures what only this protocol reads, on the member alone. */
+  void measureOwnReads(HttpCalls calls, Server member) throws IOException {}
+
+  abstract void warmUpWrites(Server server) throws IOException;
+
+  /** Measures one round of writes on a warm server. */
+  abstract void measureWrites(HttpCalls calls, Server server) throws IOException;
+
+  /** Returns about how long a round of writes takes beyond {@code --seconds}. */
+  abstract int extraWriteSeconds();
+
+  final boolean has(Job job) {
+    return jobs.isEmpty() || jobs.contains(job);
   }
 
-  @Override
-  public int progressSteps(int rounds) {
-    boolean hasWrites = jobs.contains(Job.WRITES);
-    boolean hasReads = jobs.contains(Job.HEARTBEATS) || jobs.contains(Job.LISTS);
-    int ofServer = 1 + jobs.size() + (hasReads ? rounds : 0) + (hasWrites ? rounds : 0);
-    int ofNewServers = protocol == OtherRegistry.EUREKA && hasWrites ? rounds : 0;
-    int ofQueries =
-        protocol == OtherRegistry.CONSUL && jobs.contains(Job.LISTS) ? WAKE_WARM_UPS + rounds : 0;
-    return (options.peer() == null ? 1 : 2) * ofServer + ofNewServers + ofQueries;
+  private long jobCount() {
+    return EnumSet.allOf(Job.class).stream().filter(this::has).count();
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // The members that are measured do not run yet.
+  public Scope scope() {
+    return Scope.OWN_MEMBERS_OF_ONE_ENGINE;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
+  public double expectedSeconds() {
+    int perJob = warmUp.mostSeconds() + turns.rounds() * seconds;
+    int ofWrites = has(Job.WRITES) ? turns.rounds() * extraWriteSeconds() : 0;
+    return PREPARATION_SECONDS + 2.0 * (jobCount() * perJob + ofWrites);
+  }
+
+  @Override
+  public int progressSteps() {
+    int comparisons = (hasReads() ? 1 : 0) + (has(Job.WRITES) ? 1 : 0);
+    int ofServer = 1 + (int) jobCount() + comparisons * turns.rounds();
+    return (peerProgram == null ? 1 : 2) * ofServer;
+  }
+
+  private boolean hasReads() {
+    return has(Job.HEARTBEATS) || has(Job.LISTS);
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
-    try (HttpCalls calls = new HttpCalls(LANES)) {
-      measureWarm(calls, subject);
-      if (protocol == OtherRegistry.EUREKA && jobs.contains(Job.WRITES)) {
-        for (int round = 1; round <= options.rounds(); round++) {
-          progress.step("eureka: new servers, %d of %d".formatted(round, options.rounds()));
-          measureNew(calls, subject);
-        }
-      }
-    }
-    return new Section(
-        protocol.word(),
-        ("%,d instances in services of %d, on one server. A list is the whole registry for Eureka,"
-                + " and one service for Consul, where %,d blocking queries wait in the end.")
-            .formatted(instances, OtherRegistry.PER_SERVICE, options.watchers(WAITING_QUERIES)),
-        Stream.concat(Stream.of(heartbeats, lists, memory, toQueries), writes.metrics().stream())
-            .filter(it -> !it.targets().isEmpty())
-            .toList(),
-        List.of(),
-        warmUp.curves(),
-        WarmUp.STEP_MS,
-        warmUp.warnings());
-  }
-
-  @Override
-  public List<Report.TargetFacts> peers() {
-    return peers;
-  }
-
-  private void measureWarm(HttpCalls calls, Subject subject) throws IOException {
     int port = RegistryServer.freePort();
-    try (Subject member = startMember(subject, port);
-        RegistryServer peer = startPeer()) {
+    try (HttpCalls calls = new HttpCalls(LANES);
+        Subject member = startMember(subject, port);
+        RegistryServer peer = startPeerIfNamed()) {
       List<Server> servers = new ArrayList<>();
       servers.add(new Server(subject.target.name(), port, member.target.processes()));
       if (peer != null) {
@@ -162,55 +179,45 @@ final class DialectBench implements Workload {
         progress.step(protocol.word() + ": the instances register, " + server.name);
         fill(calls, server.port);
       }
-      if (jobs.contains(Job.HEARTBEATS) || jobs.contains(Job.LISTS)) {
+      if (hasReads()) {
         compare(servers, this::warmUpHeartbeatsAndLists, this::measureHeartbeatsAndLists);
       }
-      if (protocol == OtherRegistry.CONSUL && jobs.contains(Job.LISTS)) {
-        wake(calls, servers.get(0));
-      }
+      measureOwnReads(calls, servers.get(0));
       // Last, since they grow the heaps.
-      if (jobs.contains(Job.WRITES)) {
-        compare(servers, writes::warmUp, server -> writes.measure(calls, server));
+      if (has(Job.WRITES)) {
+        compare(servers, this::warmUpWrites, server -> measureWrites(calls, server));
       }
     }
   }
 
-  /** Each server runs alone, and is measured as soon as it has taken one registration. */
-  private void measureNew(HttpCalls calls, Subject subject) throws IOException {
-    int port = RegistryServer.freePort();
-    try (Subject member = startMember(subject, port)) {
-      awaitReady(calls, port);
-      writes.measureNew(new Server(subject.target.name(), port, member.target.processes()));
-    }
-    try (RegistryServer peer = startPeer()) {
-      if (peer != null) {
-        awaitReady(calls, peer.port());
-        writes.measureNew(serverOf(peer));
-      }
-    }
+  /** Returns the report, with the sentences and the metrics of the protocol. */
+  final Section report(String ownDescription, List<Metric> ownMetrics) {
+    String description =
+        "%,d instances in services of %d, on one server. %s"
+            .formatted(instances, OtherRegistry.PER_SERVICE, ownDescription);
+    List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
+    metrics.addAll(ownMetrics);
+    return Section.of(name(), description, Metric.measured(metrics))
+        .withCurves(warmUp.curves())
+        .withWarnings(warmUp.warnings());
   }
 
-  private Subject startMember(Subject subject, int port) throws IOException {
+  @Override
+  public List<Report.TargetFacts> peers() {
+    return peers;
+  }
+
+  final Subject startMember(Subject subject, int port) throws IOException {
     List<String> flags = List.of("--listen-" + protocol.word() + "=127.0.0.1:" + port);
-    return Subject.prepare(
-        subject.servers().startVariant(protocol.word(), flags),
-        connector,
-        options.space(),
-        options);
+    return subject.startVariant(protocol.word(), List.of(flags));
   }
 
-  private Server serverOf(RegistryServer peer) {
+  final @Nullable RegistryServer startPeerIfNamed() throws IOException {
+    return peerProgram == null ? null : startPeer(peerProgram);
+  }
+
+  final Server serverOf(RegistryServer peer) {
     return new Server(protocol.word(), peer.port(), List.of(peer.pid()));
-  }
-
-  private @Nullable RegistryServer startPeer() throws IOException {
-    Path program = options.peer();
-    if (program == null) {
-      return null;
-    }
-    return protocol == OtherRegistry.EUREKA
-        ? RegistryServer.eureka(program)
-        : RegistryServer.consul(program);
   }
 
   /** Warms the servers up, and gives each a turn in every round. Another one begins each round. */
@@ -218,38 +225,37 @@ final class DialectBench implements Workload {
     for (Server server : servers) {
       prepare.run(server);
     }
-    for (int round = 0; round < options.rounds(); round++) {
+    for (int round = 0; round < turns.rounds(); round++) {
       for (int i = 0; i < servers.size(); i++) {
         Server server = servers.get((i + round) % servers.size());
         progress.step(
-            "%s: %d of %d, %s"
-                .formatted(protocol.word(), round + 1, options.rounds(), server.name));
+            "%s: %d of %d, %s".formatted(protocol.word(), round + 1, turns.rounds(), server.name));
         measure.run(server);
       }
     }
   }
 
   private void warmUpHeartbeatsAndLists(Server server) throws IOException {
-    if (jobs.contains(Job.HEARTBEATS)) {
+    if (has(Job.HEARTBEATS)) {
       warmUp(server, "heartbeats", i -> protocol.heartbeat(server.port, i));
     }
-    if (jobs.contains(Job.LISTS)) {
+    if (has(Job.LISTS)) {
       warmUp(server, "lists", i -> protocol.list(server.port, i));
     }
   }
 
   private void measureHeartbeatsAndLists(Server server) throws IOException {
-    Load.Progress timed = (elapsed, replies) -> elapsed >= options.seconds();
-    if (jobs.contains(Job.HEARTBEATS)) {
+    Load.Progress timed = (elapsed, replies) -> elapsed >= seconds;
+    if (has(Job.HEARTBEATS)) {
       heartbeats.add(server.name, rate(server, i -> protocol.heartbeat(server.port, i), timed));
     }
-    if (jobs.contains(Job.LISTS)) {
+    if (has(Job.LISTS)) {
       lists.add(server.name, rate(server, i -> protocol.list(server.port, i), timed));
     }
     memory.add(server.name, ProcessUsage.of(server.processes).privateKib() * 1024.0);
   }
 
-  private void awaitReady(HttpCalls calls, int port) throws IOException {
+  final void awaitReady(HttpCalls calls, int port) throws IOException {
     until(calls, protocol.register(port, 0, TTL_SECONDS), reply -> true);
   }
 
@@ -262,15 +268,12 @@ final class DialectBench implements Workload {
                 LANES,
                 i -> i < instances,
                 i -> calls.expect(protocol.register(port, i, TTL_SECONDS))));
-    for (int i = 0;
-        i < instances;
-        i += protocol == OtherRegistry.EUREKA ? instances : OtherRegistry.PER_SERVICE) {
-      int expected =
-          protocol == OtherRegistry.EUREKA
-              ? instances
-              : Math.min(OtherRegistry.PER_SERVICE, instances - i);
-      until(calls, protocol.list(port, i), body -> protocol.count(body) == expected);
-    }
+    awaitLists(calls, port);
+  }
+
+  /** Waits until the list that has an instance has so many in all. */
+  final void awaitList(HttpCalls calls, int port, int instance, int expected) throws IOException {
+    until(calls, protocol.list(port, instance), body -> protocol.count(body) == expected);
   }
 
   private static void until(HttpCalls calls, Call call, Predicate<Buffer> wanted)
@@ -288,13 +291,13 @@ final class DialectBench implements Workload {
   private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
     warmUp.run(
         server.name + " (" + what + ")",
-        () -> ProcessUsage.compilerMs(server.processes),
-        trend ->
-            rate(
-                server,
-                call,
-                (elapsed, replies) ->
-                    trend.mayStop(elapsed, replies) || elapsed >= options.warmUpSeconds()));
+        server::compilerMs,
+        trend -> rate(server, call, untilWarm(trend)));
+  }
+
+  /** Ends a load when its trend says so, or after the longest warm-up. */
+  final Load.Progress untilWarm(Load.Progress trend) {
+    return (elapsed, count) -> trend.mayStop(elapsed, count) || elapsed >= warmUp.mostSeconds();
   }
 
   /** Sends the requests of all instances in turn, and returns the replies a second. */
@@ -308,46 +311,15 @@ final class DialectBench implements Workload {
     try (Http1Connections connections = new Http1Connections(server.port)) {
       long startNs = System.nanoTime();
       long replies = 0;
-      double seconds;
+      double elapsed;
       do {
         while (connections.waiting() < LANES) {
           connections.send(requests.get((int) ((replies + connections.waiting()) % instances)));
         }
         replies += connections.receive();
-        seconds = (System.nanoTime() - startNs) / 1e9;
-      } while (!until.mayStop(seconds, replies));
-      return replies / seconds;
-    }
-  }
-
-  /** Queries wait for a service that has one instance. The first rounds are a warm-up. */
-  private void wake(HttpCalls calls, Server server) throws IOException {
-    int queries = options.watchers(WAITING_QUERIES);
-    int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
-    Call list = protocol.list(server.port, number);
-    try (Http1Connections connections = new Http1Connections(server.port)) {
-      calls.run(() -> calls.expect(protocol.register(server.port, number, TTL_SECONDS)));
-      for (int round = -WAKE_WARM_UPS; round < options.rounds(); round++) {
-        progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name));
-        String index = calls.run(() -> calls.expect(list)).index();
-        byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
-        for (int i = 0; i < queries; i++) {
-          connections.send(query);
-        }
-        if (connections.receive(SETTLE_MS) > 0) {
-          throw new IOException("a blocking query has ended before the change");
-        }
-        Call change = protocol.register(server.port, number, 2 * TTL_SECONDS + round);
-        long startNs = System.nanoTime();
-        Future<Reply> changed = calls.start(() -> calls.expect(change));
-        while (connections.waiting() > 0) {
-          connections.receive();
-        }
-        if (round >= 0) {
-          toQueries.add(server.name, (System.nanoTime() - startNs) / 1e3);
-        }
-        HttpCalls.await(changed);
-      }
+        elapsed = (System.nanoTime() - startNs) / 1e9;
+      } while (!until.mayStop(elapsed, replies));
+      return replies / elapsed;
     }
   }
 }

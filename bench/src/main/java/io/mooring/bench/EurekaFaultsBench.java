@@ -1,8 +1,8 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -13,77 +13,97 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** Many Eureka instances keep renewing on three members while the leader is killed. */
+@Command(
+    name = "eureka-faults",
+    header = "Eureka's instances renew on three members while the leader is killed",
+    description =
+        "Many instances register and renew in Eureka's protocol on three members. The leader "
+            + "is killed, and no instance may be lost.")
 final class EurekaFaultsBench implements Workload {
-
-  static final String NAME = "eureka-faults";
 
   private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
   private static final int MEMBERS = 3;
-  private static final int INSTANCES = 100_000;
   private static final int LANES = 128;
   private static final int INTERVAL_MS = 30_000;
   private static final int TTL_SECONDS = 90;
   private static final int RETRY_MS = 100;
 
-  /** After the kill, longer than a lease lasts. */
-  private static final int SECONDS = 120;
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "that register [100000]")
+  private int instances = 100_000;
 
-  private final BenchOptions options;
-  private final Connector connector;
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "after the kill; longer than a lease lasts [120s]")
+  private int seconds = 120;
+
   private final Progress progress;
-  private final int instances;
+  private final Metric registration =
+      new Metric("Registration", "of all instances", Unit.MICROSECONDS, false);
+  private final Metric refused = new Metric("Heartbeats answered with 404", "", Unit.COUNT, false);
+  private final Metric missing =
+      new Metric("Missing in the end", "from the whole list", Unit.COUNT, false);
+  private final Metric memory =
+      new Metric("Memory", "of the two that are left, without files", Unit.BYTES, false);
   private final List<Integer> ports = new ArrayList<>();
   private final AtomicInteger registered = new AtomicInteger();
   private final AtomicInteger unknown = new AtomicInteger();
   private volatile boolean ended;
 
-  EurekaFaultsBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    this.instances = options.instances(INSTANCES);
-  }
-
-  static double seconds(BenchOptions options) {
-    return options.instances(INSTANCES) / 1_000.0 + options.seconds(SECONDS);
+  EurekaFaultsBench(Setup setup) {
+    progress = setup.progress();
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // The members that are measured do not run yet.
+  public Scope scope() {
+    return Scope.OWN_MEMBERS_OF_ONE_ENGINE;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
+  public double expectedSeconds() {
+    return 3 * Setup.START_SECONDS + instances / 1_000.0 + seconds;
+  }
+
+  @Override
+  public int progressSteps() {
+    return 2;
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
     List<List<String>> flags = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       ports.add(RegistryServer.freePort());
       flags.add(List.of("--listen-eureka=127.0.0.1:" + ports.get(i)));
     }
-    try (Subject cluster =
-            Subject.prepare(
-                subject.servers().startCluster(NAME, flags), connector, options.space(), options);
+    try (Subject cluster = subject.startVariant(name(), flags);
         HttpCalls calls = new HttpCalls(2 * LANES)) {
-      return new Section(
-          NAME,
-          "%,d Eureka instances on three members renew every 30 s, while the leader is killed."
-              .formatted(instances),
-          run(subject.target.name(), cluster, calls),
-          List.of(),
-          Map.of(),
-          0,
-          List.of());
+      run(subject.target.name(), cluster, calls);
     }
   }
 
-  private List<Metric> run(String target, Subject cluster, HttpCalls calls) throws IOException {
-    progress.step(NAME + ": the instances register");
+  @Override
+  public Section report() {
+    String description =
+        "%,d Eureka instances on three members renew every 30 s, while the leader is killed."
+            .formatted(instances);
+    return Section.of(name(), description, List.of(registration, refused, missing, memory));
+  }
+
+  private void run(String target, Subject cluster, HttpCalls calls) throws IOException {
+    progress.step(name() + ": the instances register");
     long startNs = System.nanoTime();
     Future<Integer> renewals =
         calls.start(() -> calls.repeat(1, round -> !ended, round -> renewAll(calls)));
@@ -95,25 +115,19 @@ final class EurekaFaultsBench implements Workload {
                 i ->
                     anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
                         .onSuccess(status -> registered.incrementAndGet())));
-    double registerUs = (System.nanoTime() - startNs) / 1e3;
-    progress.step(NAME + ": the leader is killed");
+    registration.add(target, (System.nanoTime() - startNs) / 1e3);
+    progress.step(name() + ": the leader is killed");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
-    calls.run(() -> calls.delay(1_000L * options.seconds(SECONDS)));
+    calls.run(() -> calls.delay(1_000L * seconds));
     ended = true;
     HttpCalls.await(renewals);
     long privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
     Buffer list =
         calls.run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0))).body();
-    return List.of(
-        new Metric("Registration", "of all instances", Unit.MICROSECONDS, false)
-            .add(target, registerUs),
-        new Metric("Heartbeats answered with 404", "", Unit.COUNT, false)
-            .add(target, unknown.get()),
-        new Metric("Missing in the end", "from the whole list", Unit.COUNT, false)
-            .add(target, instances - EUREKA.count(list)),
-        new Metric("Memory", "of the two that are left, without files", Unit.BYTES, false)
-            .add(target, privateKib * 1024.0));
+    refused.add(target, unknown.get());
+    missing.add(target, instances - EUREKA.count(list));
+    memory.add(target, privateKib * 1024.0);
   }
 
   /** Renews, within one interval, those whose registrations have certainly ended. */

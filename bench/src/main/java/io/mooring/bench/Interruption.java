@@ -6,10 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Leaves nothing behind when the program is ended by Ctrl-C or {@code kill}: stops what the
- * benchmark has started, and says what that was. Only {@code kill -9} gives no chance to do so.
+ * Acts when the program is ended by Ctrl-C or {@code kill}: stops what the benchmark has started,
+ * says what that was, and writes the results so far. Only {@code kill -9} gives no chance to do so.
  */
 final class Interruption implements AutoCloseable {
 
@@ -30,6 +31,7 @@ final class Interruption implements AutoCloseable {
   private final Progress progress;
   private final List<Stop> stops = new ArrayList<>();
   private final Thread hook = new Thread(this::interrupted, "interruption");
+  private @Nullable Writing partialReport;
   private boolean reported;
   private boolean ending;
 
@@ -64,10 +66,17 @@ final class Interruption implements AutoCloseable {
     stops.clear();
   }
 
+  /** Sets what an interruption writes, in its own thread. */
+  synchronized void keep(Writing files) {
+    partialReport = files;
+  }
+
   /** Writes the results. An interruption waits until they are complete, or prevents them. */
   synchronized void write(Writing files) throws IOException {
-    files.run();
-    reported = true;
+    if (!ending) {
+      reported = true;
+      files.run();
+    }
   }
 
   private synchronized void interrupted() {
@@ -79,8 +88,17 @@ final class Interruption implements AutoCloseable {
       running.add(CompletableFuture.runAsync(() -> out.println("  " + stop.run())));
     }
     CompletableFuture.allOf(running.toArray(CompletableFuture[]::new)).join();
-    if (!reported) {
+    if (reported) {
+      return;
+    }
+    if (partialReport == null) {
       out.println("No report was written.");
+      return;
+    }
+    try {
+      partialReport.run();
+    } catch (IOException e) {
+      out.println("No report was written: " + e.getMessage());
     }
   }
 

@@ -2,17 +2,29 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Aspect;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
-import io.mooring.bench.target.Disk;
+import io.mooring.bench.target.DiskUse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * Measures a mix of requests.
@@ -22,29 +34,113 @@ import org.HdrHistogram.Histogram;
  * which gives its throughput, and one at a fixed rate that is the same for all, which gives
  * latencies that can be compared.
  */
+@Command(
+    description =
+        """
+        A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
+          put            a new value for a key
+          get            one key, linearizable; get-serializable asks one member only
+          range-N        N neighbouring keys at once; range-N-paged by pages of 500,
+                         range-N-streamed in parts, range-N-counted with the count of all keys
+          txn            a counter that many clients change: read, compare and write until it works
+          delete         a new key and its deletion
+          lease          a lease granted and revoked
+          renew          a lease renewed on a stream that stays open; renew-each on a new one\
+        """)
 final class MixBench implements Workload {
+
+  /** What a service registry's clients do all day; the default load. */
+  static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
 
   private static final double MOST_UNSENT = 0.01;
 
-  private final String name;
-  private final Mix mix;
-  private final BenchOptions options;
-  private final Progress progress;
-  private final WarmUp warmUp;
+  /** With fewer samples, the 99.9th percentile is merely the slowest request. */
+  private static final int FEWEST_SAMPLES = 1_000;
+
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClientOptions clients;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
+  @Mixin private final WarmUp warmUp;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of each of the two phases of a turn [3s]")
+  private int seconds = 3;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      converter = Converters.Rate.class,
+      description = "requests a second for the latencies [half of what the slowest target can]")
+  private int rate;
+
+  private final String operations;
+  private final Setup setup;
   private final Cost cost;
-  private final List<String> warnings = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
   private final Map<String, Map<String, Long>> failures = new LinkedHashMap<>();
 
-  private final Metric throughput = new Metric("Throughput", "", Unit.PER_SECOND, true);
-  private final List<Metric> details = new ArrayList<>();
+  private final Metric throughput =
+      new Metric("Throughput", "", Unit.PER_SECOND, true).weighedAs(Aspect.SPEED);
+  private final Metric median = latency("Median latency");
+  private final Metric slowest = latency("99th percentile").weighedAs(Aspect.LATENCY);
+  private final Metric tail = latency("99.9th percentile");
+  private final Metric engineFiles =
+      new Metric("Engine's files", "without the log, when the keys were loaded", Unit.BYTES, false)
+          .weighedAs(Aspect.DISK);
+  private final Map<String, Metric> details = new LinkedHashMap<>();
+  private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
-  MixBench(String name, Mix mix, BenchOptions options, Disk disk, Progress progress) {
-    this.name = name;
-    this.mix = mix;
-    this.options = options;
-    this.progress = progress;
-    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
-    this.cost = new Cost("request", options.threads(), disk);
+  /**
+   * Creates the load.
+   *
+   * @param operations as for {@link Mix#parse}
+   */
+  MixBench(String operations, Setup setup) {
+    this.operations = operations;
+    this.setup = setup;
+    store = setup.store();
+    clients = setup.clients();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
+    warmUp = new WarmUp(setup.progress());
+    cost = new Cost("request", setup.run());
+  }
+
+  private static Metric latency(String title) {
+    return new Metric(title, "at the same rate for all", Unit.MICROSECONDS, false);
+  }
+
+  @Override
+  public String name() {
+    return operations.equals(REGISTRY_CALLS) ? "Calls of a service registry" : operations;
+  }
+
+  @Override
+  public Scope scope() {
+    return Scope.ANY_SERVER;
+  }
+
+  @Override
+  public void check() {
+    var unused = mix();
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
+  }
+
+  @Override
+  public int progressSteps() {
+    return 1 + turns.rounds();
+  }
+
+  private Mix mix() {
+    return Mix.parse(operations, setup.space());
   }
 
   /** Lets a target reach its full speed, and keeps the curve. */
@@ -55,68 +151,63 @@ final class MixBench implements Workload {
     warmUp.run(
         subject.target,
         watcher ->
-            noteFailures(target, subject.load().run(mix, 0, options.warmUpSeconds(), watcher)));
+            noteFailures(target, subject.load().run(mix(), 0, warmUp.mostSeconds(), watcher)));
   }
 
-  /** Runs all rounds, with the targets in turn, and returns the results. */
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    double rate = options.rate() > 0 ? options.rate() : warmUp.commonRate(1);
-    String pace = "at " + Unit.PER_SECOND.format(rate) + " for all";
-    Metric median = new Metric("Median latency", pace, Unit.MICROSECONDS, false);
-    Metric slowest = new Metric("99th percentile", pace, Unit.MICROSECONDS, false);
-    Metric tail = new Metric("99.9th percentile", pace, Unit.MICROSECONDS, false);
-    Turns.take(
-        "round",
-        options.rounds(),
-        subjects,
-        progress,
-        subject -> {
-          String target = subject.target.name();
-          Subject.awaitRest(subjects);
-          subject.followLeader();
-          cost.measure(subject, subjects, () -> fullLoad(subject));
-          Recorder recorder = run(subject, rate);
-          Histogram latencies = recorder.allLatencies();
-          median.add(target, latencies.getValueAtPercentile(50));
-          slowest.add(target, latencies.getValueAtPercentile(99));
-          tail.add(target, (double) latencies.getValueAtPercentile(99.9));
-          if (recorder.unsentCalls() > MOST_UNSENT * rate * options.seconds()) {
-            warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(rate) + ".");
-          }
-          addDetails(target, recorder);
-          if (subject.followLeader()) {
-            warnings.add(
-                target + " changed its leader under load, so some requests went elsewhere.");
-          }
-        });
-    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
-    metrics.addAll(cost.metrics(mix.writes()));
-    return new Section(
-        name, describe(), metrics, details, warmUp.curves(), WarmUp.STEP_MS, conclusions());
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take("round", subjects, subject -> round(subject, subjects));
   }
 
-  private String describe() {
-    return ("%s. %,d keys with values of %,d bytes, %,d clients, each of which sends its next"
-            + " request when it has an answer.%s")
-        .formatted(
-            mix.describe(),
-            options.keys(),
-            options.valueBytes(),
-            options.clients(),
-            options.recipients().describe(options.clusterSize()));
+  private void round(Subject subject, List<Subject> all) throws IOException {
+    String target = subject.target.name();
+    Subject.awaitRest(all);
+    subject.followLeader();
+    cost.measure(subject, all, () -> fullLoad(subject));
+    fixedLoad(subject);
+    if (subject.followLeader()) {
+      warnings.add(target + " changed its leader under load, so some requests went elsewhere.");
+    }
+    @Nullable DiskUse files = subject.loadedFiles();
+    if (files != null && engineFiles.values(target).isEmpty()) {
+      engineFiles.add(target, (double) files.engineBytes());
+    }
   }
 
-  private Recorder run(Subject subject, double rate) throws IOException {
+  private double fixedRate() {
+    return rate > 0 ? rate : warmUp.commonRate(1);
+  }
+
+  private void fixedLoad(Subject subject) throws IOException {
+    String target = subject.target.name();
+    Recorder recorder = run(subject, fixedRate());
+    Histogram samples = recorder.allLatencies();
+    median.add(target, (double) samples.getValueAtPercentile(50));
+    slowest.add(target, (double) samples.getValueAtPercentile(99));
+    tail.add(target, (double) samples.getValueAtPercentile(99.9));
+    latencies.add(target, samples);
+    addDetails(target, recorder);
+    double planned = fixedRate() * seconds;
+    if (recorder.unsentCalls() > MOST_UNSENT * planned) {
+      warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(fixedRate()) + ".");
+    }
+    if (planned < FEWEST_SAMPLES) {
+      warnings.add(
+          "A round has only %s samples, too few for high percentiles. Raise --seconds or --rate."
+              .formatted(Unit.COUNT.format(planned)));
+    }
+  }
+
+  private Recorder run(Subject subject, double perSecond) throws IOException {
     Recorder recorder =
         subject
             .load()
             .run(
-                mix,
-                rate,
-                options.seconds(),
+                mix(),
+                perSecond,
+                seconds,
                 (elapsed, succeeded) -> {
-                  progress.now(Unit.PER_SECOND.format(succeeded / Math.max(0.1, elapsed)));
+                  setup.progress().now(Unit.PER_SECOND.format(succeeded / Math.max(0.1, elapsed)));
                   return false;
                 });
     noteFailures(subject.target.name(), recorder);
@@ -125,35 +216,52 @@ final class MixBench implements Workload {
 
   private long fullLoad(Subject subject) throws IOException {
     long succeeded = run(subject, 0).succeededCalls();
-    throughput.add(subject.target.name(), (double) succeeded / options.seconds());
+    throughput.add(subject.target.name(), (double) succeeded / seconds);
     return succeeded;
   }
 
   private void addDetails(String target, Recorder recorder) {
-    for (int i = 0; i < mix.names().size(); i++) {
-      Histogram latencies = recorder.latencies(i);
-      if (latencies.getTotalCount() > 0) {
-        String operation = mix.names().get(i);
-        detail(operation + ", median").add(target, latencies.getValueAtPercentile(50));
-        detail(operation + ", 99th percentile").add(target, latencies.getValueAtPercentile(99));
+    List<String> names = mix().names();
+    for (int i = 0; i < names.size(); i++) {
+      Histogram samples = recorder.latencies(i);
+      if (samples.getTotalCount() > 0) {
+        String operation = names.get(i);
+        detail(operation + ", median").add(target, (double) samples.getValueAtPercentile(50));
+        detail(operation + ", 99th percentile")
+            .add(target, (double) samples.getValueAtPercentile(99));
       }
     }
   }
 
   private Metric detail(String title) {
-    for (Metric metric : details) {
-      if (metric.title().equals(title)) {
-        return metric;
-      }
-    }
-    Metric fresh = new Metric(title, "", Unit.MICROSECONDS, false);
-    details.add(fresh);
-    return fresh;
+    return details.computeIfAbsent(title, MixBench::latency);
   }
 
   private void noteFailures(String target, Recorder recorder) {
     Map<String, Long> known = failures.computeIfAbsent(target, name -> new LinkedHashMap<>());
     recorder.failures().forEach((reason, count) -> known.merge(reason, count, Long::sum));
+  }
+
+  @Override
+  public Section report() {
+    Mix mix = mix();
+    String description =
+        ("%s. %s, and %s, each of which sends its next request when it has an answer. Latencies are"
+                + " taken at %s for all.%s")
+            .formatted(
+                mix.describe(),
+                store.data().describe(),
+                clients.describe(),
+                Unit.PER_SECOND.format(fixedRate()),
+                cluster.describe());
+    List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
+    metrics.addAll(cost.metrics(mix.writes()));
+    metrics.addAll(Metric.measured(List.of(engineFiles)));
+    return Section.of(name(), description, metrics)
+        .withDetails(List.copyOf(details.values()))
+        .withLatencies(latencies)
+        .withCurves(warmUp.curves())
+        .withWarnings(conclusions());
   }
 
   private List<String> conclusions() {
@@ -165,7 +273,7 @@ final class MixBench implements Workload {
                     all.add(
                         String.format(
                             Locale.ROOT, "%s: %,d requests failed: %s", target, count, reason))));
-    warnings.stream().distinct().forEach(all::add);
+    all.addAll(warnings);
     all.addAll(warmUp.warnings());
     all.addAll(cost.warnings());
     return all;

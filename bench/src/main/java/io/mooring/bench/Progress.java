@@ -14,20 +14,20 @@ final class Progress {
 
   private final PrintStream out;
   private final boolean terminal;
-  private final double expectedSeconds;
   private volatile boolean ended;
   private String step = "";
+  private Runnable beforeStep = () -> {};
 
   // In expected seconds, which only weigh the steps against each other.
+  private double expectedSeconds = 1;
   private double done;
   private double stepWeight;
   private double runningWeight;
   private double partEnd;
 
-  Progress(PrintStream out, double expectedSeconds) {
+  Progress(PrintStream out) {
     this.out = out;
     this.terminal = isTerminal();
-    this.expectedSeconds = expectedSeconds;
   }
 
   private static boolean isTerminal() {
@@ -40,6 +40,16 @@ final class Progress {
     }
   }
 
+  /** Sets the length of the whole run. */
+  void expect(double seconds) {
+    expectedSeconds = seconds;
+  }
+
+  /** Sets an action for the moments between two steps, when nothing is being timed. */
+  void beforeEachStep(Runnable action) {
+    beforeStep = action;
+  }
+
   /** Starts a part of the run, which is expected to have so many steps of equal length. */
   void part(double seconds, int steps) {
     done = partEnd;
@@ -50,6 +60,7 @@ final class Progress {
 
   /** Starts a step, and counts the one before as done. */
   void step(String text) {
+    beforeStep.run();
     done = Math.min(partEnd, done + runningWeight);
     runningWeight = stepWeight;
     step = text;
@@ -73,6 +84,14 @@ final class Progress {
     }
   }
 
+  /** Prints a message that stays. */
+  void tell(String message) {
+    if (!ended) {
+      clearLine();
+      out.println(message);
+    }
+  }
+
   private String percent() {
     return "%3d %%  ".formatted(Math.round(Math.min(99, 100 * done / expectedSeconds)));
   }
@@ -80,6 +99,10 @@ final class Progress {
   /** Removes the changing line; nothing more is shown. */
   void end() {
     ended = true;
+    clearLine();
+  }
+
+  private void clearLine() {
     if (terminal) {
       out.print("\r" + " ".repeat(WIDTH) + "\r");
     }

@@ -8,28 +8,65 @@ import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * Measures how long puts wait while one request deletes all keys, and while a compaction removes
  * them. The puts arrive at a fixed rate and go to the deleted range.
  */
+@Command(
+    name = "purge",
+    header = "puts beside a delete of all keys, and beside their compaction",
+    description =
+        "Measures how long puts wait while one request deletes all keys, and while a "
+            + "compaction removes them.")
 final class PurgeBench implements Workload {
   private static final int DEFAULT_RATE = 1_000;
   private static final int LONGEST_SECONDS = 300;
 
-  private final BenchOptions options;
-  private final Connector connector;
-  private final Progress progress;
-  private final int rate;
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClientOptions clients;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      converter = Converters.Rate.class,
+      description = "puts a second [1000]")
+  private int rate;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of puts alone, and after each answer [3s]")
+  private int seconds = 3;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of puts before the first round [15s]")
+  private int warmUpSeconds = 15;
+
+  private final Setup setup;
+  private final Latencies latencies = new Latencies("Puts beside the delete and the compaction");
   private final List<String> warnings = new ArrayList<>();
   private final Metric alone = time("Slowest put alone", "");
   private final Phase delete = Phase.of("delete");
@@ -45,11 +82,31 @@ final class PurgeBench implements Workload {
     }
   }
 
-  PurgeBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    this.rate = options.rate() == 0 ? DEFAULT_RATE : options.rate();
+  PurgeBench(Setup setup) {
+    this.setup = setup;
+    store = setup.store();
+    clients = setup.clients();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
+  }
+
+  @Override
+  public Scope scope() {
+    return Scope.DISPOSABLE_SERVERS;
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return warmUpSeconds + turns.rounds() * (3 * seconds + 2 * setup.fillSeconds());
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  private int putsPerSecond() {
+    return rate == 0 ? DEFAULT_RATE : rate;
   }
 
   private static Metric time(String title, String explanation) {
@@ -58,38 +115,38 @@ final class PurgeBench implements Workload {
 
   @Override
   public void warmUp(Subject subject) throws IOException {
-    subject.put(options.warmUpSeconds(), Load.Progress.NONE);
+    subject.put(warmUpSeconds, Load.Progress.NONE);
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Turns.take(
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
         "purge",
-        options.rounds(),
         subjects,
-        progress,
         subject -> {
           String target = subject.target.name();
           Subject.awaitRest(subjects);
-          Recorder puts = put(subject, options.seconds(), Load.Progress.NONE);
+          Recorder puts = put(subject, seconds, Load.Progress.NONE);
           alone.add(target, (double) puts.allLatencies().getMaxValue());
           putBeside(subject, delete, "DeleteRange", KeySpace.deleteAll());
-          Endpoint member = subject.recipients().get(0);
-          long revision = Recipients.status(member, connector).getHeader().getRevision();
           CompactionRequest physical =
-              CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+              CompactionRequest.newBuilder()
+                  .setRevision(subject.revision())
+                  .setPhysical(true)
+                  .build();
           putBeside(subject, compaction, "Compact", physical);
           subject.fill();
         });
-    return new Section(
-        "purge",
-        ("One request deletes %,d keys with values of %,d bytes, and another compacts the store."
-                + " %,d puts a second go to the same keys meanwhile.%s")
+  }
+
+  @Override
+  public Section report() {
+    String description =
+        ("One request deletes %s, and another compacts the store. Meanwhile %s send %,d puts a"
+                + " second to the same keys.%s")
             .formatted(
-                options.keys(),
-                options.valueBytes(),
-                rate,
-                options.recipients().describe(options.clusterSize())),
+                store.data().describe(), clients.describe(), putsPerSecond(), cluster.describe());
+    List<Metric> metrics =
         List.of(
             delete.slowestPut,
             delete.medianPut,
@@ -97,19 +154,19 @@ final class PurgeBench implements Workload {
             compaction.slowestPut,
             compaction.medianPut,
             compaction.duration,
-            alone),
-        List.of(),
-        Map.of(),
-        0,
-        warnings);
+            alone);
+    return Section.of(name(), description, metrics).withLatencies(latencies).withWarnings(warnings);
   }
 
   /** Sends a request, and goes on putting while the target finishes its work behind the answer. */
   private void putBeside(Subject subject, Phase phase, String method, MessageLite request)
       throws IOException {
     String target = subject.target.name();
-    Call call = new Call(subject.recipients().get(0), "/etcdserverpb.KV/" + method, request);
+    Call call =
+        new Call(
+            subject.connector, subject.recipients().get(0), "/etcdserverpb.KV/" + method, request);
     Recorder puts = put(subject, LONGEST_SECONDS, call);
+    latencies.add(target, puts.allLatencies());
     phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());
     phase.medianPut.add(target, (double) puts.allLatencies().getValueAtPercentile(50));
     if (call.succeeded) {
@@ -120,13 +177,15 @@ final class PurgeBench implements Workload {
   }
 
   private Recorder put(Subject subject, int seconds, Load.Progress watcher) throws IOException {
-    Recorder puts = subject.load().run(Mix.parse("put", subject.space), rate, seconds, watcher);
+    Recorder puts =
+        subject.load().run(Mix.parse("put", subject.space), putsPerSecond(), seconds, watcher);
     warnings.addAll(subject.failures(puts));
     return puts;
   }
 
   /** Sends a request once the puts are under way, and ends them some seconds after its answer. */
   private final class Call implements Load.Progress {
+    private final Connector connector;
     private final Endpoint member;
     private final String path;
     private final MessageLite request;
@@ -134,7 +193,8 @@ final class PurgeBench implements Workload {
     private volatile long answeredNs;
     private volatile boolean succeeded;
 
-    Call(Endpoint member, String path, MessageLite request) {
+    Call(Connector connector, Endpoint member, String path, MessageLite request) {
+      this.connector = connector;
       this.member = member;
       this.path = path;
       this.request = request;
@@ -153,7 +213,7 @@ final class PurgeBench implements Workload {
                       succeeded = failure == null;
                     });
       }
-      long afterNs = TimeUnit.SECONDS.toNanos(options.seconds());
+      long afterNs = TimeUnit.SECONDS.toNanos(seconds);
       return answeredNs != 0 && System.nanoTime() - answeredNs > afterNs;
     }
   }

@@ -2,13 +2,14 @@ package io.mooring.bench;
 
 import static io.mooring.bench.RegistryBench.await;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.MemberOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
-import io.mooring.bench.target.Disk;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.UsageMeter;
 import java.io.IOException;
@@ -19,21 +20,47 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * A registry as it really runs: many clients that each say little, so that every request travels
  * alone. New members idle, take the registration, and then serve renewals, restarts of instances
  * and watchers far below saturation. The question is what that costs them.
  */
-final class QuietBench implements Workload {
+@Command(
+    name = "quiet",
+    header = "a registry as it really runs: many clients that each say little",
+    description =
+        "New members idle, take the registration of all instances, and then serve renewals, "
+            + "restarts of instances and watchers, far below saturation. It measures CPU time, "
+            + "wake-ups, memory and latency over time.")
+sealed class QuietBench implements Workload {
 
-  static final String NAME = "quiet";
-  static final String WITH_FAULTS = "quiet-faults";
-  static final List<String> NAMES = List.of(NAME, WITH_FAULTS);
+  /** The same load, in which the leader is killed and all clients connect again. */
+  @Command(
+      name = "quiet-faults",
+      header = "quiet, with a killed leader and all clients connecting again",
+      description =
+          "Runs the load quiet. After a third of its time the leader is killed and started "
+              + "again, and after two thirds all clients connect again at once.")
+  static final class WithFaults extends QuietBench {
+    WithFaults(Setup setup) {
+      super(setup);
+    }
+  }
+
+  /** The client library that the clients imitate. */
+  enum Library {
+    GO,
+    JAVA
+  }
 
   private static final int PATIENCE_SECONDS = 1_800;
   private static final int EVENT_PATIENCE_SECONDS = 30;
   private static final int IDLE_WINDOW_SECONDS = 15;
+  private static final int USUAL_RATE = 50;
   private static final int STEP_SECONDS = 5;
   private static final int WINDOW_STEPS = 4;
   private static final int EARLY_END_SECONDS = 40;
@@ -42,23 +69,86 @@ final class QuietBench implements Workload {
   /** For the estimate of a round's length. */
   private static final int INSTANCES_PER_SECOND = 500;
 
-  private final String name;
-  private final BenchOptions options;
-  private final Connector connector;
+  @Mixin private final MemberOptions members;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--clients",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "which share the instances and watchers [500]")
+  private int clients = 500;
+
+  @Option(
+      names = "--library",
+      paramLabel = "NAME",
+      description = "the client that they imitate: go or java [go]")
+  private Library library = Library.GO;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "each with a lease [5000]")
+  private int instances = 5_000;
+
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "ten for each service [2000]")
+  private int watchers = 2_000;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      converter = Converters.Rate.class,
+      description = "instances that register anew in a second [50]")
+  private int rate;
+
+  @Option(
+      names = "--idle",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "for which the members have no clients at first [60s]")
+  private int idleSeconds = 60;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of renewals and changes [180s]")
+  private int seconds = 180;
+
   private final Progress progress;
   private final Cost cost;
-  private final RegistryShape shape;
-  private final int perSecond;
-  private final int stepSeconds;
-  private final int steps;
-  private final int windowSteps;
-  private final int earlyEnd;
+  private final Latencies allLatencies = new Latencies("Changes, until each watcher");
 
   // By title, in the order of the report.
   private final Map<String, Metric> metrics = new LinkedHashMap<>();
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Map<String, Metric> timelines = new LinkedHashMap<>();
   private final List<String> warnings = new ArrayList<>();
+
+  /**
+   * How the time of the load is divided. A short run has shorter steps and windows.
+   *
+   * @param windowSteps the length of "early" and of "late"
+   * @param earlyEnd the step before which "early" ends
+   */
+  private record Schedule(int stepSeconds, int steps, int windowSteps, int earlyEnd) {
+    static Schedule of(int seconds) {
+      int stepSeconds = Math.max(1, Math.min(STEP_SECONDS, seconds / (2 * WINDOW_STEPS)));
+      int steps = seconds / stepSeconds;
+      int windowSteps = Math.max(1, Math.min(WINDOW_STEPS, steps / 2));
+      int earlyEnd = Math.max(windowSteps, Math.min(EARLY_END_SECONDS / stepSeconds, steps / 2));
+      return new Schedule(stepSeconds, steps, windowSteps, earlyEnd);
+    }
+
+    int seconds() {
+      return steps * stepSeconds;
+    }
+  }
 
   /** Some seconds of the load. */
   private record Step(
@@ -75,77 +165,89 @@ final class QuietBench implements Workload {
       boolean leading,
       ToDoubleFunction<List<Step>> of) {}
 
-  QuietBench(String name, BenchOptions options, Connector connector, Disk disk, Progress progress) {
-    this.name = name;
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    cost = new Cost("run", options.threads(), disk);
-    shape = shape(options);
-    perSecond = options.rate() == 0 ? 50 : options.rate();
-    stepSeconds = Math.max(1, Math.min(STEP_SECONDS, loadSeconds(options) / (2 * WINDOW_STEPS)));
-    steps = loadSeconds(options) / stepSeconds;
-    windowSteps = Math.max(1, Math.min(WINDOW_STEPS, steps / 2));
-    earlyEnd = Math.max(windowSteps, Math.min(EARLY_END_SECONDS / stepSeconds, steps / 2));
-  }
-
-  private static RegistryShape shape(BenchOptions options) {
-    return RegistryShape.quiet(
-        options.instances(5_000), options.watchers(2_000), options.clients(500), options.library());
-  }
-
-  private static int loadSeconds(BenchOptions options) {
-    return options.seconds(180);
-  }
-
-  static int rounds(BenchOptions options) {
-    return options.rounds(1);
-  }
-
-  /** Returns about how long all rounds of one target last. */
-  static int seconds(BenchOptions options) {
-    int registering = 3 * shape(options).instances() / INSTANCES_PER_SECOND;
-    return rounds(options) * (options.idleSeconds() + registering + loadSeconds(options));
+  QuietBench(Setup setup) {
+    members = setup.cluster().members();
+    turns = new Turns(1, setup.progress());
+    progress = setup.progress();
+    cost = new Cost("run", setup.run());
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // Each round has new members.
+  public Scope scope() {
+    return Scope.DISPOSABLE_SERVERS;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Turns.take(name, rounds(options), subjects, progress, subject -> round(subject, subjects));
-    if (options.workloads().indexOf(name) < options.workloads().size() - 1) {
-      for (Subject subject : subjects) {
-        Turns.take(
-            subject,
-            subjects,
-            stopped -> {
-              stopped.startEmpty();
-              stopped.fill();
-            });
-      }
+  public int usualMembers() {
+    return 3;
+  }
+
+  @Override
+  public void check() {
+    if (hasFaults()) {
+      members.requireCluster(name());
     }
-    warnings.addAll(cost.otherWork());
-    return new Section(
-        name,
-        describe(),
-        List.copyOf(metrics.values()),
-        List.copyOf(details.values()),
-        Map.of(),
-        List.copyOf(timelines.values()),
-        stepSeconds * 1_000L,
-        warnings);
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return Setup.START_SECONDS
+        + turns.rounds() * (idleSeconds + 3.0 * instances / INSTANCES_PER_SECOND + seconds);
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  private boolean hasFaults() {
+    return this instanceof WithFaults;
+  }
+
+  private RegistryShape shape() {
+    return RegistryShape.quiet(
+        instances,
+        watchers,
+        clients,
+        library == Library.GO ? RegistryShape.Style.GO : RegistryShape.Style.JAVA);
+  }
+
+  private int restartsPerSecond() {
+    return rate == 0 ? USUAL_RATE : rate;
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(name(), subjects, subject -> round(subject, subjects));
+  }
+
+  @Override
+  public void restore(Subject subject) throws IOException {
+    subject.startEmpty();
+    subject.fill();
+  }
+
+  @Override
+  public Section report() {
+    List<String> all = new ArrayList<>(warnings);
+    all.addAll(cost.otherWork());
+    long stepMs = Schedule.of(seconds).stepSeconds * 1_000L;
+    return Section.of(name(), describe(), List.copyOf(metrics.values()))
+        .withDetails(List.copyOf(details.values()))
+        .withLatencies(allLatencies)
+        .withCurves(new Section.Curves(Map.of(), List.copyOf(timelines.values()), stepMs))
+        .withWarnings(all);
   }
 
   private String describe() {
+    RegistryShape shape = shape();
+    Schedule schedule = Schedule.of(seconds);
     return ("New members idle for %d s. Then %,d clients like %s register %,d instances of %,d"
             + " services with leases of %d s, and start %,d watchers of one service each. For %d s"
             + " they renew, and %,d instances a second register anew.%s \"Early\" is %d to %d s"
             + " into that time, and \"late\" its last %d s.")
         .formatted(
-            options.idleSeconds(),
+            idleSeconds,
             shape.clients(),
             shape.style() == RegistryShape.Style.GO
                 ? "etcd's Go client, with connections to all members,"
@@ -154,15 +256,15 @@ final class QuietBench implements Workload {
             shape.services(),
             shape.ttlSeconds(),
             shape.watchers(),
-            steps * stepSeconds,
-            perSecond,
-            name.equals(WITH_FAULTS)
+            schedule.seconds(),
+            restartsPerSecond(),
+            hasFaults()
                 ? " After a third of it the leader is killed and started again; after two thirds"
                     + " all clients connect again at once."
                 : "",
-            (earlyEnd - windowSteps) * stepSeconds,
-            earlyEnd * stepSeconds,
-            windowSteps * stepSeconds);
+            (schedule.earlyEnd - schedule.windowSteps) * schedule.stepSeconds,
+            schedule.earlyEnd * schedule.stepSeconds,
+            schedule.windowSteps * schedule.stepSeconds);
   }
 
   private void round(Subject subject, List<Subject> all) throws IOException {
@@ -175,7 +277,7 @@ final class QuietBench implements Workload {
     double firstUs;
     int leader;
     Registry.Outcome outcome;
-    try (Registry registry = new Registry(connector, subject.target.endpoints(), shape)) {
+    try (Registry registry = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       firstUs = register(registry);
       await(registry.watch(), PATIENCE_SECONDS);
       cost.measure(subject, all, () -> serve(subject, registry, load));
@@ -192,7 +294,7 @@ final class QuietBench implements Workload {
     metric(metrics, "Vanished instances", "although renewed; must be 0", Unit.COUNT)
         .add(target, (double) outcome.expired());
     warnings.addAll(RegistryBench.losses(target, outcome));
-    try (Registry again = new Registry(connector, subject.target.endpoints(), shape)) {
+    try (Registry again = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       double warmUs = register(again);
       metric(metrics, "Registration, warm members", "once more after the load", Unit.MICROSECONDS)
           .add(target, warmUs);
@@ -202,10 +304,10 @@ final class QuietBench implements Workload {
   /** Returns the use in the first and in the last seconds without clients. */
   private List<UsageMeter.Reading> idle(LocalServers servers) throws IOException {
     progress.now("idle");
-    long windowMs = Math.min(IDLE_WINDOW_SECONDS * 1_000L, options.idleSeconds() * 500L);
+    long windowMs = Math.min(IDLE_WINDOW_SECONDS * 1_000L, idleSeconds * 500L);
     UsageMeter meter = new UsageMeter(servers.processes());
     List<UsageMeter.Reading> readings = new ArrayList<>();
-    for (long ms : List.of(windowMs, options.idleSeconds() * 1_000L - 2 * windowMs, windowMs)) {
+    for (long ms : List.of(windowMs, idleSeconds * 1_000L - 2 * windowMs, windowMs)) {
       Subject.pause(ms);
       readings.add(meter.read(servers.processes()));
     }
@@ -225,12 +327,14 @@ final class QuietBench implements Workload {
   private int serve(Subject subject, Registry registry, List<Step> load) throws IOException {
     LocalServers servers = subject.servers();
     List<Long> self = List.of(ProcessHandle.current().pid());
-    boolean faults = name.equals(WITH_FAULTS);
-    UsageMeter members = new UsageMeter(servers.processes());
+    boolean faults = hasFaults();
+    Schedule schedule = Schedule.of(seconds);
+    int steps = schedule.steps;
+    UsageMeter meter = new UsageMeter(servers.processes());
     UsageMeter generator = new UsageMeter(self);
     long renewed = registry.renewed();
     long startNs = System.nanoTime();
-    CompletableFuture<Void> restarts = registry.reregister(perSecond, steps * stepSeconds);
+    CompletableFuture<Void> restarts = registry.reregister(restartsPerSecond(), schedule.seconds());
     for (int i = 0; i < steps; i++) {
       if (faults && i == steps / 3) {
         int leader = subject.leader();
@@ -240,12 +344,13 @@ final class QuietBench implements Workload {
       if (faults && i == 2 * steps / 3) {
         registry.reconnect();
       }
-      Subject.pause(1_000L * stepSeconds * (i + 1) - (System.nanoTime() - startNs) / 1_000_000);
+      Subject.pause(
+          1_000L * schedule.stepSeconds * (i + 1) - (System.nanoTime() - startNs) / 1_000_000);
       List<Long> pids = servers.processes();
       subject.checkAlive();
       long renewals = registry.renewed() - renewed;
       renewed += renewals;
-      UsageMeter.Reading used = members.read(pids);
+      UsageMeter.Reading used = meter.read(pids);
       Histogram latencies = await(registry.latencies(), PATIENCE_SECONDS);
       load.add(new Step(used, generator.read(self), renewals, latencies));
       progress.now(Unit.PERCENT.format(totalMs(used) / used.seconds() / 10) + " of a core");
@@ -258,8 +363,10 @@ final class QuietBench implements Workload {
   }
 
   private void reportLoad(String target, List<Step> load, int leader) {
-    List<Step> early = load.subList(earlyEnd - windowSteps, earlyEnd);
-    List<Step> late = load.subList(steps - windowSteps, steps);
+    Schedule schedule = Schedule.of(seconds);
+    List<Step> early = load.subList(schedule.earlyEnd - schedule.windowSteps, schedule.earlyEnd);
+    List<Step> late = load.subList(schedule.steps - schedule.windowSteps, schedule.steps);
+    load.forEach(step -> allLatencies.add(target, step.latencies()));
     for (Quantity quantity : quantities(leader)) {
       String title = quantity.title();
       Map<String, Metric> table = quantity.leading() ? metrics : details;
@@ -302,8 +409,8 @@ final class QuietBench implements Workload {
             run -> run.get(run.size() - 1).members().privateKib() * 1_024.0));
     all.add(latency("Change to watcher", "median", true, 50));
     all.add(latency("Slowest 1 % of changes", "until a watcher has them", false, 99));
-    for (int i = 0; i < options.members(); i++) {
-      int member = (leader + i) % options.members();
+    for (int i = 0; i < members.count(); i++) {
+      int member = (leader + i) % members.count();
       all.add(
           cpu(
               i == 0 ? "CPU time of the leader" : "CPU time of follower " + i,

@@ -1,89 +1,126 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.MemberOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The first seconds of a registry on new members: instances register while watchers look on. */
+@Command(
+    name = "register",
+    header = "on new members, instances register beside their watchers",
+    description =
+        "Starts new members for each round. The instances of up to 100 services register "
+            + "beside their watchers, and then change now and then.")
 final class RegisterBench implements Workload {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PATIENCE_SECONDS = 300;
 
-  private final BenchOptions options;
-  private final Connector connector;
-  private final Progress progress;
-  private final RegistryShape shape;
+  @Mixin private final MemberOptions members;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "of all services [1000]")
+  private int instances = 1_000;
+
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "of one service each [200]")
+  private int watchers = 200;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of changes after the registration [3s]")
+  private int seconds = 3;
+
+  private final Latencies latencies = new Latencies("Changes, until the last watcher");
   private final Metric register =
       new Metric(
           "All instances register", "until all watchers have them", Unit.MICROSECONDS, false);
   private final Metric change =
       new Metric("Change to last watcher", "median", Unit.MICROSECONDS, false);
 
-  RegisterBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
-    shape =
-        RegistryShape.manyServices(
-            options.instances(),
-            options.watchers(BenchOptions.REGISTRY_WATCHERS),
-            options.members());
+  RegisterBench(Setup setup) {
+    members = setup.cluster().members();
+    turns = new Turns(setup.progress());
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // Each round has new members.
+  public Scope scope() {
+    return Scope.DISPOSABLE_SERVERS;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Turns.take(
+  public double expectedSeconds() {
+    return turns.rounds() * (2.0 * Setup.START_SECONDS + seconds);
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  private RegistryShape shape() {
+    return RegistryShape.manyServices(instances, watchers, members.count());
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
         "register",
-        options.rounds(),
         subjects,
-        progress,
         subject -> {
           Subject.awaitRest(subjects);
           round(subject);
         });
-    for (Subject subject : subjects) {
-      Turns.take(subject, subjects, Subject::fill); // for the loads that follow
-    }
-    return new Section(
-        "register",
+  }
+
+  @Override
+  public void restore(Subject subject) throws IOException {
+    subject.fill();
+  }
+
+  @Override
+  public Section report() {
+    String description =
         ("On new members, %,d instances of %d services register with a lease and a key each, beside"
                 + " %,d watchers of one service each. Then there are %d changes a second.")
-            .formatted(options.instances(), shape.services(), shape.watchers(), CHANGES_PER_SECOND),
-        List.of(register, change),
-        List.of(),
-        Map.of(),
-        0,
-        List.of());
+            .formatted(instances, shape().services(), watchers, CHANGES_PER_SECOND);
+    return Section.of(name(), description, List.of(register, change)).withLatencies(latencies);
   }
 
   private void round(Subject subject) throws IOException {
     subject.startEmpty();
     String target = subject.target.name();
-    try (Registry registry = new Registry(connector, subject.target.endpoints(), shape)) {
+    try (Registry registry = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       RegistryBench.await(registry.connect(), PATIENCE_SECONDS);
       RegistryBench.await(registry.watch(), PATIENCE_SECONDS);
       long startNs = System.nanoTime();
       RegistryBench.await(registry.register(), PATIENCE_SECONDS);
       awaitWatchers(registry);
       register.add(target, (System.nanoTime() - startNs) / 1_000.0);
-      RegistryBench.await(
-          registry.change(CHANGES_PER_SECOND, options.seconds()),
-          options.seconds() + PATIENCE_SECONDS);
-      Histogram latencies = awaitWatchers(registry);
-      change.add(target, (double) latencies.getValueAtPercentile(50));
+      RegistryBench.await(registry.change(CHANGES_PER_SECOND, seconds), seconds + PATIENCE_SECONDS);
+      Histogram samples = awaitWatchers(registry);
+      latencies.add(target, samples);
+      change.add(target, (double) samples.getValueAtPercentile(50));
     }
   }
 

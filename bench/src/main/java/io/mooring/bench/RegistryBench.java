@@ -1,29 +1,42 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.MemberOptions;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * A day of a service registry in some seconds: all instances register, change now and then while
  * many watchers look on, a new release changes a fifth of them at once, and in a cluster the leader
  * is killed in the middle. In the end a tenth of the instances dies.
  */
+@Command(
+    name = "registry",
+    header = "a day of a service registry in some seconds",
+    description =
+        "Instances with leases register and change while watchers look on, a release changes "
+            + "a fifth of them at once, and a tenth dies. With --members 3 the leader is killed in "
+            + "the middle. It counts missed events and late expiries, and always uses all members.")
 final class RegistryBench implements Workload {
 
   private static final int CHANGES_PER_SECOND = 50;
@@ -38,9 +51,26 @@ final class RegistryBench implements Workload {
   private static final int PATIENCE_SECONDS = 30;
   private static final int REGISTER_SECONDS = 300;
 
-  private final BenchOptions options;
-  private final Connector connector;
-  private final Progress progress;
+  @Mixin private final StoreOptions store;
+  @Mixin private final MemberOptions members;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--instances",
+      paramLabel = "N",
+      converter = Converters.Instances.class,
+      description = "of the one service [1000]")
+  private int instances = 1_000;
+
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "that each see all instances [200]")
+  private int watchers = 200;
+
+  private final ClusterOptions cluster;
+  private final Latencies latencies = new Latencies("Changes, until the last watcher");
   private final Metric last =
       new Metric("Change to last watcher", "median", Unit.MICROSECONDS, false);
   private final Metric slowest =
@@ -63,76 +93,86 @@ final class RegistryBench implements Workload {
       new Metric("Instances that vanished although renewed", "", Unit.COUNT, false);
   private final List<String> warnings = new ArrayList<>();
 
-  RegistryBench(BenchOptions options, Connector connector, Progress progress) {
-    this.options = options;
-    this.connector = connector;
-    this.progress = progress;
+  RegistryBench(Setup setup) {
+    store = setup.store();
+    members = setup.cluster().members();
+    turns = new Turns(setup.progress());
+    cluster = setup.cluster();
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // A registry must also bear its first minute.
+  public Scope scope() {
+    return Scope.ANY_SERVER;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Turns.take("registry", options.rounds(), subjects, progress, this::day);
+  public double expectedSeconds() {
+    return turns.rounds() * daySeconds();
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take("registry", subjects, this::day);
+  }
+
+  @Override
+  public Section report() {
     List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
-    Stream.of(late, cpu).filter(metric -> !metric.targets().isEmpty()).forEach(metrics::add);
-    return new Section(
-        "registry",
+    metrics.addAll(Metric.measured(List.of(late, cpu)));
+    String description =
         ("%,d instances with leases of %d s, %,d watchers that each see all of them,"
                 + " %d changes a second and a release that changes %,d at once%s."
-                + " In the end %,d die.%s")
+                + " In the end %,d die. The store also has %s.%s")
             .formatted(
-                options.instances(),
-                ttlSeconds(options.instances()),
-                options.watchers(BenchOptions.REGISTRY_WATCHERS),
+                instances,
+                ttlSeconds(),
+                watchers,
                 CHANGES_PER_SECOND,
                 released(),
-                options.members() > 2 ? ". The leader is killed in the middle" : "",
+                members.count() > 2 ? ". The leader is killed in the middle" : "",
                 dying(),
-                Recipients.ALL.describe(options.clusterSize())),
-        metrics,
-        List.of(missed, expired),
-        Map.of(),
-        0,
-        warnings);
+                store.data().describe(),
+                Recipients.ALL.describe(cluster.size()));
+    return Section.of(name(), description, metrics)
+        .withDetails(List.of(missed, expired))
+        .withLatencies(latencies)
+        .withWarnings(warnings);
   }
 
   /** Returns about how long one day lasts. */
-  static int daySeconds(int instances) {
+  private double daySeconds() {
     return 2 * PART_SECONDS
-        + ttlSeconds(instances)
-        + lastPartSeconds(instances)
-        + instances / INSTANCES_PER_SECOND;
+        + ttlSeconds()
+        + lastPartSeconds()
+        + (double) instances / INSTANCES_PER_SECOND;
   }
 
   /** A lease that the release or the new leader has harmed ends only after its TTL. */
-  private static int lastPartSeconds(int instances) {
-    return ttlSeconds(instances) * 3 / 2;
+  private int lastPartSeconds() {
+    return ttlSeconds() * 3 / 2;
   }
 
-  private static int ttlSeconds(int instances) {
+  private int ttlSeconds() {
     return RegistryShape.oneService(instances, 1).ttlSeconds();
   }
 
   private int released() {
-    return Math.min(MAX_RELEASED, Math.max(1, options.instances() / 5));
+    return Math.min(MAX_RELEASED, Math.max(1, instances / 5));
   }
 
   private int dying() {
-    return Math.max(1, options.instances() / 10);
+    return Math.max(1, instances / 10);
   }
 
   private void day(Subject subject) throws IOException {
     String target = subject.target.name();
     Registry registry =
-        new Registry(
-            connector,
-            subject.target.endpoints(),
-            options.instances(),
-            options.watchers(BenchOptions.REGISTRY_WATCHERS));
+        new Registry(subject.connector, subject.target.endpoints(), instances, watchers);
     long cpuBeforeMs = ProcessUsage.of(subject.target.processes()).cpuMs();
     long startNs = System.nanoTime();
     await(registry.register(), REGISTER_SECONDS);
@@ -142,12 +182,12 @@ final class RegistryBench implements Workload {
     registry.deploy(released());
     int killed = -1;
     long killedCpuMs = 0;
-    if (options.members() > 2 && subject.target instanceof LocalServers servers) {
-      killed = Recipients.leader(servers.endpoints(), connector);
+    if (members.count() > 2 && subject.target instanceof LocalServers servers) {
+      killed = subject.leader();
       killedCpuMs = ProcessUsage.of(List.of(servers.processes().get(killed))).cpuMs();
       servers.kill(killed);
     }
-    int seconds = lastPartSeconds(options.instances());
+    int seconds = lastPartSeconds();
     long renewedBefore = registry.renewed();
     long releasedNs = System.nanoTime();
     await(registry.change(CHANGES_PER_SECOND, seconds), 2 * seconds);
@@ -164,6 +204,7 @@ final class RegistryBench implements Workload {
       servers.startMember(killed);
       subject.awaitReturn();
     }
+    latencies.add(target, outcome.latencies());
     last.add(target, (double) outcome.latencies().getValueAtPercentile(50));
     slowest.add(target, (double) outcome.latencies().getValueAtPercentile(99));
     missed.add(target, (double) outcome.missed());

@@ -1,6 +1,10 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.Load;
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -8,43 +12,71 @@ import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Ends all members of a target at once, starts them again, and waits until a put is answered. */
+@Command(
+    name = "restart",
+    header = "kill -9 to the first answered put",
+    description =
+        "Kills all members right after a time of puts, starts them again, and waits until a "
+            + "put is answered. Then it does so once more, at rest.")
 final class RestartBench implements Workload {
 
-  private final BenchOptions options;
-  private final Progress progress;
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClientOptions clients;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
 
-  RestartBench(BenchOptions options, Progress progress) {
-    this.options = options;
-    this.progress = progress;
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of puts before the kill [3s]")
+  private int seconds = 3;
+
+  private final Metric killed =
+      new Metric(
+          "Back after a crash",
+          "from the new start behind kill -9 to the first answered put",
+          Unit.MICROSECONDS,
+          false);
+  private final Metric rested =
+      new Metric("The same at rest", "killed again some seconds later", Unit.MICROSECONDS, false);
+
+  RestartBench(Setup setup) {
+    store = setup.store();
+    clients = setup.clients();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
   }
 
   @Override
-  public void warmUp(Subject subject) {
-    // A restart begins cold by nature.
+  public Scope scope() {
+    return Scope.STARTED_SERVERS;
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    Metric killed =
-        new Metric(
-            "Back after a crash",
-            "from the new start behind kill -9 to the first answered put",
-            Unit.MICROSECONDS,
-            false);
-    Metric rested =
-        new Metric("The same at rest", "killed again some seconds later", Unit.MICROSECONDS, false);
-    Turns.take(
+  public double expectedSeconds() {
+    return turns.rounds() * (seconds + 3.0 * Setup.START_SECONDS);
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
         "restart",
-        options.rounds(),
         subjects,
-        progress,
         subject -> {
           Target target = subject.target;
           if (target instanceof LocalServers) {
-            subject.put(options.seconds(), Load.Progress.NONE);
+            subject.put(seconds, Load.Progress.NONE);
             killed.add(target.name(), restart(subject) / 1_000.0);
             Subject.pause(SizeBench.SETTLE_MS);
             rested.add(target.name(), restart(subject) / 1_000.0);
@@ -52,16 +84,14 @@ final class RestartBench implements Workload {
             Subject.awaitRest(subjects);
           }
         });
-    return new Section(
-        "restart",
-        ("Every member was killed right behind %d s of puts. The store has %,d keys with values of"
-                + " %,d bytes.")
-            .formatted(options.seconds(), options.keys(), options.valueBytes()),
-        List.of(killed, rested),
-        List.of(),
-        Map.of(),
-        0,
-        List.of());
+  }
+
+  @Override
+  public Section report() {
+    String description =
+        "Every member was killed right after %d s of puts from %s. The store has %s.%s"
+            .formatted(seconds, clients.describe(), store.data().describe(), cluster.describe());
+    return Section.of(name(), description, List.of(killed, rested));
   }
 
   private static long restart(Subject subject) throws IOException {

@@ -9,8 +9,10 @@ import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.target.DiskUse;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Recipients;
 import io.mooring.bench.target.RunningServer;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A target that is ready for load, with the clients that belong to it. */
@@ -34,22 +37,23 @@ final class Subject implements AutoCloseable {
   final Target target;
   final String version;
   final KeySpace space;
-  private final Connector connector;
-  private final BenchOptions options;
+  final Connector connector;
+  private final Setup setup;
   private List<Endpoint> recipients;
   private Load load;
   private boolean filled;
+  private @Nullable DiskUse loadedFiles;
+  private UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
   private @Nullable IOException failure;
   private @Nullable IOException cleanupFailure;
 
-  private Subject(
-      Target target, String version, Connector connector, KeySpace space, BenchOptions options)
+  private Subject(Target target, String version, Connector connector, Setup setup)
       throws IOException {
     this.target = target;
     this.version = version;
     this.connector = connector;
-    this.space = space;
-    this.options = options;
+    this.space = setup.space();
+    this.setup = setup;
     this.recipients = recipients();
     this.load = connect();
   }
@@ -59,14 +63,23 @@ final class Subject implements AutoCloseable {
    *
    * @throws IOException when it does not serve within a minute, with the end of its log if it died
    */
-  static Subject prepare(Target target, Connector connector, KeySpace space, BenchOptions options)
-      throws IOException {
+  static Subject prepare(Target target, Connector connector, Setup setup) throws IOException {
     if (target instanceof RunningServer) {
       // Servers that the benchmark starts have no users.
       connector.logIn(target.endpoints().get(0));
     }
     String version = awaitReady(target, connector, READY_SECONDS);
-    return new Subject(target, version, connector, space, options);
+    return new Subject(target, version, connector, setup);
+  }
+
+  /**
+   * Starts a further cluster of this target's program, and waits until it serves.
+   *
+   * @param suffix for its name
+   * @param flagsByMember the further flags of each member
+   */
+  Subject startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
+    return prepare(servers().startCluster(suffix, flagsByMember), connector, setup);
   }
 
   /**
@@ -77,10 +90,22 @@ final class Subject implements AutoCloseable {
   long fill() throws IOException {
     filled = true;
     long startNs = System.nanoTime();
-    load.putKeys(options.versions(), options.order());
+    load.putKeys(setup.store().versions(), setup.store().order());
     long tookNs = System.nanoTime() - startNs;
     load.grantLeases();
+    if (loadedFiles == null && target instanceof LocalServers servers) {
+      awaitRest(List.of(this));
+      loadedFiles = servers.diskUse();
+    }
     return tookNs;
+  }
+
+  /**
+   * Returns the files as they were when the keys had first been loaded; null for a running server.
+   * Later a faster target has more history, so that sizes can no longer be compared.
+   */
+  @Nullable DiskUse loadedFiles() {
+    return loadedFiles;
   }
 
   boolean isFilled() {
@@ -92,9 +117,15 @@ final class Subject implements AutoCloseable {
     return failure;
   }
 
-  /** Ends the target's part in the benchmark. */
-  void failed(IOException cause) {
-    failure = cause;
+  /** Sets who is told of a failure, and puts it into words for the user. */
+  void onFailure(UnaryOperator<IOException> listener) {
+    diagnosis = listener;
+  }
+
+  /** Ends the target's part in the benchmark, and returns the reason for the user. */
+  IOException failed(IOException cause) {
+    failure = diagnosis.apply(cause);
+    return failure;
   }
 
   /** Throws if a member that the benchmark has started has ended by itself. */
@@ -117,6 +148,11 @@ final class Subject implements AutoCloseable {
   /** Returns the index of the member that leads. */
   int leader() throws IOException {
     return Recipients.leader(target.endpoints(), connector);
+  }
+
+  /** Returns the revision of the store. */
+  long revision() throws IOException {
+    return Recipients.status(recipients().get(0), connector).getHeader().getRevision();
   }
 
   /** Puts random keys as fast as the target answers. */
@@ -162,11 +198,12 @@ final class Subject implements AutoCloseable {
 
   /** Connects the clients anew, as if the cluster had only these members. */
   void connectAmong(List<Endpoint> members) throws IOException {
-    reconnect(options.recipients().among(members, connector));
+    reconnect(setup.cluster().recipients().among(members, connector));
   }
 
   private Load connect() throws IOException {
-    return Load.connect(connector, recipients, space, options.clients(), options.threads());
+    return Load.connect(
+        connector, recipients, space, setup.clients().count(), setup.run().threads());
   }
 
   /** Returns the clients that send requests. */
@@ -176,7 +213,7 @@ final class Subject implements AutoCloseable {
 
   /** Returns the members to which the clients are to send now. */
   List<Endpoint> recipients() throws IOException {
-    return options.recipients().among(target.endpoints(), connector);
+    return setup.cluster().recipients().among(target.endpoints(), connector);
   }
 
   /**

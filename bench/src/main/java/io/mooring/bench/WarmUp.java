@@ -1,6 +1,8 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.Load;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Target;
@@ -11,10 +13,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import picocli.CommandLine.Option;
 
 /**
  * Lets targets reach their full speed, judged by the curve and not by the clock, and keeps the
- * curves for the report.
+ * curves for the report. A mixin of the loads that need it.
  */
 final class WarmUp {
 
@@ -34,15 +37,29 @@ final class WarmUp {
     void run(Load.Progress watcher) throws IOException;
   }
 
-  private final int mostSeconds;
+  @Option(
+      names = "--warm-up",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "at most; it ends when the rate no longer rises [${DEFAULT-VALUE}s]")
+  private int mostSeconds;
+
   private final Progress progress;
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
   private final Map<String, Double> rates = new HashMap<>();
   private final List<String> stillRising = new ArrayList<>();
 
+  WarmUp(Progress progress) {
+    this(15, progress);
+  }
+
   WarmUp(int mostSeconds, Progress progress) {
     this.mostSeconds = mostSeconds;
     this.progress = progress;
+  }
+
+  int mostSeconds() {
+    return mostSeconds;
   }
 
   /** Warms up one target. */
@@ -74,8 +91,8 @@ final class WarmUp {
   }
 
   /** Returns what each target did a second during its warm-up, in steps of {@link #STEP_MS}. */
-  Map<String, List<Double>> curves() {
-    return curves;
+  Section.Curves curves() {
+    return new Section.Curves(curves, List.of(), STEP_MS);
   }
 
   /**
@@ -110,6 +127,7 @@ final class WarmUp {
     private boolean compiling;
     private double stepStart;
     private long stepCount;
+    private double meanRate;
     private boolean ended;
 
     Trend(LongSupplier compilerMs, boolean endsWhenFlat) {
@@ -123,6 +141,7 @@ final class WarmUp {
       if (ended || elapsedSeconds > mostSeconds) {
         return false;
       }
+      meanRate = succeeded / elapsedSeconds;
       if (elapsedSeconds * 1_000 >= (curve.size() + 1) * STEP_MS) {
         curve.add((succeeded - stepCount) / (elapsedSeconds - stepStart));
         stepStart = elapsedSeconds;
@@ -147,8 +166,9 @@ final class WarmUp {
       return last <= first ? 0 : (double) (counts.get(last) - counts.get(first)) / (last - first);
     }
 
+    /** A warm-up of one second ends before its first whole second is counted. */
     double lastRate() {
-      return rate(0, TREND_SECONDS);
+      return counts.size() > 1 ? rate(0, TREND_SECONDS) : meanRate;
     }
 
     boolean rising() {

@@ -1,14 +1,20 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
 import io.mooring.bench.load.FanOut;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Aspect;
+import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
-import io.mooring.bench.target.Disk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /**
  * Measures how fast changes reach many watchers of one prefix.
@@ -16,32 +22,87 @@ import java.util.List;
  * <p>As with requests, a round has two phases: full load gives the events that a target delivers in
  * a second, and a fixed rate of changes that is the same for all gives the latencies.
  */
+@Command(
+    name = "watch",
+    header = "many watchers of one prefix that all see every change",
+    description =
+        "Measures the events that a server delivers in a second, the latency to the first and"
+            + " to the last watcher, and the events that are missed.")
 final class WatchBench implements Workload {
 
-  private final BenchOptions options;
-  private final int watchers;
-  private final Connector connector;
-  private final Progress progress;
-  private final WarmUp warmUp;
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
+  @Mixin private final WarmUp warmUp;
+
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "of the prefix [1000]")
+  private int watchers = 1_000;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      converter = Converters.Rate.class,
+      description = "changes a second for the latencies [half of what the slowest target can]")
+  private int rate;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of each of the two phases of a turn [3s]")
+  private int seconds = 3;
+
+  private final Setup setup;
   private final Cost cost;
   private final List<String> warnings = new ArrayList<>();
 
   private final Metric delivered =
-      new Metric("Events delivered", "to all watchers together", Unit.PER_SECOND, true);
+      new Metric("Events delivered", "to all watchers together", Unit.PER_SECOND, true)
+          .weighedAs(Aspect.SPEED);
+  private final Metric first =
+      new Metric("Change to first watcher", "median", Unit.MICROSECONDS, false);
+  private final Metric last =
+      new Metric("Change to last watcher", "median", Unit.MICROSECONDS, false);
+  private final Metric slowest =
+      new Metric(
+              "Slowest 1 % of changes", "until the last watcher has them", Unit.MICROSECONDS, false)
+          .weighedAs(Aspect.LATENCY);
+  private final Latencies latencies =
+      new Latencies("Changes at the fixed rate, until the last watcher");
   private final Metric missed = new Metric("Events that a watcher missed", "", Unit.COUNT, false);
 
-  WatchBench(BenchOptions options, Connector connector, Disk disk, Progress progress) {
-    this.options = options;
-    this.watchers = options.watchers(BenchOptions.FAN_OUT_WATCHERS);
-    this.connector = connector;
-    this.progress = progress;
-    this.warmUp = new WarmUp(options.warmUpSeconds(), progress);
-    this.cost = new Cost("event", options.threads(), disk);
+  WatchBench(Setup setup) {
+    this.setup = setup;
+    store = setup.store();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
+    warmUp = new WarmUp(setup.progress());
+    cost = new Cost("event", setup.run());
+  }
+
+  @Override
+  public Scope scope() {
+    return Scope.ANY_SERVER;
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
+  }
+
+  @Override
+  public int progressSteps() {
+    return 1 + turns.rounds();
   }
 
   /** The watchers last for one turn, so that they cost the other targets and loads nothing. */
   private FanOut open(Subject subject) throws IOException {
-    return FanOut.open(connector, subject.recipients(), subject.space, watchers, options.threads());
+    return FanOut.open(
+        subject.connector, subject.recipients(), subject.space, watchers, setup.run().threads());
   }
 
   @Override
@@ -49,70 +110,73 @@ final class WatchBench implements Workload {
     try (FanOut fanOut = open(subject)) {
       String target = subject.target.name();
       warmUp.run(
-          subject.target, watcher -> note(target, fanOut.run(0, options.warmUpSeconds(), watcher)));
+          subject.target, watcher -> note(target, fanOut.run(0, warmUp.mostSeconds(), watcher)));
     }
   }
 
   @Override
-  public Section measure(List<Subject> subjects) throws IOException {
-    double rate = options.rate() > 0 ? options.rate() : warmUp.commonRate(watchers);
-    String pace = "at " + Unit.COUNT.format(rate) + " changes a second for all";
-    Metric first =
-        new Metric("Change to first watcher", "median " + pace, Unit.MICROSECONDS, false);
-    Metric last = new Metric("Change to last watcher", "median " + pace, Unit.MICROSECONDS, false);
-    Metric slowest =
-        new Metric(
-            "Slowest 1 % of changes", "until the last watcher has them", Unit.MICROSECONDS, false);
-    Turns.take(
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
         "watch",
-        options.rounds(),
         subjects,
-        progress,
         subject -> {
           String target = subject.target.name();
           try (FanOut fanOut = open(subject)) {
             Subject.awaitRest(subjects);
             cost.measure(subject, subjects, () -> fullLoad(target, fanOut));
-            FanOut.Outcome paced = run(target, fanOut, rate);
+            FanOut.Outcome paced = run(target, fanOut, fixedRate());
+            latencies.add(target, paced.last());
             first.add(target, paced.first().getValueAtPercentile(50));
             last.add(target, paced.last().getValueAtPercentile(50));
             slowest.add(target, paced.last().getValueAtPercentile(99));
           }
         });
+  }
+
+  private double fixedRate() {
+    return rate > 0 ? rate : warmUp.commonRate(watchers);
+  }
+
+  @Override
+  public Section report() {
     List<Metric> metrics = new ArrayList<>(List.of(delivered, last, first, slowest));
     metrics.addAll(cost.metrics(false));
-    warnings.addAll(warmUp.warnings());
-    warnings.addAll(cost.warnings());
-    return new Section(
-        "watch", describe(), metrics, List.of(missed), warmUp.curves(), WarmUp.STEP_MS, warnings);
+    List<String> all = new ArrayList<>(warnings);
+    all.addAll(warmUp.warnings());
+    all.addAll(cost.warnings());
+    return Section.of(name(), describe(), metrics)
+        .withDetails(List.of(missed))
+        .withLatencies(latencies)
+        .withCurves(warmUp.curves())
+        .withWarnings(all);
   }
 
   private String describe() {
-    return ("%,d watchers on %,d connections each see every change of %,d keys with values of %,d"
-            + " bytes. Under full load %d changes are under way, and the next one starts when all"
-            + " watchers have one of them.%s")
+    return ("%,d watchers on %,d connections each see every change of %s. Under full load %d"
+            + " changes are under way, and the next one starts when all watchers have one of them."
+            + " Latencies are taken at %s changes a second for all.%s")
         .formatted(
             watchers,
             FanOut.connections(watchers),
-            options.keys(),
-            options.valueBytes(),
+            store.data().describe(),
             FanOut.WINDOW,
-            options.recipients().describe(options.clusterSize()));
+            Unit.COUNT.format(fixedRate()),
+            cluster.describe());
   }
 
   private long fullLoad(String target, FanOut fanOut) throws IOException {
     long events = run(target, fanOut, 0).events();
-    delivered.add(target, (double) events / options.seconds());
+    delivered.add(target, (double) events / seconds);
     return events;
   }
 
-  private FanOut.Outcome run(String target, FanOut fanOut, double rate) throws IOException {
+  private FanOut.Outcome run(String target, FanOut fanOut, double perSecond) throws IOException {
     FanOut.Outcome outcome =
         fanOut.run(
-            rate,
-            options.seconds(),
+            perSecond,
+            seconds,
             (elapsed, events) -> {
-              progress.now(Unit.PER_SECOND.format(events / Math.max(0.1, elapsed)));
+              setup.progress().now(Unit.PER_SECOND.format(events / Math.max(0.1, elapsed)));
               return false;
             });
     missed.add(target, outcome.missed());

@@ -1,60 +1,88 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Connector;
-import io.mooring.bench.load.KeySpace;
-import io.mooring.bench.load.Mix;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.target.Disk;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
 
-/** One load of the command line, which becomes one section of the report. */
+/**
+ * One load of the command line, which becomes one section of the report.
+ *
+ * <p>picocli's annotations on the class declare its name, its help and its options: its own as
+ * fields, and groups of the {@link Setup} as mixins. They are filled after the constructor has run.
+ * Its methods belong to the main thread.
+ */
 interface Workload {
 
-  /** Prepares one target; for the first load, this follows directly behind the target's start. */
-  void warmUp(Subject subject) throws IOException;
+  /** The targets that a load can measure. */
+  enum Scope {
+    /** Also running servers. */
+    ANY_SERVER,
+    /** It needs the processes or the files of a server, and skips a running one. */
+    STARTED_SERVERS,
+    /** It kills servers or destroys their data, so the run must not have a running one. */
+    DISPOSABLE_SERVERS,
+    /** It starts members of Mooring with flags of its own, for each engine. */
+    OWN_MEMBERS,
+    /** It starts members of Mooring with flags of its own, for the first engine only. */
+    OWN_MEMBERS_OF_ONE_ENGINE;
 
-  /** Measures all targets in turn. */
-  Section measure(List<Subject> subjects) throws IOException;
+    boolean startsOwnMembers() {
+      return this == OWN_MEMBERS || this == OWN_MEMBERS_OF_ONE_ENGINE;
+    }
+  }
+
+  /** Returns the word that chooses it. */
+  default String name() {
+    return getClass().getAnnotation(Command.class).name();
+  }
+
+  Scope scope();
+
+  /** Returns the size of the clusters unless another is asked for. */
+  default int usualMembers() {
+    return 1;
+  }
+
+  /** Returns those of its declared options on which its results do not depend. */
+  default Set<String> unusedOptions() {
+    return Set.of();
+  }
 
   /**
-   * Finds a workload by its name.
+   * Checks its options together, before anything is started.
    *
    * @throws IllegalArgumentException names what is wrong
    */
-  static Workload named(
-      String name, BenchOptions options, Connector connector, Disk disk, Progress progress) {
+  default void check() {}
 
-    KeySpace space = options.space();
-    return switch (name) {
-      case "restart" -> new RestartBench(options, progress);
-      case "cold" -> new ColdBench(options, progress);
-      case "fill" -> new FillBench(options, progress);
-      case "failover" -> new FailoverBench(options, progress);
-      case "catch-up" -> new CatchUpBench(options, connector, progress);
-      case "purge" -> new PurgeBench(options, connector, progress);
-      case "size" -> new SizeBench(options, progress);
-      case "watch" -> new WatchBench(options, connector, disk, progress);
-      case "register" -> new RegisterBench(options, connector, progress);
-      case "registry" -> new RegistryBench(options, connector, progress);
-      case QuietBench.NAME, QuietBench.WITH_FAULTS ->
-          new QuietBench(name, options, connector, disk, progress);
-      case "catalogue" -> new CatalogueBench(options, connector, progress);
-      case ChecksBench.NAME -> new ChecksBench(options, connector, progress);
-      case "eureka", "consul" -> new DialectBench(name, options, connector, progress);
-      case EurekaFaultsBench.NAME -> new EurekaFaultsBench(options, connector, progress);
-      case BenchOptions.REGISTRY_CALLS ->
-          new MixBench(
-              "Calls of a service registry", Mix.parse(name, space), options, disk, progress);
-      default -> new MixBench(name, Mix.parse(name, space), options, disk, progress);
-    };
+  /** Whether it loads the keys itself, so that targets need not have them before. */
+  default boolean loadsKeys() {
+    return false;
   }
 
-  /** Returns how many steps it shows for one target: usually a warm-up, and the rounds. */
-  default int progressSteps(int rounds) {
-    return 1 + rounds;
-  }
+  /** Returns about how long it takes for one target. */
+  double expectedSeconds();
+
+  /** Returns how many steps of progress it shows for one target. */
+  int progressSteps();
+
+  /** Prepares one target; for the first load, this follows directly after the target's start. */
+  default void warmUp(Subject subject) throws IOException {}
+
+  /** Measures all targets in turn. */
+  void measure(List<Subject> subjects) throws IOException;
+
+  /** Gives a target its keys back, if the load has lost them and another one follows. */
+  default void restore(Subject subject) throws IOException {}
+
+  /**
+   * Returns what has been measured so far, without side effects. It is also called at each step of
+   * {@link #measure}, so that an interrupted run keeps its results.
+   */
+  Section report();
 
   /** Returns the servers beside the targets that {@link #measure} has started itself. */
   default List<Report.TargetFacts> peers() {

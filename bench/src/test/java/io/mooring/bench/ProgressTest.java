@@ -12,7 +12,8 @@ class ProgressTest {
   @Test
   void theShareFollowsTheStepsAndStaysWithinItsPart() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    Progress progress = new Progress(new PrintStream(out, true, UTF_8), 1_000);
+    Progress progress = new Progress(new PrintStream(out, true, UTF_8));
+    progress.expect(1_000);
     progress.part(400, 2);
     for (String step : new String[] {"a", "b", "unplanned", "another"}) {
       progress.step(step);

@@ -14,7 +14,7 @@ class WarmUpTest {
 
   private final PrintStream nowhere =
       new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-  private final WarmUp warmUp = new WarmUp(MOST_SECONDS, new Progress(nowhere, 1));
+  private final WarmUp warmUp = new WarmUp(MOST_SECONDS, new Progress(nowhere));
 
   private int compilingSeconds;
 
@@ -43,7 +43,9 @@ class WarmUpTest {
   void endsWhenTheRateNoLongerRises() throws IOException {
     assertThat(seconds("a", 100, 200, 300, 400, 400, 400, 400, 400, 400, 400)).isEqualTo(9);
     assertThat(warmUp.warnings()).isEmpty();
-    assertThat(warmUp.curves().get("a")).startsWith(100.0, 100.0, 200.0, 200.0).hasSize(18);
+    assertThat(warmUp.curves().warmUp().get("a"))
+        .startsWith(100.0, 100.0, 200.0, 200.0)
+        .hasSize(18);
   }
 
   @Test
@@ -56,7 +58,7 @@ class WarmUpTest {
             assertThat(watcher.mayStop(half / 2.0, 50L * half)).isFalse();
           }
         });
-    assertThat(warmUp.curves().get("a")).containsOnly(100.0).hasSize(2 * MOST_SECONDS);
+    assertThat(warmUp.curves().warmUp().get("a")).containsOnly(100.0).hasSize(2 * MOST_SECONDS);
     assertThat(warmUp.warnings()).isEmpty();
   }
 
@@ -70,6 +72,21 @@ class WarmUpTest {
   void namesTargetsThatStillGetFaster() throws IOException {
     assertThat(seconds("a", 10, 20, 40, 80, 160, 320, 640, 1_280)).isEqualTo(8);
     assertThat(warmUp.warnings()).singleElement().asString().contains("of warm-up: a.");
+  }
+
+  @Test
+  void aWarmUpOfOneSecondGivesARate() throws IOException {
+    WarmUp brief = new WarmUp(1, new Progress(nowhere));
+    brief.run(
+        "a",
+        () -> 0,
+        watcher -> {
+          // The watcher is called about every 100 ms, so never at the whole second.
+          for (int call = 1; call <= 10; call++) {
+            assertThat(watcher.mayStop(0.101 * call, 505L * call + 1)).isFalse();
+          }
+        });
+    assertThat(brief.commonRate(1)).isEqualTo(2_500);
   }
 
   @Test

@@ -15,9 +15,12 @@ import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.BackupData;
+import io.mooring.bench.load.Distribution;
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
@@ -31,6 +34,7 @@ import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
@@ -127,6 +131,37 @@ class BenchLoadTest {
               LeaseLeasesRequest.getDefaultInstance(),
               LeaseLeasesResponse.parser());
       assertThat(leases.getLeasesList()).isEmpty();
+    }
+  }
+
+  @Test
+  void everyAnswerIsRightWithTheKeysOfABackup(@TempDir Path own) throws IOException {
+    List<KeyValue> entries = new ArrayList<>();
+    for (int i = 0; i < 600; i++) {
+      // Keys before and after the digits, which are prefixes of each other; values from empty on.
+      String key = (i < 300 ? "/" : "z") + "k".repeat(i);
+      entries.add(
+          KeyValue.newBuilder()
+              .setKey(ByteString.copyFromUtf8(key))
+              .setValue(ByteString.copyFromUtf8("9".repeat(i)))
+              .build());
+    }
+    KeySpace space = new KeySpace(new BackupData(entries), 4, Distribution.ZIPFIAN);
+    Mix mix =
+        Mix.parse(
+            "put,get,delete,range-10,range-600-paged,range-600-streamed,range-10-counted", space);
+    try (TestNode node = TestNode.start(own, "memory")) {
+      List<Endpoint> endpoints = List.of(new Endpoint("127.0.0.1", node.clientPort(), false));
+      try (Load clients = Load.connect(connector, endpoints, space, 4, 1);
+          FanOut fanOut = FanOut.open(connector, endpoints, space, 2, 1)) {
+        clients.prepare(1);
+        Recorder recorder = clients.run(mix, 200, 0.5, Load.Progress.NONE);
+        assertThat(recorder.failures()).isEmpty();
+        assertThat(recorder.allLatencies().getTotalCount()).isEqualTo(100);
+        assertThat(fanOut.run(100, 0.3, Load.Progress.NONE).last().getTotalCount()).isEqualTo(30);
+      }
+      Load.clean(connector, endpoints.get(0), space);
+      assertThat(countAll(endpoints.get(0)).getCount()).isZero();
     }
   }
 

@@ -54,6 +54,8 @@ class CommandsTest {
           bench --speed 3               | 1 | unknown flag --speed
           bench --keys                  | 1 | flag --keys needs a value
           bench -keys=many              | 1 | --keys: many is not a whole number
+          bench --seconds 500ms         | 1 | --seconds: 500ms is not a time of whole seconds
+          bench --from pom.xml          | 1 | pom.xml is no whole backup of Mooring or etcd
           sim 5                         | 2 | unexpected argument "5"
           sim --seeds 0                 | 2 | --seeds needs a positive number
           sim --seed -1                 | 2 | --seed needs a positive number
@@ -121,6 +123,15 @@ class CommandsTest {
     assertThat(help.lines()).allMatch(line -> line.length() <= 100, "at most 100 columns");
     assertThat(terminal.output(name + " --wrong -h")).isEqualTo(help);
     command.getSubcommands().values().forEach(this::assertHelp);
+  }
+
+  @Test
+  void aLoadOfTheBenchmarkExplainsItself() {
+    assertThat(terminal.output("bench --help")).contains("quiet-faults", "range-N", "--library");
+    assertThat(terminal.output("bench --idle 5s quiet --help"))
+        .startsWith("Usage: mooring bench quiet")
+        .contains("--library", "turns of each target [1]")
+        .doesNotContain("--keys");
   }
 
   @Test

@@ -44,6 +44,7 @@ final class ImportRules {
 
       # bench
       bench   bench.engine
+      bench.options
       bench.load   bench.report
       bench.target
       bench.client

@@ -9,20 +9,6 @@ public enum LoadOrder {
   /** Each key is above all earlier ones, which is the cheapest order for any store. */
   SORTED;
 
-  /**
-   * Finds an order by its name in lower case.
-   *
-   * @throws IllegalArgumentException names the orders that there are
-   */
-  public static LoadOrder named(String name) {
-    for (LoadOrder order : values()) {
-      if (order.toString().equals(name)) {
-        return order;
-      }
-    }
-    throw new IllegalArgumentException("--order: " + name + " is neither scattered nor sorted");
-  }
-
   /** Returns the key at a position; the positions below {@code count} give each key once. */
   int key(int position, int count) {
     if (this == SORTED) {

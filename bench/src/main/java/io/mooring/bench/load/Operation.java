@@ -85,8 +85,7 @@ interface Operation {
                   + name
                   + "; there are put, get, get-serializable, range-N, range-N-paged,"
                   + " range-N-streamed, range-N-counted, txn, delete, lease, renew and"
-                  + " renew-each, and the loads watch, catch-up, purge, registry, catalogue, cold,"
-                  + " checks, failover, restart and size, which cannot be part of a mix");
+                  + " renew-each. --help lists the other loads, which cannot be part of a mix");
     };
   }
 }

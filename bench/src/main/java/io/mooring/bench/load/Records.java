@@ -25,19 +25,6 @@ final class Records {
   private static final long FIRST_MS = 1_760_000_000_000L;
   private static final long MONTH_MS = 30L * 24 * 3_600 * 1_000;
 
-  private static final String TEMPLATE =
-      """
-      {"id":"%1$s-%2$s:%4$d","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$d"],\
-      "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\
-      "Addr":"%3$s:%4$d","since":%10$d,"via":"eureka",\
-      "details":{"instanceId":"%1$s-%2$s:%4$d","hostName":"%3$s","app":"%7$s","ipAddr":"%3$s",\
-      "port":{"$":%4$d,"@enabled":"true"},"securePort":{"$":443,"@enabled":"false"},\
-      "dataCenterInfo":{"@class":"com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",\
-      "name":"MyOwn"},"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},\
-      "homePageUrl":"http://%3$s:%4$d/","statusPageUrl":"http://%3$s:%4$d/actuator/info",\
-      "healthCheckUrl":"http://%3$s:%4$d/actuator/health","vipAddress":"%1$s",\
-      "lastDirtyTimestamp":"%8$d"}}""";
-
   private Records() {}
 
   /** Fills an array with one record after the other. The last one may be cut. */
@@ -57,19 +44,28 @@ final class Records {
         "10." + (40 + random.nextInt(4)) + "." + random.nextInt(256) + "." + random.nextInt(256);
     int port = 8080 + random.nextInt(4);
     String version = "2." + random.nextInt(20) + "." + random.nextInt(4);
-    return String.format(
-        Locale.ROOT,
-        TEMPLATE,
-        service,
-        pod,
-        address,
-        port,
-        version,
-        oneOf(List.of("a", "b", "c"), random),
-        service.toUpperCase(Locale.ROOT),
-        FIRST_MS + random.nextLong(MONTH_MS),
-        random.nextInt(),
-        FIRST_MS + random.nextLong(MONTH_MS));
+    return """
+    {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
+    "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\
+    "Addr":"%3$s:%4$s","since":%10$s,"via":"eureka",\
+    "details":{"instanceId":"%1$s-%2$s:%4$s","hostName":"%3$s","app":"%7$s","ipAddr":"%3$s",\
+    "port":{"$":%4$s,"@enabled":"true"},"securePort":{"$":443,"@enabled":"false"},\
+    "dataCenterInfo":{"@class":"com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",\
+    "name":"MyOwn"},"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},\
+    "homePageUrl":"http://%3$s:%4$s/","statusPageUrl":"http://%3$s:%4$s/actuator/info",\
+    "healthCheckUrl":"http://%3$s:%4$s/actuator/health","vipAddress":"%1$s",\
+    "lastDirtyTimestamp":"%8$s"}}"""
+        .formatted(
+            service,
+            pod,
+            address,
+            port,
+            version,
+            oneOf(List.of("a", "b", "c"), random),
+            service.toUpperCase(Locale.ROOT),
+            FIRST_MS + random.nextLong(MONTH_MS),
+            random.nextInt(),
+            FIRST_MS + random.nextLong(MONTH_MS));
   }
 
   private static String oneOf(List<String> words, SplittableRandom random) {

@@ -3,10 +3,12 @@ package io.mooring.bench.report;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The report as one HTML file that needs nothing else. Text and bars are plain HTML; only the
@@ -17,6 +19,7 @@ public final class HtmlReport {
   private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
 
   private static final List<String> USUAL_TARGETS = List.of("lmdb", "memory", "rocksdb", "etcd");
+  private static final int OTHER_COLOURS = 4;
 
   private final Report report;
   private final StringBuilder out = new StringBuilder(1 << 17);
@@ -47,18 +50,23 @@ public final class HtmlReport {
         <style>%s%s</style>
         </head>
         <body>
-        <main>
+        <main style="--name:%dch">
         <p class="kicker">Mooring benchmark · %s</p>
         """
             .formatted(
                 escape(verdict.headline()),
                 resource(UPLOT + "uPlot.min.css"),
                 resource("report.css"),
+                report.targets().stream().mapToInt(it -> it.name().length() + 1).max().orElse(0),
                 escape(report.finished())));
     verdict(verdict, "h1");
     warnings(report.warnings());
+    @Nullable Recommendation recommendation = report.recommendation();
+    if (recommendation != null) {
+      recommendation(recommendation);
+    }
     for (int i = 0; i < report.sections().size(); i++) {
-      section(i, report.sections().size() == 1);
+      section(i, report.sections().size() == 1 && recommendation == null);
     }
     for (int i = 0; i < report.growth().size(); i++) {
       growth(i);
@@ -75,6 +83,10 @@ public final class HtmlReport {
   }
 
   private Verdict headline() {
+    @Nullable Recommendation recommendation = report.recommendation();
+    if (recommendation != null) {
+      return new Verdict(recommendation.headline(), recommendation.reasons());
+    }
     if (!report.growth().isEmpty()) {
       return new Verdict("What changes with --" + report.growth().get(0).option(), "");
     }
@@ -91,6 +103,18 @@ public final class HtmlReport {
     }
   }
 
+  private void recommendation(Recommendation recommendation) {
+    out.append("<div class=\"grid\">\n<div class=\"card wide\">");
+    element("h3", "", "Verdict");
+    element("p", "soft", recommendation.method());
+    table(recommendation.scores());
+    out.append("</div>\n<div class=\"card wide\">");
+    element("h3", "", "The setting");
+    element("p", "soft", Recommendation.HOW_TO_SWITCH);
+    element("pre", "", recommendation.setting());
+    out.append("</div>\n</div>\n");
+  }
+
   private void section(int index, boolean single) {
     Section section = report.sections().get(index);
     if (!single) {
@@ -105,11 +129,14 @@ public final class HtmlReport {
       boolean alone = i == section.metrics().size() - 1 && i % 2 == 1;
       bars(section.metrics().get(i), i == 0 || alone);
     }
-    if (!section.warmUp().isEmpty()) {
+    if (!section.latencies().isEmpty()) {
+      histogram(section.latencies());
+    }
+    if (!section.curves().warmUp().isEmpty()) {
       curves(index, section);
     }
-    for (int i = 0; i < section.timelines().size(); i++) {
-      Metric timeline = section.timelines().get(i);
+    for (int i = 0; i < section.curves().timelines().size(); i++) {
+      Metric timeline = section.curves().timelines().get(i);
       out.append("<div class=\"card\">");
       element("h3", "", timeline.title() + " over time");
       element("p", "soft", sentence(timeline.explanation()));
@@ -165,15 +192,14 @@ public final class HtmlReport {
     out.append("<div class=\"card").append(wide ? " wide" : "").append("\">");
     element("h3", "", metric.title());
     String direction = metric.moreIsBetter() ? "more is better" : "less is better";
-    element(
-        "p",
-        "soft",
-        metric.explanation().isEmpty()
-            ? sentence(direction)
-            : sentence(metric.explanation()) + " · " + direction);
+    String caption =
+        Stream.of(metric.explanation(), metric.isRanked() ? direction : "")
+            .filter(part -> !part.isEmpty())
+            .collect(Collectors.joining(" · "));
+    element("p", "soft", sentence(caption));
     double most = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
     double scale = most > 0 ? 100 / most : 0;
-    String best = metric.ranking().get(0);
+    String best = metric.isRanked() ? metric.ranking().get(0) : "";
     for (Report.TargetFacts facts : report.targets()) {
       String target = facts.name();
       if (metric.values(target).isEmpty()) {
@@ -205,7 +231,9 @@ public final class HtmlReport {
   }
 
   private static String sentence(String text) {
-    return text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
+    return text.isEmpty()
+        ? text
+        : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
   }
 
   /** Gives the usual targets the same colour on every page. */
@@ -214,15 +242,50 @@ public final class HtmlReport {
     if (usual >= 0) {
       return "c" + usual;
     }
-    List<String> names = report.targets().stream().map(Report.TargetFacts::name).toList();
-    return "c" + (USUAL_TARGETS.size() + Math.max(0, names.indexOf(target)) % 2);
+    List<String> others =
+        report.targets().stream()
+            .map(Report.TargetFacts::name)
+            .filter(name -> !USUAL_TARGETS.contains(name))
+            .toList();
+    return "c" + (USUAL_TARGETS.size() + Math.max(0, others.indexOf(target)) % OTHER_COLOURS);
+  }
+
+  /** Draws the histograms side by side, with the counts, since a tail is too thin for a bar. */
+  private void histogram(Latencies latencies) {
+    Metric samples = latencies.samples();
+    List<String> targets = report.targetsIn(List.of(samples));
+    out.append("<div class=\"card wide\">");
+    element("h3", "", "Histogram of latencies");
+    element("p", "soft", latencies.subject() + ", in all rounds");
+    out.append("<div class=\"scroll\"><table class=\"histogram\"><tr><th></th>");
+    targets.forEach(target -> element("th", "", target));
+    out.append("</tr>\n");
+    for (Metric bucket : latencies.buckets()) {
+      out.append("<tr>");
+      element("td", "", bucket.title());
+      for (String target : targets) {
+        double count = bucket.median(target);
+        out.append(
+            String.format(
+                Locale.ROOT,
+                "<td class=\"%s\" style=\"--share:%.1f%%\">%s</td>",
+                colour(target),
+                100 * count / samples.median(target),
+                count == 0 ? "" : bucket.text(target)));
+      }
+      out.append("</tr>\n");
+    }
+    out.append("<tr>");
+    element("td", "", "Samples");
+    targets.forEach(target -> element("td", "", samples.text(target)));
+    out.append("</tr></table></div></div>\n");
   }
 
   private void curves(int index, Section section) {
     out.append("<div class=\"card wide\">");
     element("h3", "", "From the first second");
     element("p", "soft", "Requests or events a second while a target warms up.");
-    chart(section.warmUp().keySet(), "data-section=\"" + index + "\"");
+    chart(section.curves().warmUp().keySet(), "data-section=\"" + index + "\"");
     out.append("</div>\n");
   }
 
@@ -237,12 +300,7 @@ public final class HtmlReport {
   }
 
   private void table(List<Metric> metrics) {
-    List<String> targets = new ArrayList<>();
-    metrics.forEach(
-        metric ->
-            metric.targets().stream()
-                .filter(name -> !targets.contains(name))
-                .forEach(targets::add));
+    List<String> targets = report.targetsIn(metrics);
     out.append("<div class=\"scroll\"><table><tr><th></th>");
     targets.forEach(target -> element("th", "", target));
     out.append("</tr>\n");

@@ -3,6 +3,7 @@ package io.mooring.bench.report;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The report as JSON, for programs that compare results. */
 public final class JsonReport {
@@ -21,6 +22,7 @@ public final class JsonReport {
     }
     return new JsonObject()
         .put("finished", report.finished())
+        .put("complete", report.complete())
         .put("command", report.command())
         .put(
             "machine",
@@ -34,8 +36,42 @@ public final class JsonReport {
         .put("targets", targets)
         .put("sections", sections(report.sections()))
         .put("growth", new JsonArray(report.growth().stream().map(JsonReport::growth).toList()))
+        .put("verdict", verdict(report.recommendation()))
         .put("warnings", new JsonArray(report.warnings()))
         .encode();
+  }
+
+  private static @Nullable JsonObject verdict(@Nullable Recommendation verdict) {
+    if (verdict == null) {
+      return null;
+    }
+    JsonObject scores = new JsonObject();
+    verdict.scores().forEach(score -> scores.put(score.title(), wholeNumbers(score)));
+    return new JsonObject()
+        .put("target", verdict.choice().name())
+        .put("engine", verdict.choice().engine())
+        .put("reasons", verdict.reasons())
+        .put("scores", scores)
+        .put("setting", verdict.setting());
+  }
+
+  private static JsonObject latencies(Latencies latencies) {
+    JsonObject counts = new JsonObject();
+    List<Metric> buckets = latencies.buckets();
+    for (String target : latencies.samples().targets()) {
+      counts.put(
+          target, new JsonArray(buckets.stream().map(it -> (long) it.median(target)).toList()));
+    }
+    return new JsonObject()
+        .put("samples", wholeNumbers(latencies.samples()))
+        .put("upperBoundsUs", new JsonArray(latencies.boundsUs()))
+        .put("counts", counts);
+  }
+
+  private static JsonObject wholeNumbers(Metric metric) {
+    JsonObject byTarget = new JsonObject();
+    metric.targets().forEach(target -> byTarget.put(target, (long) metric.median(target)));
+    return byTarget;
   }
 
   private static JsonObject growth(Growth growth) {
@@ -51,15 +87,16 @@ public final class JsonReport {
 
   private static JsonObject section(Section section) {
     JsonObject curves = new JsonObject();
-    section.warmUp().forEach((target, curve) -> curves.put(target, new JsonArray(curve)));
+    section.curves().warmUp().forEach((target, curve) -> curves.put(target, new JsonArray(curve)));
     return new JsonObject()
         .put("name", section.name())
         .put("description", section.description())
         .put("metrics", metrics(section.metrics(), "rounds"))
         .put("details", metrics(section.details(), "rounds"))
+        .put("latencies", latencies(section.latencies()))
         .put("warmUp", curves)
-        .put("timelines", metrics(section.timelines(), "steps"))
-        .put("stepMs", section.stepMs())
+        .put("timelines", metrics(section.curves().timelines(), "steps"))
+        .put("stepMs", section.curves().stepMs())
         .put("warnings", new JsonArray(section.warnings()));
   }
 

@@ -2,6 +2,7 @@ package io.mooring.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The report as Markdown, for documentation that is kept with the sources. */
 public final class MarkdownReport {
@@ -21,13 +22,19 @@ public final class MarkdownReport {
   private String page() {
     out.append("# Benchmarks\n\n");
     for (Section section : report.sections()) {
-      Verdict verdict = Verdict.of(section);
+      Verdict ofLoad = Verdict.of(section);
       paragraph("## " + section.name());
-      paragraph("**" + verdict.headline() + "** " + verdict.support());
+      paragraph("**" + ofLoad.headline() + "** " + ofLoad.support());
       paragraph(section.description());
       table(section.metrics(), true);
       if (!section.details().isEmpty()) {
         table(section.details(), false);
+      }
+      if (!section.latencies().isEmpty()) {
+        paragraph(section.latencies().subject() + ", by their latency:");
+        List<Metric> rows = new ArrayList<>(section.latencies().buckets());
+        rows.add(section.latencies().samples());
+        table(rows, false);
       }
       list(section.warnings());
     }
@@ -42,6 +49,15 @@ public final class MarkdownReport {
                 table(steps, false);
               });
       list(growth.warnings());
+    }
+    @Nullable Recommendation verdict = report.recommendation();
+    if (verdict != null) {
+      paragraph("## Verdict");
+      table(verdict.scores(), false);
+      paragraph(verdict.method());
+      paragraph("**" + verdict.headline() + "** " + verdict.reasons());
+      paragraph(Recommendation.HOW_TO_SWITCH);
+      paragraph("```yaml\n" + verdict.setting() + "```");
     }
     paragraph("## How it was measured");
     report.warnings().forEach(this::paragraph);
@@ -78,12 +94,7 @@ public final class MarkdownReport {
   }
 
   private void table(List<Metric> metrics, boolean withSpread) {
-    List<String> targets = new ArrayList<>();
-    for (Report.TargetFacts target : report.targets()) {
-      if (metrics.stream().anyMatch(metric -> !metric.values(target.name()).isEmpty())) {
-        targets.add(target.name());
-      }
-    }
+    List<String> targets = report.targetsIn(metrics);
     out.append("| | ").append(String.join(" | ", targets)).append(" |\n|---|");
     out.append("---|".repeat(targets.size())).append('\n');
     for (Metric metric : metrics) {

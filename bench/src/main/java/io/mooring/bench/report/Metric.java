@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** One measured quantity of all targets, with a value for each round. */
 public final class Metric {
@@ -14,6 +15,8 @@ public final class Metric {
   private final Unit unit;
   private final boolean moreIsBetter;
   private final Map<String, List<Double>> rounds = new LinkedHashMap<>();
+  private @Nullable Aspect aspect;
+  private boolean ranked = true;
 
   /**
    * Creates a metric without values.
@@ -33,10 +36,29 @@ public final class Metric {
     return this;
   }
 
-  /** Returns the same values under another title. */
+  /** Makes it count for the {@link Recommendation}. */
+  public Metric weighedAs(Aspect counted) {
+    aspect = counted;
+    return this;
+  }
+
+  /** Marks a quantity that explains the others, and by itself makes no target better. */
+  public Metric unranked() {
+    ranked = false;
+    return this;
+  }
+
+  /** Returns those of some metrics that have values. */
+  public static List<Metric> measured(List<Metric> metrics) {
+    return metrics.stream().filter(metric -> !metric.rounds.isEmpty()).toList();
+  }
+
+  /** Returns a copy with another title. */
   Metric withTitle(String other) {
     Metric copy = new Metric(other, explanation, unit, moreIsBetter);
-    copy.rounds.putAll(rounds);
+    rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
+    copy.aspect = aspect;
+    copy.ranked = ranked;
     return copy;
   }
 
@@ -54,6 +76,14 @@ public final class Metric {
 
   public boolean moreIsBetter() {
     return moreIsBetter;
+  }
+
+  @Nullable Aspect aspect() {
+    return aspect;
+  }
+
+  boolean isRanked() {
+    return ranked;
   }
 
   /** Returns the names of the targets that have values, in the order of their first. */

@@ -1,5 +1,6 @@
 package io.mooring.bench.report;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -10,9 +11,8 @@ import java.util.Map;
  * @param description what the clients did, in a sentence or two
  * @param metrics the quantities shown as bars; the first one decides which target is best
  * @param details further quantities, for a table
- * @param warmUp completed requests a second by target, in steps of {@link #stepMs}
- * @param timelines quantities whose values are no rounds, but the steps of the first round
- * @param stepMs time between two points of the curves
+ * @param latencies the samples from which its percentiles were taken
+ * @param curves what changes over time
  * @param warnings what makes these results less certain
  */
 public record Section(
@@ -20,20 +20,54 @@ public record Section(
     String description,
     List<Metric> metrics,
     List<Metric> details,
-    Map<String, List<Double>> warmUp,
-    List<Metric> timelines,
-    long stepMs,
+    Latencies latencies,
+    Curves curves,
     List<String> warnings) {
 
-  /** Creates a section without timelines. */
-  public Section(
-      String name,
-      String description,
-      List<Metric> metrics,
-      List<Metric> details,
-      Map<String, List<Double>> warmUp,
-      long stepMs,
-      List<String> warnings) {
-    this(name, description, metrics, details, warmUp, List.of(), stepMs, warnings);
+  /**
+   * Quantities over time.
+   *
+   * @param warmUp completed requests a second by target
+   * @param timelines quantities whose values are no rounds, but the steps of the first round
+   * @param stepMs time between two points
+   */
+  public record Curves(Map<String, List<Double>> warmUp, List<Metric> timelines, long stepMs) {}
+
+  /** Creates a section that has only metrics. */
+  public static Section of(String name, String description, List<Metric> metrics) {
+    Curves none = new Curves(Map.of(), List.of(), 0);
+    return new Section(name, description, metrics, List.of(), new Latencies(""), none, List.of());
+  }
+
+  public Section withDetails(List<Metric> details) {
+    return new Section(name, description, metrics, details, latencies, curves, warnings);
+  }
+
+  public Section withLatencies(Latencies latencies) {
+    return new Section(name, description, metrics, details, latencies, curves, warnings);
+  }
+
+  public Section withCurves(Curves curves) {
+    return new Section(name, description, metrics, details, latencies, curves, warnings);
+  }
+
+  public Section withWarnings(List<String> warnings) {
+    return new Section(name, description, metrics, details, latencies, curves, warnings);
+  }
+
+  /** Returns a copy that further rounds do not change, without the metrics that have no values. */
+  public Section snapshot() {
+    return new Section(
+        name,
+        description,
+        copy(metrics),
+        copy(details),
+        latencies.copy(),
+        new Curves(new LinkedHashMap<>(curves.warmUp), copy(curves.timelines), curves.stepMs),
+        List.copyOf(warnings));
+  }
+
+  private static List<Metric> copy(List<Metric> metrics) {
+    return Metric.measured(metrics).stream().map(it -> it.withTitle(it.title())).toList();
   }
 }

@@ -79,7 +79,8 @@ public record Verdict(String headline, String support) {
     Map<String, List<String>> ahead = new LinkedHashMap<>();
     for (Metric metric : section.metrics().subList(1, section.metrics().size())) {
       List<String> ranking = metric.ranking();
-      if (ranking.size() > 1
+      if (metric.isRanked()
+          && ranking.size() > 1
           && !ranking.get(0).equals(winner)
           && !metric.values(winner).isEmpty()
           && factor(metric, ranking.get(0), winner) >= CLEARLY
@@ -106,10 +107,14 @@ public record Verdict(String headline, String support) {
     return String.format(Locale.ROOT, factor < 10 ? "%.1f ×" : "%.0f ×", factor);
   }
 
-  static String join(List<String> words) {
+  private static String join(List<String> words) {
+    return join(words, "and");
+  }
+
+  static String join(List<String> words, String conjunction) {
     int last = words.size() - 1;
     return last <= 0
         ? String.join("", words)
-        : String.join(", ", words.subList(0, last)) + " and " + words.get(last);
+        : String.join(", ", words.subList(0, last)) + " " + conjunction + " " + words.get(last);
   }
 }

@@ -79,11 +79,11 @@ public final class LocalServers implements Target {
     int[] ports = freePorts(2 * count);
     StringBuilder cluster = new StringBuilder();
     for (int i = 0; i < count; i++) {
-      cluster.append(i == 0 ? "" : ",").append(name).append(i + 1).append('=');
+      cluster.append(i == 0 ? "" : ",").append(memberName(i)).append('=');
       cluster.append(url(ports[2 * i + 1]));
     }
     for (int i = 0; i < count; i++) {
-      members.add(member(name + (i + 1), ports[2 * i], ports[2 * i + 1], cluster.toString()));
+      members.add(member(memberName(i), ports[2 * i], ports[2 * i + 1], cluster.toString()));
       members.get(i).command.addAll(flagsByMember.get(i));
     }
     for (int i = 0; i < count; i++) {
@@ -91,17 +91,17 @@ public final class LocalServers implements Target {
     }
   }
 
+  /** The name of a target may have the settings of its engine, which no member's name can. */
+  private String memberName(int index) {
+    return name.replaceFirst(":.*", "") + (index + 1);
+  }
+
   /**
-   * Starts a single member of the same program with further flags. It is closed with these servers
-   * at the latest.
+   * Starts another cluster of the same program, whose members each have their further flags. It is
+   * closed with these servers at the latest.
    *
    * @param suffix for its name and its directory
    */
-  public LocalServers startVariant(String suffix, List<String> flags) throws IOException {
-    return startCluster(suffix, List.of(flags));
-  }
-
-  /** Like {@link #startVariant}, for a cluster whose members each have their further flags. */
   public synchronized LocalServers startCluster(String suffix, List<List<String>> flagsByMember)
       throws IOException {
     checkOpen();

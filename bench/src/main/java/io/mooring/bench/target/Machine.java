@@ -34,8 +34,13 @@ public record Machine(
     return digits.isEmpty() ? 0 : Long.parseLong(digits);
   }
 
+  /** Whether a directory only looks like one on a disk. */
+  public static boolean isInMemory(Path directory) {
+    return fileSystem(directory).matches("tmpfs|ramfs");
+  }
+
   /** Returns the type of a directory's file system, such as {@code ext4} or {@code tmpfs}. */
-  public static String fileSystem(Path directory) {
+  private static String fileSystem(Path directory) {
     try {
       return Files.getFileStore(directory).type();
     } catch (IOException e) {

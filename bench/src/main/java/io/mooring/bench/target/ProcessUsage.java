@@ -20,6 +20,9 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
 
   private static final long TICKS_PER_SECOND = 100;
 
+  /** The end of the name of a compiler thread, which Linux cuts at 15 characters. */
+  private static final String COMPILER = "CompilerThre";
+
   /** No use of anything; also the answer where there is no {@code /proc}. */
   public static final ProcessUsage NONE = new ProcessUsage(0, 0, 0);
 
@@ -57,12 +60,11 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
   /** Reads the threads of a process, by their ids. */
   static Map<Long, OfThread> threads(long pid) {
     Map<Long, OfThread> all = new HashMap<>();
-    String[] ids = new File("/proc/" + pid + "/task").list();
-    for (String id : ids == null ? new String[0] : ids) {
+    for (String id : threadIds(pid)) {
       Path thread = Path.of("/proc/" + pid + "/task", id);
       try {
         List<String> status = lines(thread.resolve("status"));
-        boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith("CompilerThre"));
+        boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith(COMPILER));
         long compilerMs = compiles ? cpuMs(Files.readString(thread.resolve("stat"))) : 0;
         all.put(
             Long.valueOf(id), new OfThread(compilerMs, number(status, "voluntary_ctxt_switches:")));
@@ -71,6 +73,28 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
       }
     }
     return all;
+  }
+
+  /** Reads the CPU time of the threads of a process that are no compilers, by their ids. */
+  static Map<Long, Long> threadCpuMs(long pid) {
+    Map<Long, Long> all = new HashMap<>();
+    for (String id : threadIds(pid)) {
+      try {
+        Path file = Path.of("/proc/" + pid + "/task", id, "stat");
+        String stat = Files.readString(file, StandardCharsets.ISO_8859_1);
+        if (!stat.contains(COMPILER)) {
+          all.put(Long.valueOf(id), cpuMs(stat));
+        }
+      } catch (IOException ended) {
+        // What has ended uses nothing.
+      }
+    }
+    return all;
+  }
+
+  private static List<String> threadIds(long pid) {
+    String[] ids = new File("/proc/" + pid + "/task").list();
+    return ids == null ? List.of() : List.of(ids);
   }
 
   private static long cpuMs(String stat) {

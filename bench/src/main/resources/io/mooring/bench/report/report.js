@@ -41,9 +41,11 @@ function timeCurves(section, timeline) {
 function growthCurves(growth, title) {
   const metrics = growth.sections.map((section) => section.metrics.find((metric) => metric.title === title));
   const x = growth.steps.map((_, i) => i);
-  const lines = Object.keys(metrics[0].rounds).map((name) => metrics.map((metric) => median(metric.rounds[name])));
+  const first = metrics.find(Boolean);
+  // A target that has failed, or an interrupted step, leaves a gap.
+  const lines = Object.keys(first.rounds).map((name) => metrics.map((metric) => (metric?.rounds[name] ? median(metric.rounds[name]) : null)));
   const xAxis = { splits: () => x, values: () => growth.steps.map((step) => short(step, "COUNT")) };
-  return { x, lines, unit: metrics[0].unit, marked: true, xAxis };
+  return { x, lines, unit: first.unit, marked: true, xAxis };
 }
 
 function draw(box) {

@@ -7,6 +7,9 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Makes every kind of page from fixed results. */
@@ -14,6 +17,7 @@ class ReportTest {
 
   private static final Metric RATE =
       new Metric("Throughput", "", Unit.PER_SECOND, true)
+          .weighedAs(Aspect.SPEED)
           .add("lmdb", 61_180)
           .add("lmdb", 60_000)
           .add("lmdb", 64_000)
@@ -27,19 +31,26 @@ class ReportTest {
           .add("rocksdb", 350 << 20);
 
   private static Section section(Metric... metrics) {
-    return new Section(
-        "put",
-        "Puts <only>",
-        List.of(metrics),
-        List.of(),
-        Map.of("lmdb", List.of(1_000.0, 2_000.0)),
-        500,
-        List.of("the machine was busy"));
+    Histogram samples = new Histogram(3);
+    samples.recordValueWithCount(200, 90);
+    samples.recordValueWithCount(1_500, 10);
+    Latencies latencies = new Latencies("Puts");
+    latencies.add("lmdb", samples);
+    latencies.add("lmdb", samples);
+    return Section.of("put", "Puts <only>", List.of(metrics))
+        .withLatencies(latencies)
+        .withCurves(new Section.Curves(Map.of("lmdb", List.of(1_000.0, 2_000.0)), List.of(), 500))
+        .withWarnings(List.of("the machine was busy"));
   }
 
   private static Report report() {
+    return report(null);
+  }
+
+  private static Report report(@Nullable Recommendation verdict) {
     return new Report(
         "2026-12-18 18:30 UTC",
+        true,
         "./mooring bench put",
         new Machine(2, "Some CPU", 24_000, "Linux 6", "ext4"),
         200_000,
@@ -48,6 +59,7 @@ class ReportTest {
             new Report.TargetFacts("rocksdb", "Mooring 1", "java -jar mooring.jar")),
         List.of(section(RATE, MEMORY)),
         List.of(),
+        verdict,
         List.of());
   }
 
@@ -109,6 +121,41 @@ class ReportTest {
         json.getJsonArray("sections").getJsonObject(0).getJsonArray("metrics").getJsonObject(0);
     assertThat(metric.getJsonObject("rounds").getJsonArray("lmdb"))
         .containsExactly(61_180.0, 60_000.0, 64_000.0);
+  }
+
+  @Test
+  void everyFormHasTheSamplesOfAllRounds() throws IOException {
+    assertThat(JsonReport.of(report()))
+        .contains("\"samples\":{\"lmdb\":200},\"upperBoundsUs\":[200,500,1000,2000]")
+        .contains("\"counts\":{\"lmdb\":[180,0,0,20]}");
+    assertThat(TextReport.of(report())).containsPattern("Latency samples +200");
+    assertThat(MarkdownReport.of(report())).contains("| up to 2 ms | 20 |");
+    assertThat(HtmlReport.of(report())).contains("--share:90.0%\">180<");
+  }
+
+  @Test
+  void everyFormHasTheSetting() throws IOException {
+    List<Recommendation.Candidate> engines =
+        Stream.of("lmdb", "rocksdb")
+            .map(name -> new Recommendation.Candidate(name, name, Map.of(), false))
+            .toList();
+    Report report = report(Recommendation.of(List.of(section(RATE)), engines));
+    assertThat(TextReport.of(report).strip())
+        .contains("restart one")
+        .endsWith("storage-engine: lmdb");
+    assertThat(MarkdownReport.of(report)).contains("```yaml\nstorage-engine: lmdb\n```");
+    assertThat(HtmlReport.of(report))
+        .contains("<h1>Take the engine lmdb.", "<pre>storage-engine: lmdb");
+    assertThat(JsonReport.of(report)).contains("\"verdict\":{\"target\":\"lmdb\"");
+  }
+
+  @Test
+  void aSnapshotKeepsItsRoundsAndHasNoEmptyMetric() {
+    Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 1);
+    Section snapshot = section(new Metric("Later", "", Unit.COUNT, true), rate).snapshot();
+    rate.add("a", 2);
+    assertThat(snapshot.metrics()).hasSize(1);
+    assertThat(snapshot.metrics().get(0).values("a")).containsExactly(1.0);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.mooring.cli.command;
 
 import io.mooring.base.StartException;
 import java.util.List;
+import picocli.CommandLine;
 
 /**
  * A command such as {@code mooring health}. picocli's annotations on the class declare its name,
@@ -29,5 +30,14 @@ public interface Command {
    */
   default List<String> takeServerFlags(List<String> words) {
     return words;
+  }
+
+  /**
+   * Returns what {@code --help} explains: the command, or a part of it that the words name.
+   *
+   * @param model of this command
+   */
+  default CommandLine helpTopic(CommandLine model, List<String> words) {
+    return model;
   }
 }

@@ -92,7 +92,7 @@ public final class Parser {
     List<String> options = operands < 0 ? words : words.subList(0, operands);
     if (options.contains("--help") || options.contains("-h")) {
       return invocation -> {
-        invocation.out().print(help(command));
+        invocation.out().print(help(leaf == null ? command : leaf.helpTopic(command, options)));
         return 0;
       };
     }

@@ -3,6 +3,7 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,15 +25,22 @@ class BenchIT {
   @TempDir Path pages;
 
   private ServerProcess bench(String... words) {
+    return bench(List.of(), "memory", words);
+  }
+
+  /** The members get the options of the JVM, too. */
+  private ServerProcess bench(List<String> jvmOptions, String engines, String... words) {
     // A test run in the background of a shell ignores SIGINT, and so would its processes.
     List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
     command.addAll(ServerProcess.javaCommand());
     // The last of several values counts.
     command.add(command.indexOf("-jar"), "-Djava.io.tmpdir=" + data);
+    command.addAll(command.indexOf("-jar"), jvmOptions);
     command.add("bench");
     command.addAll(List.of(words));
     command.addAll(
-        List.of("--engines=memory", "--data-dir=" + data, "--output=" + pages.resolve("a.html")));
+        List.of(
+            "--engines=" + engines, "--data-dir=" + data, "--output=" + pages.resolve("a.html")));
     return ServerProcess.run(command, Map.of(), 0);
   }
 
@@ -63,6 +71,110 @@ class BenchIT {
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
     assertThat(pages).isEmptyDirectory();
+  }
+
+  @Test
+  void anInterruptedRunKeepsItsRounds() throws IOException {
+    try (ServerProcess bench =
+        bench("get", "--keys=100", "--rounds=50", "--seconds=1s", "--warm-up=1s")) {
+      bench.awaitOutput("round 2 of 50");
+      bench.sigterm();
+      assertThat(bench.awaitEnd()).as(bench.output()).isEqualTo(143);
+      assertThat(bench.output())
+          .contains(
+              "memory: stopped, and its data deleted", "! The run was interrupted", "Report: ")
+          .containsPattern("Throughput +[1-9]")
+          .doesNotContain("failed");
+    }
+    assertThat(pages.resolve("a.json")).content().contains("\"complete\":false", "Throughput");
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void choosesAnEngineForABackupAndTheCallsOfAMember(@TempDir Path own) throws IOException {
+    Path backup = own.resolve("backup.db");
+    try (ServerProcess member = ServerProcess.mooring(own.resolve("member"), Tools.freePort())) {
+      String url = ServerProcess.url(member.clientPort());
+      run("put", "secret-key", "secret-value", "--endpoints=" + url);
+      run("get", "secret-key", "--endpoints=" + url);
+      run("snapshot", "save", backup.toString(), "--endpoints=" + url);
+      try (ServerProcess bench =
+          bench(
+              List.of(),
+              "rocksdb,rocksdb:compression=zstd",
+              "--from=" + backup,
+              "--like=" + url,
+              "--clients=4",
+              "--rounds=1",
+              "--seconds=1",
+              "--warm-up=1",
+              "--markdown=" + pages.resolve("a.md"))) {
+        bench.awaitOutput("round 1 of 1");
+        bench.awaitOutput("Report: ");
+        assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+        assertThat(bench.output())
+            .containsPattern("    mooring bench get=[0-9]+,put=[0-9]+\n")
+            .contains("Metrics cannot tell", "storage-engine: rocksdb")
+            .containsPattern("Engine's files +[1-9].* [1-9]")
+            .containsPattern("Busiest thread +[1-9]")
+            .containsPattern("Latency samples +[1-9]")
+            .doesNotContain("failed", "secret", "says nothing of");
+      }
+    }
+    for (String file : List.of("a.html", "a.json", "a.md")) {
+      assertThat(pages.resolve(file))
+          .content(StandardCharsets.UTF_8)
+          .contains("keys of a backup")
+          .doesNotContain("secret");
+    }
+    assertThat(pages.resolve("a.json"))
+        .content()
+        .contains("--engine-option=rocksdb.compression=zstd");
+  }
+
+  private static void run(String... words) {
+    try (ServerProcess command = ServerProcess.bare(Map.of(), List.of(words))) {
+      assertThat(command.awaitEnd()).as(command.output()).isZero();
+    }
+  }
+
+  @Test
+  void goesOnWithoutAFullEngineAndAnUnreachableServer() {
+    String nobody = ServerProcess.url(Tools.freePort());
+    try (ServerProcess bench =
+        bench(
+            List.of("-Xmx128m"),
+            "memory,lmdb",
+            "get",
+            "--endpoints=" + nobody,
+            "--like=" + nobody,
+            "--keys=6000",
+            "--value-size=10KiB",
+            "--clients=4",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=1")) {
+      bench.awaitOutput("lmdb starts");
+      bench.awaitOutput("Report: ");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .contains(
+              "! memory failed: the store is too large for this engine", "storage-engine: lmdb")
+          .containsPattern("! server failed: .*Connection refused")
+          .containsPattern("! --like: .*Connection refused")
+          .containsPattern("Throughput +[1-9]");
+    }
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void refusesAStoreThatIsTooLargeForTheDisk() {
+    try (ServerProcess bench = bench("size", "--keys=100000000", "--versions=100000")) {
+      assertThat(bench.awaitEnd()).as(bench.output()).isOne();
+      assertThat(bench.output()).contains("the store is too large for the disk", data + " has ");
+    }
+    assertThat(data).isEmptyDirectory();
   }
 
   @Test

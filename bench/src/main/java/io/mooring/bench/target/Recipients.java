@@ -1,4 +1,4 @@
-package io.mooring.bench;
+package io.mooring.bench.target;
 
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
@@ -7,8 +7,8 @@ import io.mooring.bench.client.Endpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * The members of a cluster to which the clients send.
@@ -16,32 +16,19 @@ import java.util.concurrent.TimeUnit;
  * <p>It matters: a follower passes writes on to the leader, and asks it before each linearizable
  * read. Real clients know all members and spread over them.
  */
-enum Recipients {
-  /** The clients spread evenly over all members. */
-  ALL,
+public enum Recipients {
   /** All clients send to the leader. */
   LEADER,
   /** The clients spread evenly over the members that do not lead. */
-  FOLLOWERS;
+  FOLLOWERS,
+  /** The clients spread evenly over all members. */
+  ALL;
 
   private static final int ELECTION_SECONDS = 10;
-
-  /**
-   * Finds one by its name in the command line.
-   *
-   * @throws IllegalArgumentException names what is allowed
-   */
-  static Recipients named(String name) {
-    for (Recipients one : values()) {
-      if (one.toString().equals(name)) {
-        return one;
-      }
-    }
-    throw new IllegalArgumentException("--to: write leader, followers or all, not " + name);
-  }
+  private static final int POLL_MS = 50;
 
   /** Returns the addresses of the members that are meant now; an election changes them. */
-  List<Endpoint> among(List<Endpoint> members, Connector connector) throws IOException {
+  public List<Endpoint> among(List<Endpoint> members, Connector connector) throws IOException {
     if (this == ALL) {
       return members;
     }
@@ -56,7 +43,7 @@ enum Recipients {
    *
    * @throws IOException when none of these members leads
    */
-  static int leader(List<Endpoint> members, Connector connector) throws IOException {
+  public static int leader(List<Endpoint> members, Connector connector) throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ELECTION_SECONDS);
     do {
       for (int i = 0; i < members.size(); i++) {
@@ -65,12 +52,12 @@ enum Recipients {
           return i;
         }
       }
-      Subject.pause(50);
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
     } while (System.nanoTime() - deadlineNs < 0);
     throw new IOException("none of " + members + " is the leader; name all members");
   }
 
-  static StatusResponse status(Endpoint member, Connector connector) throws IOException {
+  public static StatusResponse status(Endpoint member, Connector connector) throws IOException {
     return connector.call(
         member,
         "/etcdserverpb.Maintenance/Status",
@@ -79,7 +66,7 @@ enum Recipients {
   }
 
   /** Tells the reader of the report who gets the requests; empty for a single member. */
-  String describe(int members) {
+  public String describe(int members) {
     if (members == 1) {
       return "";
     }
@@ -89,10 +76,5 @@ enum Recipients {
       case FOLLOWERS ->
           " The clients spread over the followers in a cluster of %d members.".formatted(members);
     };
-  }
-
-  @Override
-  public String toString() {
-    return name().toLowerCase(Locale.ROOT);
   }
 }

@@ -1,0 +1,162 @@
+package io.mooring.bench;
+
+import io.mooring.bench.client.Http1Connections;
+import io.mooring.bench.load.DialectWrites;
+import io.mooring.bench.load.EndingSessions;
+import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.bench.load.HttpCalls.Reply;
+import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.RegistryServer;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Heartbeats, lists, blocking queries, puts and sessions in Consul's protocol. */
+@Command(
+    name = "consul",
+    header = "heartbeats, lists, blocking queries, puts and sessions in Consul's protocol",
+    description =
+        "Measures one member in Consul's protocol, beside a real server if --peer names that "
+            + "program. The job lists includes the time from a change to all blocking queries, and "
+            + "writes the time from the end of many sessions to free locks. It runs on lmdb, unless"
+            + " --engines names another.")
+final class ConsulBench extends DialectBench {
+
+  private static final OtherRegistry CONSUL = OtherRegistry.CONSUL;
+  private static final int WAKE_WARM_UPS = 2;
+
+  /** The time in which the server takes in the blocking queries. */
+  private static final int SETTLE_MS = 2_000;
+
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      converter = Converters.Clients.class,
+      description = "blocking queries that wait for one service [10000]")
+  private int queries = 10_000;
+
+  private final Metric toQueries =
+      new Metric(
+          "Change to the last blocking query",
+          "from sending a registration until all that wait for its service have their answer",
+          Unit.MICROSECONDS,
+          false);
+  private final Metric puts =
+      new Metric(
+          "KV puts",
+          "of %d bytes to %,d keys, from 64 connections"
+              .formatted(DialectWrites.VALUE_BYTES, DialectWrites.KEYS),
+          Unit.PER_SECOND,
+          true);
+  private final Metric lastLock =
+      new Metric(
+          "Last lock free",
+          "after a session with a lock for each instance has expired, all together",
+          Unit.MICROSECONDS,
+          false);
+
+  ConsulBench(Setup setup) {
+    super(CONSUL, setup);
+  }
+
+  @Override
+  public Set<String> unusedOptions() {
+    return has(Job.LISTS) ? Set.of() : Set.of("--watchers");
+  }
+
+  @Override
+  int extraWriteSeconds() {
+    return EndingSessions.LIFE_SECONDS;
+  }
+
+  @Override
+  public int progressSteps() {
+    return super.progressSteps() + (has(Job.LISTS) ? WAKE_WARM_UPS + turns.rounds() : 0);
+  }
+
+  @Override
+  RegistryServer startPeer(Path program) throws IOException {
+    return RegistryServer.consul(program);
+  }
+
+  @Override
+  void awaitLists(HttpCalls calls, int port) throws IOException {
+    for (int first = 0; first < instances; first += OtherRegistry.PER_SERVICE) {
+      awaitList(calls, port, first, Math.min(OtherRegistry.PER_SERVICE, instances - first));
+    }
+  }
+
+  @Override
+  void measureOwnReads(HttpCalls calls, Server member) throws IOException {
+    if (has(Job.LISTS)) {
+      wake(calls, member);
+    }
+  }
+
+  /** Queries wait for a service that has one instance. The first rounds are a warm-up. */
+  private void wake(HttpCalls calls, Server server) throws IOException {
+    int number = (instances / OtherRegistry.PER_SERVICE + 1) * OtherRegistry.PER_SERVICE;
+    Call list = CONSUL.list(server.port(), number);
+    try (Http1Connections connections = new Http1Connections(server.port())) {
+      calls.run(() -> calls.expect(CONSUL.register(server.port(), number, TTL_SECONDS)));
+      for (int round = -WAKE_WARM_UPS; round < turns.rounds(); round++) {
+        progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name()));
+        String index = calls.run(() -> calls.expect(list)).index();
+        byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
+        for (int i = 0; i < queries; i++) {
+          connections.send(query);
+        }
+        if (connections.receive(SETTLE_MS) > 0) {
+          throw new IOException("a blocking query has ended before the change");
+        }
+        Call change = CONSUL.register(server.port(), number, 2 * TTL_SECONDS + round);
+        long startNs = System.nanoTime();
+        Future<Reply> changed = calls.start(() -> calls.expect(change));
+        while (connections.waiting() > 0) {
+          connections.receive();
+        }
+        if (round >= 0) {
+          toQueries.add(server.name(), (System.nanoTime() - startNs) / 1e3);
+        }
+        HttpCalls.await(changed);
+      }
+    }
+  }
+
+  @Override
+  void warmUpWrites(Server server) throws IOException {
+    try (DialectWrites writes = new DialectWrites(server.port())) {
+      warmUp.run(
+          server.name() + " (writes)", server::compilerMs, trend -> writes.put(untilWarm(trend)));
+    }
+  }
+
+  @Override
+  void measureWrites(HttpCalls calls, Server server) throws IOException {
+    try (DialectWrites writes = new DialectWrites(server.port())) {
+      long beforeMs = server.cpuMs();
+      long startNs = System.nanoTime();
+      long count = writes.put((elapsed, sent) -> elapsed >= seconds);
+      puts.add(server.name(), 1e9 * count / (System.nanoTime() - startNs));
+      writeCpu.add(server.name(), 1e3 * (server.cpuMs() - beforeMs) / count);
+    }
+    long lateNs = new EndingSessions(calls, server.port(), instances).run();
+    lastLock.add(server.name(), lateNs / 1e3);
+  }
+
+  @Override
+  public Section report() {
+    return report(
+        "A list is one service, and %,d blocking queries wait in the end.".formatted(queries),
+        List.of(toQueries, puts, writeCpu, lastLock));
+  }
+}

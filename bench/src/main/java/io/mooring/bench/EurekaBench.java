@@ -1,0 +1,143 @@
+package io.mooring.bench;
+
+import io.mooring.bench.load.DialectWrites;
+import io.mooring.bench.load.HttpCalls;
+import io.mooring.bench.load.OtherRegistry;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.RegistryServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** Heartbeats, lists and registrations in Eureka's protocol. */
+@Command(
+    name = "eureka",
+    header = "heartbeats, lists, memory and registrations in Eureka's protocol",
+    description =
+        "Measures one member in Eureka's protocol, beside a real server if --peer names its "
+            + "jar. That one needs --warm-up 90s. It runs on lmdb, unless --engines names another.")
+final class EurekaBench extends DialectBench {
+
+  private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
+
+  /** A batch of registrations has this multiple of the instances that stay registered. */
+  private static final int BATCH_FACTOR = 10;
+
+  /** About how long a server starts and takes its first registrations. */
+  private static final int NEW_SERVER_SECONDS = 12;
+
+  private final Metric firstRegistrations =
+      new Metric(
+          "First registrations", "on a new server, from 64 connections", Unit.PER_SECOND, true);
+  private final Metric registrations =
+      new Metric("Registrations", "of new instances on a warm server", Unit.PER_SECOND, true);
+
+  EurekaBench(Setup setup) {
+    super(EUREKA, setup);
+  }
+
+  private int batchSize() {
+    return BATCH_FACTOR * instances;
+  }
+
+  @Override
+  int extraWriteSeconds() {
+    return NEW_SERVER_SECONDS;
+  }
+
+  @Override
+  public int progressSteps() {
+    return super.progressSteps() + (has(Job.WRITES) ? turns.rounds() : 0);
+  }
+
+  @Override
+  RegistryServer startPeer(Path program) throws IOException {
+    return RegistryServer.eureka(program);
+  }
+
+  @Override
+  void awaitLists(HttpCalls calls, int port) throws IOException {
+    awaitList(calls, port, 0, instances);
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    super.measure(subjects);
+    if (has(Job.WRITES)) {
+      try (HttpCalls calls = new HttpCalls(1)) {
+        for (int round = 1; round <= turns.rounds(); round++) {
+          progress.step("eureka: new servers, %d of %d".formatted(round, turns.rounds()));
+          measureNewServers(calls, subjects.get(0));
+        }
+      }
+    }
+  }
+
+  /** Each server runs alone, and is measured as soon as it has taken one registration. */
+  private void measureNewServers(HttpCalls calls, Subject subject) throws IOException {
+    int port = RegistryServer.freePort();
+    try (Subject member = startMember(subject, port)) {
+      measureNew(calls, new Server(subject.target.name(), port, member.target.processes()));
+    }
+    try (RegistryServer peer = startPeerIfNamed()) {
+      if (peer != null) {
+        measureNew(calls, serverOf(peer));
+      }
+    }
+  }
+
+  private void measureNew(HttpCalls calls, Server server) throws IOException {
+    awaitReady(calls, server.port());
+    try (DialectWrites writes = new DialectWrites(server.port())) {
+      double elapsed = writes.send(writes.registrations(EUREKA, instances, batchSize()));
+      firstRegistrations.add(server.name(), batchSize() / elapsed);
+    }
+  }
+
+  @Override
+  void warmUpWrites(Server server) throws IOException {
+    try (DialectWrites writes = new DialectWrites(server.port())) {
+      // The two batches take turns, at different rates.
+      List<List<byte[]>> batches =
+          List.of(
+              writes.registrations(EUREKA, instances, batchSize()),
+              writes.deregistrations(EUREKA, instances, batchSize()));
+      warmUp.runForLongestTime(
+          server.name() + " (writes)",
+          server::compilerMs,
+          trend -> writes.repeat(batches, untilWarm(trend)));
+    }
+  }
+
+  /** Each batch is deregistered outside the measured time, so that its instances are new again. */
+  @Override
+  void measureWrites(HttpCalls calls, Server server) throws IOException {
+    try (DialectWrites writes = new DialectWrites(server.port())) {
+      List<byte[]> batch = writes.registrations(EUREKA, instances, batchSize());
+      List<byte[]> removals = writes.deregistrations(EUREKA, instances, batchSize());
+      double elapsed = 0;
+      long usedMs = 0;
+      long count = 0;
+      while (elapsed < seconds) {
+        long beforeMs = server.cpuMs();
+        elapsed += writes.send(batch);
+        usedMs += server.cpuMs() - beforeMs;
+        count += batchSize();
+        writes.send(removals);
+      }
+      registrations.add(server.name(), count / elapsed);
+      writeCpu.add(server.name(), 1e3 * usedMs / count);
+    }
+  }
+
+  @Override
+  public Section report() {
+    return report(
+        "A list is the whole registry. Registrations come in batches of %,d."
+            .formatted(batchSize()),
+        List.of(firstRegistrations, registrations, writeCpu));
+  }
+}

@@ -1,0 +1,290 @@
+package io.mooring.bench;
+
+import io.mooring.bench.Workload.Scope;
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.options.Arguments;
+import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.options.KeyOptions;
+import io.mooring.bench.options.Program;
+import io.mooring.bench.options.RunOptions;
+import io.mooring.bench.target.Recipients;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a command line asks for, checked before anything is started. No option is silently ignored:
+ * one without effect is named, or refused if the report would not show what was asked for.
+ */
+final class Plan {
+
+  /**
+   * One set of servers with its loads. A growth curve has several.
+   *
+   * @param arguments with one value for each option
+   */
+  record Step(Arguments arguments, Setup setup, List<Workload> workloads) {}
+
+  private final Arguments arguments;
+  private final Program program;
+  private final RunOptions run = new RunOptions();
+  private final Credentials credentials;
+  private final List<String> loads;
+  private final List<Step> steps = new ArrayList<>();
+  private final List<EngineChoice> engines;
+  private final Map<String, String> ignored = new LinkedHashMap<>();
+  private final List<String> warnings = new ArrayList<>();
+  private @Nullable ObservedMix observed;
+
+  /**
+   * Makes the plan. Reads the backup and the metrics, if any are named.
+   *
+   * @param named the loads of the command line
+   * @throws IllegalArgumentException names the load or option that is wrong, and what is allowed
+   */
+  Plan(List<String> named, Arguments arguments, Program program, Progress progress) {
+    this.arguments = arguments;
+    this.program = program;
+    arguments.applyTo(run);
+    credentials = run.credentials();
+    loads = new ArrayList<>(named);
+    addObservedMix();
+    if (loads.isEmpty()) {
+      loads.add(MixBench.REGISTRY_CALLS);
+    }
+    Backups backups = new Backups(program);
+    for (Arguments ofStep : arguments.steps()) {
+      steps.add(step(ofStep, Setup.of(run, backups, progress)));
+    }
+    engines = chooseEngines();
+    // Only now, since a mistyped load takes none of the options that were meant for it.
+    findUnusedOptions();
+    findUnusedConnectionOptions();
+    findUnusedEngineOptions();
+  }
+
+  private void addObservedMix() {
+    @Nullable Endpoint server = run.like();
+    if (server == null) {
+      return;
+    }
+    try {
+      observed = ObservedMix.of(program.readMetrics(server, credentials));
+      loads.add(observed.mix());
+    } catch (IOException e) {
+      String cause = "--like: %s: %s".formatted(server, e.getMessage());
+      if (loads.isEmpty()) {
+        throw new IllegalArgumentException(cause, e);
+      }
+      warnings.add(cause + ". Only the other loads are measured.");
+    }
+  }
+
+  private Step step(Arguments ofStep, Setup setup) {
+    ofStep.applyTo(setup.cluster().members());
+    List<Workload> workloads = loads.stream().map(word -> Workloads.named(word, setup)).toList();
+    for (Workload load : workloads) {
+      ofStep.applyTo(load);
+      setup.cluster().members().prefer(load.usualMembers());
+    }
+    for (Workload load : workloads) {
+      checkScope(load, setup);
+      load.check();
+    }
+    if (setup.cluster().recipients() == Recipients.FOLLOWERS && setup.cluster().size() == 1) {
+      throw new IllegalArgumentException(
+          "--to followers needs a cluster: --members 3, or several --endpoints");
+    }
+    return new Step(ofStep, setup, workloads);
+  }
+
+  private void checkScope(Workload load, Setup setup) {
+    boolean hasRunningServer = !run.endpoints().isEmpty();
+    if (load.scope().startsOwnMembers()
+        && (hasRunningServer || run.etcd() != null || setup.cluster().size() > 1)) {
+      throw new IllegalArgumentException(
+          load.name()
+              + " starts its own members of Mooring: leave out --endpoints, --against and"
+              + " --members");
+    }
+    if (hasRunningServer) {
+      List<String> unfit =
+          new ArrayList<>(Stream.of("--members", "--leases").filter(this::isGiven).toList());
+      if (load.scope() == Scope.DISPOSABLE_SERVERS) {
+        unfit.add(load.name());
+      }
+      if (!unfit.isEmpty()) {
+        throw new IllegalArgumentException(
+            unfit.get(0) + " needs servers that the benchmark starts, not --endpoints");
+      }
+    }
+  }
+
+  private List<EngineChoice> chooseEngines() {
+    List<EngineChoice> chosen =
+        run.engines().isEmpty() ? usualEngines() : run.engines().stream().distinct().toList();
+    if (chosen.size() < run.engines().size()) {
+      ignored.put("a repeated entry of --engines", "each is measured once");
+    }
+    for (EngineChoice choice : chosen) {
+      if (!program.engines().contains(choice.engine())) {
+        throw new IllegalArgumentException(
+            "--engines: %s is none of %s"
+                .formatted(choice.engine(), String.join(", ", program.engines())));
+      }
+      // Finds a wrong one now, and not when the servers of other engines have started.
+      var unused = settingsOf(choice);
+    }
+    if (isGiven("--engines")
+        && chosen.size() > 1
+        && allLoads(scope -> scope == Scope.OWN_MEMBERS_OF_ONE_ENGINE)) {
+      throw new IllegalArgumentException("--engines: name only one for " + anyLoad());
+    }
+    return chosen;
+  }
+
+  private List<EngineChoice> usualEngines() {
+    if (!run.endpoints().isEmpty()) {
+      return List.of();
+    }
+    // The catalogue is the same on every engine.
+    boolean oneSuffices =
+        allLoads(Scope::startsOwnMembers)
+            && program.engines().contains(EngineChoice.DEFAULT_ENGINE);
+    return (oneSuffices ? List.of(EngineChoice.DEFAULT_ENGINE) : program.engines())
+        .stream().map(EngineChoice::parse).toList();
+  }
+
+  /** Finds the options that no load declares, or that a backup replaces. */
+  private void findUnusedOptions() {
+    Set<String> used = new HashSet<>();
+    arguments.declaredBy(run).forEach(option -> used.add(option.longestName()));
+    for (Workload load : steps.get(0).workloads()) {
+      Workloads.optionsOf(load, arguments).forEach(option -> used.add(option.longestName()));
+    }
+    if (allLoads(scope -> scope != Scope.ANY_SERVER)) {
+      used.remove("--endpoints");
+    }
+    for (String option : arguments.names()) {
+      if (!used.contains(option)) {
+        ignore(option, "it is not used by " + anyLoad());
+      }
+    }
+    if (steps.get(0).setup().store().keys().isFromBackup()) {
+      KeyOptions.OF_GENERATED_DATA.forEach(option -> ignore(option, "the data is that of --from"));
+    }
+  }
+
+  private void findUnusedConnectionOptions() {
+    if (steps.stream().allMatch(step -> step.setup().cluster().size() == 1)) {
+      ignore("--to", "there is only one member");
+    }
+    if (run.endpoints().isEmpty()) {
+      ignore("--user", "it is for --endpoints");
+    }
+    if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.like()))
+        .noneMatch(Endpoint::tls)) {
+      for (String option : List.of("--cacert", "--cert", "--key")) {
+        ignore(option, "no URL of --endpoints or --like begins with https://");
+      }
+    }
+  }
+
+  private void findUnusedEngineOptions() {
+    if (engines.isEmpty()) {
+      ignore("--engine-option", "no engine is started; see --engines");
+      return;
+    }
+    List<String> entries =
+        run.engineOptions().stream()
+            .flatMap(line -> Stream.of(line.toLowerCase(Locale.ROOT).split(",", -1)))
+            .map(String::strip)
+            .toList();
+    for (String engine : program.engines()) {
+      if (engines.stream().noneMatch(choice -> choice.engine().equals(engine))
+          && entries.stream().anyMatch(entry -> entry.startsWith(engine + "."))) {
+        ignored.put("--engine-option for " + engine, "that engine is not started; see --engines");
+      }
+    }
+  }
+
+  /** Keeps the first reason for which an option has no effect, if it is given. */
+  private void ignore(String option, String reason) {
+    if (!isGiven(option)) {
+      return;
+    }
+    // A curve would show noise as growth, and a server or a backup would have no results.
+    if (option.equals(arguments.growing()) || List.of("--endpoints", "--from").contains(option)) {
+      throw new IllegalArgumentException(option + " has no effect: " + reason);
+    }
+    ignored.putIfAbsent(option, reason);
+  }
+
+  private boolean isGiven(String option) {
+    return arguments.names().contains(option);
+  }
+
+  private boolean allLoads(Predicate<Scope> test) {
+    return steps.get(0).workloads().stream().map(Workload::scope).allMatch(test);
+  }
+
+  private String anyLoad() {
+    return String.join(" or ", loads);
+  }
+
+  RunOptions run() {
+    return run;
+  }
+
+  Credentials credentials() {
+    return credentials;
+  }
+
+  List<Step> steps() {
+    return steps;
+  }
+
+  /** Returns the option whose values the steps have, or null. */
+  @Nullable String growing() {
+    return arguments.growing();
+  }
+
+  /** Returns the engines to start. */
+  List<EngineChoice> engines() {
+    return engines;
+  }
+
+  /** Returns all options that the members of an engine get, by their names. */
+  Map<String, String> settingsOf(EngineChoice choice) {
+    List<String> options = choice.options(run.engineOptions());
+    return options.isEmpty() ? Map.of() : program.engineSettings(choice.engine(), options);
+  }
+
+  int targetCount() {
+    return engines.size() + (run.etcd() == null ? 0 : 1) + (run.endpoints().isEmpty() ? 0 : 1);
+  }
+
+  /** Returns the mix of {@code --like}, which is the last load, or null. */
+  @Nullable ObservedMix observed() {
+    return observed;
+  }
+
+  /** Returns the options that have no effect, and the reason for each. */
+  Map<String, String> ignored() {
+    return ignored;
+  }
+
+  /** Returns what was asked for and cannot be measured. */
+  List<String> warnings() {
+    return warnings;
+  }
+}

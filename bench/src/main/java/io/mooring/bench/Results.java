@@ -1,0 +1,177 @@
+package io.mooring.bench;
+
+import io.mooring.bench.Plan.Step;
+import io.mooring.bench.load.Ceiling;
+import io.mooring.bench.load.Dataset;
+import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.report.Growth;
+import io.mooring.bench.report.Recommendation;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.target.Machine;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Collects what a run finds, and makes a report of it at any time. Belongs to the main thread. */
+final class Results {
+
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm 'UTC'").withZone(ZoneOffset.UTC);
+
+  /** A load on the servers of a step. */
+  private record Measurement(Step step, Workload load) {}
+
+  private final Plan plan;
+  private final String commandLine;
+  private final Machine machine;
+
+  /** Only the first step's is needed: all steps have the same backup, if they have one. */
+  private final Dataset data;
+
+  private final List<Recommendation.Candidate> engines = new ArrayList<>();
+  private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
+  private final Set<String> lostTargets = new HashSet<>();
+  private final List<String> warnings;
+  private final Map<Measurement, Section> finished = new LinkedHashMap<>();
+  private @Nullable Measurement running;
+  private double ceilingPerSecond;
+
+  Results(Plan plan, String commandLine) {
+    this.plan = plan;
+    this.commandLine = commandLine;
+    Path directory = plan.run().dataDirectory();
+    this.machine = Machine.describe(directory);
+    this.data = plan.steps().get(0).setup().store().data();
+    this.warnings = new ArrayList<>(plan.warnings());
+    if (plan.observed() != null) {
+      warnings.add("The last load is the mix of --like. " + ObservedMix.LIMITS);
+    }
+    if (Machine.isInMemory(directory)) {
+      warnings.add(
+          "The data was in memory (%s), where syncing costs nothing. Name a disk with --data-dir."
+              .formatted(directory));
+    }
+    for (EngineChoice choice : plan.engines()) {
+      engines.add(
+          new Recommendation.Candidate(
+              choice.name(),
+              choice.engine(),
+              plan.settingsOf(choice),
+              choice.name().equals(EngineChoice.DEFAULT_ENGINE)));
+    }
+  }
+
+  void ceiling(Ceiling ceiling) {
+    ceilingPerSecond = ceiling.callsPerSecond();
+  }
+
+  void started(Report.TargetFacts target) {
+    targets.putIfAbsent(target.name(), target);
+  }
+
+  /** Notes that a target takes no further part. */
+  void lost(String target, String cause) {
+    lostTargets.add(target);
+    warn("%s failed, and lacks results from then on: %s".formatted(target, cause));
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  /** Notes the load whose {@link Workload#report} grows from now on. */
+  void begin(Step step, Workload load) {
+    running = new Measurement(step, load);
+  }
+
+  /** Takes the results of the load that has begun last. */
+  void finish() {
+    if (running != null) {
+      finished.put(running, running.load.report());
+      running.load.peers().forEach(this::started);
+      running = null;
+    }
+  }
+
+  /** Returns the report of a run that has ended as planned. */
+  Report report() {
+    return report(finished, /* complete= */ true);
+  }
+
+  /** Returns a report of what has been measured so far, which later rounds do not change. */
+  Report partialReport() {
+    Map<Measurement, Section> sections = new LinkedHashMap<>(finished);
+    if (running != null) {
+      running.load.peers().forEach(this::started);
+      Section part = running.load.report().snapshot();
+      if (!part.metrics().isEmpty()) {
+        sections.put(running, part);
+      }
+    }
+    return report(sections, /* complete= */ false);
+  }
+
+  private Report report(Map<Measurement, Section> measured, boolean complete) {
+    Map<Measurement, Section> sections = new LinkedHashMap<>();
+    measured.forEach(
+        (key, section) -> sections.put(key, section.withWarnings(conceal(section.warnings()))));
+    List<String> allWarnings = new ArrayList<>(conceal(warnings));
+    if (!complete) {
+      allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");
+    }
+    @Nullable String growing = plan.growing();
+    List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();
+    return new Report(
+        TIME.format(Instant.now()),
+        complete,
+        commandLine,
+        machine,
+        ceilingPerSecond,
+        List.copyOf(targets.values()),
+        plain,
+        growing == null ? List.of() : growth(growing, sections),
+        recommend(plain),
+        allWarnings);
+  }
+
+  private List<String> conceal(List<String> messages) {
+    return messages.stream().map(data::conceal).toList();
+  }
+
+  /** Sorts the results of all steps by their loads. */
+  private List<Growth> growth(String option, Map<Measurement, Section> sections) {
+    List<Growth> all = new ArrayList<>();
+    for (int i = 0; i < plan.steps().get(0).workloads().size(); i++) {
+      List<Integer> values = new ArrayList<>();
+      List<Section> ofLoad = new ArrayList<>();
+      for (Step step : plan.steps()) {
+        @Nullable Section section = sections.get(new Measurement(step, step.workloads().get(i)));
+        if (section != null) {
+          values.add(step.arguments().number(option));
+          ofLoad.add(section);
+        }
+      }
+      if (!ofLoad.isEmpty()) {
+        all.add(new Growth(option.substring("--".length()), values, ofLoad));
+      }
+    }
+    return all;
+  }
+
+  private @Nullable Recommendation recommend(List<Section> sections) {
+    if (engines.size() < 2) {
+      return null;
+    }
+    return Recommendation.of(
+        sections, engines.stream().filter(it -> !lostTargets.contains(it.name())).toList());
+  }
+}

@@ -1,0 +1,271 @@
+package io.mooring.bench;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.options.Program;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.LocalServers;
+import io.mooring.bench.target.RunningServer;
+import io.mooring.bench.target.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The targets of one step: starts them, loads their keys, and removes them in the end. One that
+ * fails is named in the results with the cause, and the others go on.
+ */
+final class Targets implements AutoCloseable {
+
+  /** The name of the target of {@code --against}. */
+  static final String ETCD = "etcd";
+
+  /** Mooring has no quota; etcd would refuse writes at 2 GiB. */
+  private static final long ETCD_QUOTA_BYTES = 64L << 30;
+
+  /** A member's default of {@code --max-request-bytes}, and what a request has beside its data. */
+  private static final int USUAL_REQUEST_BYTES = 1_572_864;
+
+  private static final int REQUEST_OVERHEAD_BYTES = 64 << 10;
+
+  /** A member raises its alarm before the disk is full; with more free, the disk is no cause. */
+  private static final long DISK_RESERVE_BYTES = 1L << 30;
+
+  @FunctionalInterface
+  private interface Starter {
+    Target start() throws IOException;
+  }
+
+  private final Plan plan;
+  private final Setup setup;
+  private final Program program;
+  private final Connector connector;
+  private final Interruption interruption;
+  private final Results results;
+  private final Path dataDirectory;
+  private final List<Subject> subjects = new ArrayList<>();
+  private int startedCount;
+
+  Targets(
+      Plan plan,
+      Setup setup,
+      Program program,
+      Connector connector,
+      Interruption interruption,
+      Results results) {
+    this.plan = plan;
+    this.setup = setup;
+    this.program = program;
+    this.connector = connector;
+    this.interruption = interruption;
+    this.results = results;
+    this.dataDirectory = plan.run().dataDirectory();
+  }
+
+  /** Returns the targets that have started. */
+  List<Subject> subjects() {
+    return subjects;
+  }
+
+  /**
+   * Starts one target after the other. Each warms up right after its start, so that its first
+   * seconds are seen.
+   *
+   * @throws IOException with the cause for each, if none starts
+   */
+  void start(Workload first) throws IOException {
+    List<String> failures = new ArrayList<>();
+    for (Map.Entry<String, Starter> starter : starters().entrySet()) {
+      try {
+        prepare(starter.getValue().start(), first);
+      } catch (IOException e) {
+        failures.add(lose(starter.getKey(), String.valueOf(e.getMessage()), e).getMessage());
+      }
+    }
+    if (subjects.isEmpty()) {
+      throw new IOException(String.join("\n", failures));
+    }
+  }
+
+  private Map<String, Starter> starters() {
+    Map<String, Starter> starters = new LinkedHashMap<>();
+    for (EngineChoice choice : plan.engines()) {
+      List<String> command = new ArrayList<>(program.command());
+      command.addAll(List.of("--storage-engine", choice.engine()));
+      for (String option : choice.options(plan.run().engineOptions())) {
+        command.add("--engine-option=" + option);
+      }
+      starters.put(choice.name(), () -> startServers(choice.name(), command));
+    }
+    @Nullable Path etcd = plan.run().etcd();
+    if (etcd != null) {
+      List<String> command =
+          List.of(etcd.toString(), "--quota-backend-bytes", Long.toString(ETCD_QUOTA_BYTES));
+      starters.put(ETCD, () -> startServers(ETCD, command));
+    }
+    if (!plan.run().endpoints().isEmpty()) {
+      starters.put("server", this::runningServer);
+    }
+    return starters;
+  }
+
+  private Target startServers(String name, List<String> command) throws IOException {
+    if (freeBytes() < storeBytes()) {
+      throw new IOException(tooLargeForDisk());
+    }
+    long pid = ProcessHandle.current().pid();
+    Path directory = dataDirectory.resolve("mooring-bench-%d-%d".formatted(pid, ++startedCount));
+    // What a killed benchmark with the same process id has left.
+    LocalServers.deleteAll(directory);
+    LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);
+    interruption.add(
+        () -> {
+          servers.close();
+          return name + ": stopped, and its data deleted";
+        });
+    setup.progress().step(name + " starts");
+    try {
+      servers.start(setup.cluster().members().count());
+    } catch (IOException e) {
+      servers.close();
+      throw e;
+    }
+    return servers;
+  }
+
+  /** A backup may come from a cluster that takes larger values than most. */
+  private List<String> withRequestLimit(List<String> command) {
+    List<String> whole = new ArrayList<>(command);
+    int requestBytes = setup.store().data().largestBytes() + REQUEST_OVERHEAD_BYTES;
+    if (requestBytes > USUAL_REQUEST_BYTES) {
+      whole.add("--max-request-bytes=" + requestBytes);
+    }
+    return whole;
+  }
+
+  private Target runningServer() {
+    RunningServer server = new RunningServer("server", plan.run().endpoints());
+    interruption.add(
+        () -> {
+          // The clients must not write after the deletion.
+          connector.close();
+          Endpoint first = server.endpoints().get(0);
+          try (Connector own = new Connector(1, plan.credentials())) {
+            own.logIn(first);
+            Load.clean(own, first, setup.space());
+            return first + ": the keys of the benchmark deleted";
+          } catch (IOException e) {
+            return keysLeft(first, e);
+          }
+        });
+    return server;
+  }
+
+  private void prepare(Target target, Workload first) throws IOException {
+    Subject subject;
+    try {
+      subject = Subject.prepare(target, connector, setup);
+    } catch (IOException e) {
+      target.close();
+      throw e;
+    }
+    try {
+      if (!first.loadsKeys()) {
+        subject.fill();
+      }
+      Subject.awaitRest(subjects);
+      first.warmUp(subject);
+    } catch (IOException e) {
+      String cause = explain(subject, e);
+      close(subject);
+      throw new IOException(cause, e);
+    }
+    subject.onFailure(cause -> lose(target.name(), explain(subject, cause), cause));
+    subjects.add(subject);
+    boolean ours = plan.engines().stream().anyMatch(it -> it.name().equals(target.name()));
+    results.started(
+        new Report.TargetFacts(
+            target.name(),
+            ours ? "Mooring " + program.version() : "version " + subject.version,
+            target.command()));
+  }
+
+  /** Tells of a failure at once, and in full: the report may have to leave out parts of it. */
+  private IOException lose(String target, String reason, IOException cause) {
+    results.lost(target, reason);
+    String message = target + " failed: " + reason;
+    if (plan.targetCount() > 1) {
+      setup.progress().tell("! " + message);
+    }
+    return new IOException(message, cause);
+  }
+
+  /** Says why a target has failed. It must still have its files and its log. */
+  private String explain(Subject subject, IOException failure) {
+    String message = String.valueOf(failure.getMessage());
+    if (!(subject.target instanceof LocalServers servers)) {
+      return message;
+    }
+    String evidence = message + "\n" + servers.failure();
+    boolean refused = evidence.contains(EtcdError.NO_SPACE.text());
+    if (evidence.contains("No space left on device")
+        || (refused && freeBytes() < DISK_RESERVE_BYTES + storeBytes())) {
+      return tooLargeForDisk();
+    }
+    if (refused || evidence.contains("OutOfMemoryError")) {
+      return ("the store is too large for this engine: %s. The engine memory needs a larger"
+              + " heap, as with MOORING_JAVA_OPTS=-Xmx8g; lmdb is limited by its option map-bytes.")
+          .formatted(describeStore());
+    }
+    return message;
+  }
+
+  private String tooLargeForDisk() {
+    return ("the store is too large for the disk: %s, and %s has %s free. Name another disk with"
+            + " --data-dir, or fewer targets with --engines.")
+        .formatted(describeStore(), dataDirectory, Unit.BYTES.format((double) freeBytes()));
+  }
+
+  private String describeStore() {
+    return "each member gets %s of keys and values"
+        .formatted(Unit.BYTES.format((double) setup.store().totalBytes()));
+  }
+
+  private long storeBytes() {
+    return setup.store().totalBytes() * setup.cluster().members().count();
+  }
+
+  private long freeBytes() {
+    try {
+      return Files.getFileStore(dataDirectory).getUsableSpace();
+    } catch (IOException unknown) {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  private static String keysLeft(Endpoint server, IOException cause) {
+    return server + ": keys of the benchmark may be left: " + cause.getMessage();
+  }
+
+  private void close(Subject subject) {
+    subject.close();
+    @Nullable IOException failure = subject.cleanupFailure();
+    if (failure != null) {
+      results.warn(keysLeft(subject.target.endpoints().get(0), failure));
+    }
+  }
+
+  @Override
+  public void close() {
+    subjects.forEach(this::close);
+  }
+}

@@ -1,0 +1,149 @@
+package io.mooring.bench.options;
+
+import io.mooring.bench.client.Endpoint;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.IFactory;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/**
+ * The options of a command line, still as texts. One option may be meant for several loads, each
+ * with its own default, so every object that declares options is filled by itself.
+ */
+public final class Arguments {
+
+  /** Options that may have several values, one of them at a time, for a growth curve. */
+  public static final List<String> GROWING =
+      List.of(
+          "--keys",
+          "--value-size",
+          "--versions",
+          "--leases",
+          "--watchers",
+          "--instances",
+          "--clients",
+          "--members");
+
+  private final Map<String, List<String>> texts;
+  private final Program program;
+  private final IFactory converters;
+  private final Map<String, Object> converted = new HashMap<>();
+
+  /**
+   * Takes the options.
+   *
+   * @param texts what was given for each option, by its name with the dashes
+   */
+  public Arguments(Map<String, List<String>> texts, Program program) {
+    texts.forEach(
+        (name, values) -> {
+          if (values.contains("")) {
+            throw new IllegalArgumentException(name + " needs a value");
+          }
+        });
+    this.texts = texts;
+    this.program = program;
+    this.converters = Converters.factory(program);
+  }
+
+  /** Returns the names of the options that were given. */
+  public Set<String> names() {
+    return texts.keySet();
+  }
+
+  /** Returns the options that an object declares with picocli's annotations. */
+  public List<OptionSpec> declaredBy(Object annotated) {
+    return CommandSpec.forAnnotatedObject(annotated, converters).options();
+  }
+
+  /**
+   * Sets the fields of those options that an object declares.
+   *
+   * @throws IllegalArgumentException names the option that is wrong, and what is allowed
+   */
+  public void applyTo(Object annotated) {
+    CommandLine parser = parser(annotated);
+    List<String> words = new ArrayList<>();
+    for (OptionSpec option : parser.getCommandSpec().options()) {
+      String name = option.longestName();
+      texts.getOrDefault(name, List.of()).forEach(text -> words.add(name + "=" + text));
+    }
+    try {
+      for (OptionSpec option : parser.parseArgs(words.toArray(String[]::new)).matchedOptions()) {
+        converted.put(option.longestName(), option.getValue());
+      }
+    } catch (ParameterException e) {
+      throw new IllegalArgumentException(
+          e.getArgSpec() instanceof OptionSpec option && e.getCause() != null
+              ? option.longestName() + ": " + e.getCause().getMessage()
+              : e.getMessage(),
+          e);
+    }
+  }
+
+  private CommandLine parser(Object annotated) {
+    CommandLine parser =
+        new CommandLine(annotated, converters)
+            .setExpandAtFiles(false)
+            .setAllowOptionsAsOptionParameters(true)
+            .registerConverter(Endpoint.class, Endpoint::parse)
+            .registerConverter(EngineChoice.class, EngineChoice::parse);
+    for (OptionSpec option : parser.getCommandSpec().options()) {
+      registerIfEnum(parser, option.auxiliaryTypes()[0]);
+    }
+    return parser;
+  }
+
+  private static <T> void registerIfEnum(CommandLine parser, Class<T> type) {
+    if (type.isEnum()) {
+      parser.registerConverter(type, text -> Converters.constant(type, text));
+    }
+  }
+
+  /** Returns the option that has several values, or null. */
+  public @Nullable String growing() {
+    List<String> lists = GROWING.stream().filter(name -> values(name).size() > 1).toList();
+    if (lists.size() > 1) {
+      throw new IllegalArgumentException(
+          "only one option may have several values, not " + String.join(" and ", lists));
+    }
+    return lists.isEmpty() ? null : lists.get(0);
+  }
+
+  /** Returns the options for each value of the {@link #growing} one; without it, just these. */
+  public List<Arguments> steps() {
+    @Nullable String name = growing();
+    if (name == null) {
+      return List.of(this);
+    }
+    List<Arguments> steps = new ArrayList<>();
+    for (String value : values(name)) {
+      if (value.matches("0[0-9]+")) {
+        throw new IllegalArgumentException(
+            name + ": commas separate values; write 10000, not 10,000");
+      }
+      Map<String, List<String>> ofStep = new LinkedHashMap<>(texts);
+      ofStep.put(name, List.of(value));
+      steps.add(new Arguments(ofStep, program));
+    }
+    return steps;
+  }
+
+  /** Returns the value of one of the {@link #GROWING} options, once it has been applied. */
+  public int number(String name) {
+    return (Integer) Objects.requireNonNull(converted.get(name), name);
+  }
+
+  private List<String> values(String name) {
+    return List.of(String.join(",", texts.getOrDefault(name, List.of())).split(",", -1));
+  }
+}

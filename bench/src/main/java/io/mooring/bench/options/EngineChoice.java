@@ -1,0 +1,41 @@
+package io.mooring.bench.options;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * An entry of {@code --engines}, such as {@code rocksdb:compression=zstd:background-jobs=4}.
+ *
+ * @param settings options of the engine for this target alone, each {@code NAME=VALUE}
+ */
+public record EngineChoice(String engine, List<String> settings) {
+
+  /** The engine of a member that is not told otherwise. */
+  public static final String DEFAULT_ENGINE = "lmdb";
+
+  /** Reads an entry. Whether the engine and its options exist is not checked here. */
+  public static EngineChoice parse(String text) {
+    String[] parts = text.split(":", 2);
+    // A value may have colons, too.
+    List<String> settings =
+        parts.length == 1 ? List.of() : List.of(parts[1].split(":(?=[\\w-]+=)", -1));
+    if (!settings.stream().allMatch(setting -> setting.matches("[\\w-]+=.+"))) {
+      throw new IllegalArgumentException(
+          "write settings as in rocksdb:compression=zstd:background-jobs=4, not " + text);
+    }
+    return new EngineChoice(parts[0].toLowerCase(Locale.ROOT), settings);
+  }
+
+  /** Returns the name of the target in the report. */
+  public String name() {
+    return settings.isEmpty() ? engine : engine + ":" + String.join(":", settings);
+  }
+
+  /** Returns the values of a member's {@code --engine-option}. Its own come last, and so win. */
+  public List<String> options(List<String> ofAllTargets) {
+    List<String> options = new ArrayList<>(ofAllTargets);
+    settings.forEach(setting -> options.add(engine + "." + setting));
+    return options;
+  }
+}

@@ -1,0 +1,70 @@
+package io.mooring.bench.options;
+
+import io.mooring.bench.load.Dataset;
+import io.mooring.bench.load.GeneratedData;
+import io.mooring.bench.load.GeneratedData.Values;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The keys and values of a load. */
+public final class KeyOptions {
+
+  /** The options that a backup replaces. */
+  public static final List<String> OF_GENERATED_DATA =
+      List.of("--keys", "--values", "--value-size");
+
+  @Option(
+      names = "--from",
+      paramLabel = "BACKUP",
+      converter = Converters.Input.class,
+      description =
+          "takes the keys and values of a backup of Mooring or etcd, in place of the next three."
+              + " The report shows none of them")
+  private @Nullable Path backup;
+
+  @Option(
+      names = "--keys",
+      paramLabel = "N",
+      converter = Converters.Keys.class,
+      description = "keys in the store [10000]")
+  private int count = 10_000;
+
+  @Option(
+      names = "--values",
+      paramLabel = "KIND",
+      description = "random, or records that compress like those of a registry [random]")
+  private Values values = Values.RANDOM;
+
+  @Option(
+      names = "--value-size",
+      paramLabel = "SIZE",
+      converter = Converters.ValueSize.class,
+      description = "of each value, such as 100 or 4KiB [256; of records 850]")
+  private @Nullable Integer valueBytes;
+
+  private final Function<Path, Dataset> backups;
+  private @Nullable Dataset data;
+
+  KeyOptions(Function<Path, Dataset> backups) {
+    this.backups = backups;
+  }
+
+  public boolean isFromBackup() {
+    return backup != null;
+  }
+
+  /** Returns the data. The first call reads or makes it. */
+  public Dataset data() {
+    if (data == null) {
+      data =
+          backup != null
+              ? backups.apply(backup)
+              : new GeneratedData(
+                  count, valueBytes == null ? values.usualBytes() : valueBytes, values);
+    }
+    return data;
+  }
+}

@@ -1,0 +1,33 @@
+package io.mooring.bench.options;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The size of the clusters that the benchmark starts. All loads of a run share them. */
+public final class MemberOptions {
+
+  @Option(
+      names = "--members",
+      paramLabel = "N",
+      converter = Converters.Members.class,
+      description = "clusters of N members [1; with quiet 3]")
+  private @Nullable Integer count;
+
+  private int usualCount = 1;
+
+  /** Raises the default, for a load that is meant for a cluster. */
+  public void prefer(int members) {
+    usualCount = Math.max(usualCount, members);
+  }
+
+  public int count() {
+    return count == null ? usualCount : count;
+  }
+
+  /** Refuses a load that kills a member, unless a majority would be left. */
+  public void requireCluster(String load) {
+    if (count() < 3) {
+      throw new IllegalArgumentException(load + " needs a cluster: --members 3");
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.mooring.bench.options;
+
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What the benchmark borrows from the program around it, on whose modules it does not depend. */
+public interface Program {
+
+  /** Returns the version of Mooring. */
+  String version();
+
+  /** Returns the command that starts a member, without flags. */
+  List<String> command();
+
+  /** Returns the names of the storage engines. */
+  List<String> engines();
+
+  /**
+   * Checks values of {@code --engine-option} as a member does, and throws its exception for a wrong
+   * one.
+   *
+   * @return those that apply to the engine, by their names
+   */
+  Map<String, String> engineSettings(String engine, List<String> options);
+
+  /** Reads a duration as a member does, such as {@code 1m30s}; null if the text is none. */
+  @Nullable Duration duration(String text);
+
+  /**
+   * Returns the keys that exist at the end of a backup, in order, in a collection that may be
+   * emptied.
+   *
+   * @throws IOException says why the file cannot be used
+   */
+  Collection<KeyValue> readBackup(Path file) throws IOException;
+
+  /** Returns the page {@code /metrics} of a running server. */
+  String readMetrics(Endpoint server, Credentials credentials) throws IOException;
+}

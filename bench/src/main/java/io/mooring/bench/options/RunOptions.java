@@ -1,0 +1,164 @@
+package io.mooring.bench.options;
+
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.target.Machine;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of a whole run: its targets, the load generator, and the files that it writes. */
+public final class RunOptions {
+
+  @Option(
+      names = "--engines",
+      paramLabel = "A,B",
+      split = ",",
+      description =
+          "these engines only. One may come again with settings:"
+              + " lmdb,rocksdb,rocksdb:compression=zstd [all]")
+  private List<EngineChoice> engines = new ArrayList<>();
+
+  @Option(
+      names = "--engine-option",
+      paramLabel = "ENGINE.NAME=VALUE",
+      description = "a setting for all targets with that engine; may be repeated")
+  private List<String> engineOptions = new ArrayList<>();
+
+  @Option(
+      names = "--against",
+      paramLabel = "etcd",
+      converter = Converters.Etcd.class,
+      description = "a real etcd beside them, from the PATH; or etcd=/path/of/etcd")
+  private @Nullable Path etcd;
+
+  @Option(
+      names = "--like",
+      paramLabel = "URL",
+      description =
+          "adds the mix that a running Mooring or etcd has served; only reads its metrics")
+  private @Nullable Endpoint like;
+
+  @Option(
+      names = "--endpoints",
+      paramLabel = "URL,...",
+      split = ",",
+      description = "measures running members; the keys they get are deleted at the end")
+  private List<Endpoint> endpoints = new ArrayList<>();
+
+  @Option(names = "--user", paramLabel = "NAME:PASSWORD", description = "for --endpoints")
+  private @Nullable String user;
+
+  @Option(
+      names = "--cacert",
+      paramLabel = "FILE",
+      converter = Converters.Input.class,
+      description = "for --endpoints and --like: the CA of their certificates")
+  private @Nullable Path cacert;
+
+  @Option(
+      names = "--cert",
+      paramLabel = "FILE",
+      converter = Converters.Input.class,
+      description = "for --endpoints and --like: the certificate of the clients")
+  private @Nullable Path cert;
+
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      converter = Converters.Input.class,
+      description = "its key")
+  private @Nullable Path key;
+
+  /** Two cores are best shared with one. */
+  @Option(
+      names = "--threads",
+      paramLabel = "N",
+      converter = Converters.Threads.class,
+      description = "of the load generator [a quarter of the cores]")
+  private int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIRECTORY",
+      converter = Converters.Directory.class,
+      description = "for the servers' data; choose the disk that you mean")
+  private @Nullable Path dataDirectory;
+
+  @Option(
+      names = "--output",
+      paramLabel = "FILE",
+      converter = Converters.Output.class,
+      description = "the page, with its figures as JSON beside it [mooring-bench-TIME.html]")
+  private @Nullable Path output;
+
+  @Option(
+      names = "--markdown",
+      paramLabel = "FILE",
+      converter = Converters.Output.class,
+      description = "the page as Markdown, too")
+  private @Nullable Path markdown;
+
+  /** Returns the engines that were named; empty if none was. */
+  public List<EngineChoice> engines() {
+    return engines;
+  }
+
+  public List<String> engineOptions() {
+    return engineOptions;
+  }
+
+  /** Returns the program of etcd to compare with, or null. */
+  public @Nullable Path etcd() {
+    return etcd;
+  }
+
+  /** Returns the server whose mix of operations is to be imitated, or null. */
+  public @Nullable Endpoint like() {
+    return like;
+  }
+
+  /** Returns the running members that are measured. */
+  public List<Endpoint> endpoints() {
+    return endpoints;
+  }
+
+  /**
+   * Returns how the clients identify themselves to running servers.
+   *
+   * @throws IllegalArgumentException if a part is missing
+   */
+  public Credentials credentials() {
+    if (user != null && !user.contains(":")) {
+      throw new IllegalArgumentException("--user is written NAME:PASSWORD");
+    }
+    if ((cert == null) != (key == null)) {
+      throw new IllegalArgumentException("--cert and --key belong together");
+    }
+    return new Credentials(cacert, cert, key, user);
+  }
+
+  /** Returns the number of event loops of the load generator. */
+  public int threads() {
+    return threads;
+  }
+
+  /** Unless one is named, chooses a place on a disk: in memory every sync would be free. */
+  public Path dataDirectory() {
+    if (dataDirectory != null) {
+      return dataDirectory;
+    }
+    Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+    return Machine.isInMemory(temporary) ? Path.of("").toAbsolutePath() : temporary;
+  }
+
+  public @Nullable Path output() {
+    return output;
+  }
+
+  public @Nullable Path markdown() {
+    return markdown;
+  }
+}

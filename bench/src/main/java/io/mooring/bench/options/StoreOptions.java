@@ -1,0 +1,70 @@
+package io.mooring.bench.options;
+
+import io.mooring.bench.load.Dataset;
+import io.mooring.bench.load.LoadOrder;
+import java.nio.file.Path;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** What the store holds before a load. */
+public final class StoreOptions {
+
+  @Mixin private final KeyOptions keys;
+
+  @Option(
+      names = "--versions",
+      paramLabel = "N",
+      converter = Converters.Versions.class,
+      description = "of each key before the measurement: the depth of the history [1]")
+  private int versions = 1;
+
+  @Option(
+      names = "--order",
+      paramLabel = "ORDER",
+      description = "in which the keys are loaded: scattered or sorted [scattered]")
+  private LoadOrder order = LoadOrder.SCATTERED;
+
+  @Option(
+      names = "--leases",
+      paramLabel = "N",
+      converter = Converters.Leases.class,
+      description = "in the store, of which renew picks any [one for each client]")
+  private @Nullable Integer leases;
+
+  /**
+   * Creates the defaults.
+   *
+   * @param backups reads the file of {@code --from}
+   */
+  public StoreOptions(Function<Path, Dataset> backups) {
+    this.keys = new KeyOptions(backups);
+  }
+
+  public KeyOptions keys() {
+    return keys;
+  }
+
+  public Dataset data() {
+    return keys.data();
+  }
+
+  public int versions() {
+    return versions;
+  }
+
+  public LoadOrder order() {
+    return order;
+  }
+
+  /** Returns the number of leases in a store that has so many clients. */
+  public int leases(int clients) {
+    return leases == null ? clients : leases;
+  }
+
+  /** Returns the size of all keys and values with their history. */
+  public long totalBytes() {
+    return data().totalBytes() * versions;
+  }
+}

@@ -1,0 +1,29 @@
+package io.mooring.bench.report;
+
+import java.util.Locale;
+
+/** What a {@link Recommendation} weighs. */
+public enum Aspect {
+  SPEED(0.4, 0),
+  LATENCY(0.2, 2_000),
+  MEMORY(0.2, 256 << 20),
+  DISK(0.2, 256 << 20);
+
+  /** The exponent in the weighted geometric mean. */
+  final double weight;
+
+  /**
+   * Smaller values count as this one, in the unit of the metric. Nobody chooses an engine for a few
+   * megabytes, and a small store is mostly its buffers.
+   */
+  final double floor;
+
+  Aspect(double weight, double floor) {
+    this.weight = weight;
+    this.floor = floor;
+  }
+
+  String word() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

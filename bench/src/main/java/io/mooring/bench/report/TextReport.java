@@ -1,0 +1,91 @@
+package io.mooring.bench.report;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The report for a terminal: the main figures, and at the end what to do. */
+public final class TextReport {
+
+  private static final int TITLE_WIDTH = 36;
+  private static final int COLUMN_WIDTH = 13;
+
+  private final StringBuilder out = new StringBuilder();
+  private final Report report;
+
+  private TextReport(Report report) {
+    this.report = report;
+  }
+
+  /** Returns the whole text. */
+  public static String of(Report report) {
+    return new TextReport(report).text();
+  }
+
+  private String text() {
+    report.sections().forEach(this::section);
+    for (Growth growth : report.growth()) {
+      line("\n" + growth.title() + "\n");
+      growth.curves().forEach(this::table);
+      warnings(growth.warnings());
+    }
+    warnings(report.warnings());
+    @Nullable Recommendation verdict = report.recommendation();
+    if (verdict != null) {
+      line("");
+      table("Verdict", verdict.scores());
+      line(verdict.method() + "\n");
+      line(verdict.headline() + " " + verdict.reasons());
+      line(Recommendation.HOW_TO_SWITCH + "\n");
+      line(verdict.setting().indent(4));
+    }
+    return out.toString();
+  }
+
+  private void section(Section section) {
+    Verdict verdict = Verdict.of(section);
+    line("\n" + verdict.headline());
+    if (!verdict.support().isEmpty()) {
+      line(verdict.support());
+    }
+    line("");
+    List<Metric> rows = new ArrayList<>(section.metrics());
+    if (!section.latencies().isEmpty()) {
+      rows.add(section.latencies().samples());
+    }
+    table(section.name(), rows);
+    warnings(section.warnings());
+  }
+
+  private void table(String title, List<Metric> metrics) {
+    List<String> targets = report.targetsIn(metrics);
+    out.append(padRight(title.substring(0, Math.min(title.length(), TITLE_WIDTH))));
+    targets.forEach(target -> cell(target, target));
+    line("");
+    for (Metric metric : metrics) {
+      out.append(padRight("  " + metric.title()));
+      for (String target : targets) {
+        cell(target, metric.values(target).isEmpty() ? "" : metric.text(target));
+      }
+      line("");
+    }
+    line("");
+  }
+
+  private static String padRight(String text) {
+    return text + " ".repeat(Math.max(0, TITLE_WIDTH - text.length()));
+  }
+
+  private void cell(String target, String text) {
+    int width = Math.max(COLUMN_WIDTH, target.length() + 2);
+    out.append(" ".repeat(Math.max(1, width - text.length()))).append(text);
+  }
+
+  private void warnings(List<String> warnings) {
+    warnings.forEach(warning -> line("! " + warning));
+  }
+
+  private void line(String text) {
+    out.append(text).append('\n');
+  }
+}

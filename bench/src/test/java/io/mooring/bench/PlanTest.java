@@ -1,0 +1,337 @@
+package io.mooring.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Distribution;
+import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.options.Program;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.target.Recipients;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParseResult;
+
+/** From a command line to what a run is to do. */
+class PlanTest {
+
+  private static final List<String> ENGINES = List.of("lmdb", "memory", "rocksdb");
+
+  /** Has three engines that take any option, a backup of 20 keys, and a server named busy. */
+  private static final class FakeProgram implements Program {
+    @Override
+    public String version() {
+      return "1";
+    }
+
+    @Override
+    public List<String> command() {
+      return List.of();
+    }
+
+    @Override
+    public List<String> engines() {
+      return ENGINES;
+    }
+
+    @Override
+    public Map<String, String> engineSettings(String engine, List<String> options) {
+      return Map.of();
+    }
+
+    @Override
+    public Duration duration(String text) {
+      return Duration.parse("PT" + text);
+    }
+
+    @Override
+    public Collection<KeyValue> readBackup(Path file) {
+      List<KeyValue> entries = new ArrayList<>();
+      for (int i = 10; i < 30; i++) {
+        entries.add(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("key" + i)).build());
+      }
+      return entries;
+    }
+
+    @Override
+    public String readMetrics(Endpoint server, Credentials credentials) throws IOException {
+      if (!server.host().equals("busy")) {
+        throw new IOException("Connection refused");
+      }
+      return "etcd_server_has_leader 1\ngrpc_server_started_total{grpc_method=\"Put\"} 7\n";
+    }
+  }
+
+  private static final Program PROGRAM = new FakeProgram();
+  private static final Usage USAGE = new Usage(PROGRAM);
+  private static final CommandLine COMMAND = command();
+
+  private static CommandLine command() {
+    CommandSpec command = CommandSpec.create();
+    command.addPositional(PositionalParamSpec.builder().type(String[].class).build());
+    USAGE.declare(command);
+    return new CommandLine(command);
+  }
+
+  private static Plan parse(String line) {
+    ParseResult parsed = COMMAND.parseArgs(line.isEmpty() ? new String[0] : line.split(" ", -1));
+    List<String> loads = List.of(parsed.matchedPositionalValue(0, new String[0]));
+    PrintStream nowhere =
+        new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    return new Plan(loads, USAGE.arguments(parsed), PROGRAM, new Progress(nowhere));
+  }
+
+  private static Setup setup(String line) {
+    return parse(line).steps().get(0).setup();
+  }
+
+  private static List<String> engines(String line) {
+    return parse(line).engines().stream().map(EngineChoice::name).toList();
+  }
+
+  private static List<Section> sections(Plan plan) {
+    return plan.steps().get(0).workloads().stream().map(Workload::report).toList();
+  }
+
+  @Test
+  void comparesAllEnginesUnderTheLoadOfARegistryByDefault() {
+    assertThat(engines("")).isEqualTo(ENGINES);
+    assertThat(sections(parse("")))
+        .extracting(Section::name)
+        .containsExactly("Calls of a service registry");
+    assertThat(engines("catalogue eureka")).containsExactly("lmdb");
+  }
+
+  @Test
+  void startsNoEngineWhenARunningServerIsNamed() {
+    Plan plan = parse("put --endpoints https://db:2379,other");
+    assertThat(plan.engines()).isEmpty();
+    assertThat(plan.run().endpoints())
+        .containsExactly(new Endpoint("db", 2379, true), new Endpoint("other", 2379, false));
+    assertThat(engines("--endpoints=a --engines=lmdb")).containsExactly("lmdb");
+  }
+
+  @Test
+  void anEngineMayComeAgainWithOtherSettings() {
+    Plan plan = parse("--engines RocksDB,rocksdb,rocksdb:compression=zstd:path=a:b");
+    assertThat(plan.targetCount()).isEqualTo(2);
+    assertThat(plan.engines().get(1).options(List.of("x=1")))
+        .containsExactly("x=1", "rocksdb.compression=zstd", "rocksdb.path=a:b");
+  }
+
+  @Test
+  void eachLoadHasItsOwnDefaultsAndTakesOptionsFromAnyPlace() {
+    List<Section> usual = sections(parse("watch registry quiet"));
+    assertThat(usual.get(0).description()).startsWith("1,000 watchers");
+    assertThat(usual.get(1).description()).contains(" 200 watchers");
+    assertThat(usual.get(2).description()).contains(" 2,000 watchers", "For 180 s");
+    assertThat(sections(parse("--watchers 70 watch --seconds 2m registry quiet --idle 5s")))
+        .allMatch(section -> section.description().contains("70 watchers"))
+        .anyMatch(section -> section.description().matches(".*idle for 5 s.*For 120 s.*"));
+  }
+
+  @Test
+  void everyLoadCanReportBeforeItHasMeasured() {
+    for (Workload load : Workloads.all(setup(""))) {
+      assertThat(load.report().snapshot().metrics()).as(load.name()).isEmpty();
+      assertThat(load.expectedSeconds()).as(load.name()).isPositive();
+    }
+  }
+
+  @Test
+  void aCurveOfSizesMayHaveUnits() {
+    assertThat(parse("put --value-size 100,4KiB").steps())
+        .extracting(step -> step.arguments().number("--value-size"))
+        .containsExactly(100, 4_096);
+  }
+
+  @Test
+  void choosesTheData() {
+    assertThat(setup("").space().data().describe()).endsWith("random values of 256 bytes");
+    assertThat(setup("--values records").space().data().describe())
+        .endsWith("records of 850 bytes");
+    assertThat(setup("--from pom.xml").space().count()).isEqualTo(20);
+    assertThat(setup("--distribution zipfian").space().distribution())
+        .isEqualTo(Distribution.ZIPFIAN);
+  }
+
+  @Test
+  void theMixOfAServerFollowsTheNamedLoadsWhichGoOnWithoutIt() {
+    assertThat(sections(parse("size --like busy")))
+        .extracting(Section::name)
+        .containsExactly("size", "put=1000");
+    Plan plan = parse("size --like gone");
+    assertThat(sections(plan)).extracting(Section::name).containsExactly("size");
+    assertThat(plan.warnings()).singleElement().asString().contains("Connection refused");
+  }
+
+  @Test
+  void onlyTheQuietLoadHasAClusterByDefault() {
+    assertThat(setup("put quiet").cluster().size()).isEqualTo(3);
+    assertThat(setup("quiet --members 1").cluster().size()).isOne();
+    assertThat(setup("registry").cluster().size()).isOne();
+  }
+
+  @Test
+  void sendsToAllMembersUnlessOthersAreChosen() {
+    assertThat(setup("--members 3").cluster().recipients()).isEqualTo(Recipients.ALL);
+    assertThat(setup("--members 3 --clients 1").cluster().recipients())
+        .isEqualTo(Recipients.LEADER);
+    assertThat(setup("--members 3 --to followers").cluster().recipients())
+        .isEqualTo(Recipients.FOLLOWERS);
+    assertThat(setup("--endpoints a,b,c --to leader").cluster().size()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--keys=                | --keys needs a value",
+        "--keys many            | --keys: many is not a whole number from 10 to 100000000",
+        "--members 9            | --members: 9 is not a whole number from 1 to 7",
+        "--engines lmdb,foo     | --engines: foo is none of lmdb, memory, rocksdb",
+        "--against redis        | --against: write etcd or etcd=/path/of/etcd, not redis",
+        "--against etcd=/none   | --against: no program /none",
+        "--keys 10,many         | --keys: many is not a whole number",
+        "--keys 10,000          | commas separate values; write 10000",
+        "--keys 10,20 --members 1,3 | only one option may have several values",
+        "failover               | failover needs a cluster",
+        "cold --endpoints a     | cold needs servers that the benchmark starts",
+        "quiet --endpoints a    | quiet needs servers that the benchmark starts",
+        "--leases 5 --endpoints a | --leases needs servers that the benchmark starts",
+        "--members 3 --endpoints a | --members needs servers that the benchmark starts",
+        "checks --members 3     | checks starts its own members of Mooring",
+        "--engines rocksdb:zstd | --engines: write settings as in rocksdb:compression=zstd",
+        "--seconds 1.5s         | --seconds: 1.5s is not a time of whole seconds",
+        "--value-size 2MiB      | --value-size: 2MiB must be from 10 to 1MiB",
+        "--values text          | --values: write random or records, not text",
+        "--from /none           | --from: cannot read /none: no such file",
+        "range-21 --from pom.xml | needs at least as many: the backup has 20",
+        "--like gone            | --like: http://gone:2379: Connection refused",
+        "quiet-faults --members 1 | quiet-faults needs a cluster",
+        "quiet --library rust   | --library: write go or java, not rust",
+        "--user root            | --user is written NAME:PASSWORD",
+        "--cert pom.xml            | --cert and --key belong together",
+        "--data-dir /none      | --data-dir: no directory to write to: /none",
+        "--output /none/a.html | --output: cannot write /none/a.html",
+        "--to somebody         | --to: write leader, followers or all, not somebody",
+        "--to followers        | --to followers needs a cluster: --members 3",
+        "--endpoints ftp://x    | not an address like http://127.0.0.1:2379: ftp://x",
+      })
+  void namesWhatIsWrong(String line, String message) {
+    assertThatThrownBy(() -> parse(line)).hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "fly        | unknown operation fly",
+        "put=0      | put=0: a share is a whole number",
+        "put,       | unknown operation",
+        "range-0    | a range has 1 to 1000000 keys",
+        "range-101  | a range of 101 keys needs at least as many: --keys 101",
+      })
+  void namesTheWrongPartOfALoad(String load, String message) {
+    assertThatThrownBy(() -> Mix.parse(load, KeySpace.of(100, 256, 8)))
+        .hasMessageContaining(message);
+  }
+
+  private static Map<String, String> ignored(String line) {
+    return parse(line).ignored();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          put --watchers 5 --idle 1           | --watchers, --idle
+          put watch --watchers 5              | ''
+          registry --members 3 --to leader    | --to
+          quiet --keys 100 --warm-up 1        | --keys, --warm-up
+          size --rounds 2                     | --rounds
+          consul --watchers 5                 | ''
+          consul --watchers 5 --jobs writes   | --watchers
+          put --to leader                     | --to
+          put --to leader --members 1,3       | ''
+          put --user a:b                      | --user
+          put --endpoints a --cacert pom.xml  | --cacert
+          put --endpoints https://a --cacert pom.xml --user a:b | ''
+          put --endpoints a --engine-option a=1 | --engine-option
+          catalogue --engine-option lmdb.a=1,rocksdb.b=2 | --engine-option for rocksdb
+          size --distribution zipfian         | --distribution
+          fill --leases 5 --versions 2        | --leases
+          cold --order sorted                 | --order
+          put --from pom.xml --keys 50        | --keys
+          --like https://busy --cacert pom.xml | ''
+          --engines lmdb,lmdb                 | a repeated entry of --engines
+          put eureka --engines lmdb,memory    | ''
+          """)
+  void namesTheOptionsWithoutEffect(String line, String options) {
+    assertThat(String.join(", ", ignored(line).keySet())).isEqualTo(options);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          put --watchers 10,100        | --watchers has no effect: it is not used by put
+          size --endpoints a           | --endpoints has no effect: it is not used by size
+          quiet --from pom.xml         | --from has no effect: it is not used by quiet
+          --from pom.xml --keys 10,20  | --keys has no effect: the data is that of --from
+          eureka --engines lmdb,memory | --engines: name only one for eureka
+          """)
+  void refusesARunThatWouldNotShowWhatIsAskedFor(String line, String message) {
+    assertThatThrownBy(() -> ignored(line)).hasMessage(message);
+  }
+
+  @Test
+  void everyOptionOfThePublishedReportsHasAnEffect() throws IOException {
+    List<Path> reports;
+    try (Stream<Path> files = Files.list(Path.of("../docs/reports"))) {
+      reports = files.filter(file -> file.toString().endsWith(".json")).toList();
+    }
+    assertThat(reports).isNotEmpty();
+    for (Path report : reports) {
+      String command = new JsonObject(Files.readString(report)).getString("command");
+      String line =
+          command
+              .replaceFirst(".*mooring bench ?", "")
+              .replaceAll(" ?--(against|output)[= ]\\S+", "")
+              .replaceAll("--(peer|from)[= ]\\S+", "--$1=pom.xml"); // any file that exists
+      assertThat(ignored(line)).as(command).isEmpty();
+    }
+  }
+
+  @Test
+  void describesTheSharesOfALoad() {
+    Mix mix = Mix.parse("put=1,get=3", KeySpace.of(100, 256, 8));
+    assertThat(mix.describe()).isEqualTo("25 % put, 75 % get");
+    assertThat(mix.writes()).isTrue();
+  }
+}

@@ -1,0 +1,99 @@
+package io.mooring.cli;
+
+import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.backup.BackupKeys;
+import io.mooring.base.Version;
+import io.mooring.bench.client.Connector.Credentials;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.cli.command.MemberHttp;
+import io.mooring.cli.plugin.Plugins;
+import io.mooring.cli.process.Program;
+import io.mooring.config.GoDuration;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.member.datadir.Engines;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Lends {@code mooring bench} the engines, readers and parsers of this program. */
+final class BenchProgram implements io.mooring.bench.options.Program {
+
+  private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);
+
+  @Override
+  public String version() {
+    return Version.MOORING;
+  }
+
+  @Override
+  public List<String> command() {
+    return Program.javaCommand();
+  }
+
+  @Override
+  public List<String> engines() {
+    return List.copyOf(Program.engineNames());
+  }
+
+  @Override
+  public Map<String, String> engineSettings(String engine, List<String> options) {
+    Engines engines = Plugins.engines();
+    Settings settings =
+        Settings.resolve(Map.of("engine-option", String.join("\n", options)), Map.of());
+    return engines.configure(engine, NodeConfig.read(settings, engines.names())).options();
+  }
+
+  @Override
+  public @Nullable Duration duration(String text) {
+    Long nanos = GoDuration.parse(text);
+    return nanos == null ? null : Duration.ofNanos(nanos);
+  }
+
+  @Override
+  public Collection<KeyValue> readBackup(Path file) throws IOException {
+    try {
+      return BackupKeys.read(file, key -> true);
+    } catch (IOException e) {
+      // etcd's words for a missing hash name an option that only a restore has.
+      throw new IOException(
+          String.valueOf(e.getMessage()).replaceFirst(".*--skip-hash-check=false: ", ""), e);
+    }
+  }
+
+  @Override
+  public String readMetrics(Endpoint server, Credentials credentials) throws IOException {
+    Map<String, String> options = new HashMap<>(Map.of("endpoints", server.toString()));
+    if (server.tls()) {
+      putFile(options, "cacert", credentials.trusted());
+      putFile(options, "cert", credentials.certificate());
+      putFile(options, "key", credentials.key());
+    }
+    try (RemoteCluster cluster = new RemoteCluster(options, METRICS_TIMEOUT)) {
+      HttpURLConnection request =
+          MemberHttp.open(cluster, server + "/metrics", (int) METRICS_TIMEOUT.toMillis());
+      if (request.getResponseCode() != HttpURLConnection.HTTP_OK) {
+        throw new IOException(
+            "/metrics has the status %d; name a client URL, or one of listen-metrics-urls"
+                .formatted(request.getResponseCode()));
+      }
+      return MemberHttp.text(request);
+    } catch (UnknownHostException e) {
+      throw new IOException("no such host", e);
+    }
+  }
+
+  private static void putFile(Map<String, String> options, String name, @Nullable Path file) {
+    if (file != null) {
+      options.put(name, file.toString());
+    }
+  }
+}
