@@ -13,7 +13,9 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -51,6 +53,7 @@ class LauncherTest {
 
   @TempDir Path home;
   private Path jar;
+  private final Map<String, String> environment = new HashMap<>();
 
   @BeforeEach
   void install() throws IOException {
@@ -106,6 +109,20 @@ class LauncherTest {
     assertThat(trainings()).isEmpty();
     assertThat(run("", "bench")).contains(USES_ARCHIVE);
     assertThat(trainings()).hasSize(1);
+  }
+
+  @Test
+  void onlyATrainedJava25WarmsUpAndThatCanBeTurnedOff() throws Exception {
+    String warmsUp = "-Dmooring.warmUp=true";
+    letExit(0);
+    assertThat(run("wait")).doesNotContain(warmsUp);
+    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
+    assertThat(run("off")).doesNotContain(warmsUp);
+    assertThat(run("wait")).contains(warmsUp);
+    environment.put("MOORING_WARM_UP", "off");
+    assertThat(run("wait")).doesNotContain(warmsUp);
+    environment.put("MOORING_WARM_UP", "no");
+    assertThat(output(start("wait"))).contains("MOORING_WARM_UP must be on or off");
   }
 
   @Test
@@ -178,6 +195,7 @@ class LauncherTest {
     command.addAll(List.of(words));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("JAVA_HOME", home.resolve("jdk").toString());
+    builder.environment().putAll(environment);
     builder.environment().put("TEST_HOME", home.toString());
     builder.environment().put("MOORING_TRAINING", training);
     builder.environment().merge("PATH", home + "/jdk/bin:", (path, first) -> first + path);

@@ -6,8 +6,8 @@ import io.mooring.log.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
 
 /**
- * The places at which {@code ControlledMember} comes between a member and its surroundings. Each
- * default hands back the real thing, so other members pay nothing for them.
+ * The places at which a program, such as {@code ControlledMember}, comes between a member and its
+ * surroundings. Each default hands back the real thing, so other members pay nothing for them.
  */
 public interface Hooks {
 
@@ -33,4 +33,7 @@ public interface Hooks {
 
   /** Called on the raft loop, before the network connects to any member. */
   default void networkBuilt(ClusterNetwork network) {}
+
+  /** Called on the starting thread once the member has a leader, before it listens for clients. */
+  default void beforeClients() {}
 }

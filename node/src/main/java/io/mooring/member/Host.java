@@ -26,8 +26,8 @@ record Host(
     Hooks hooks) {
 
   /** Returns the host of a member that has the process to itself. */
-  static Host process(FatalHandler fatal, Runnable removed) {
+  static Host process(FatalHandler fatal, Runnable removed, Hooks hooks) {
     return new Host(
-        Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, () -> false, Hooks.NONE);
+        Resources.PROCESS, "", LogConfig.SEGMENT_BYTES, fatal, removed, () -> false, hooks);
   }
 }

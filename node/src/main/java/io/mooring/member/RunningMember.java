@@ -143,7 +143,17 @@ public final class RunningMember implements AutoCloseable {
    */
   public static RunningMember start(
       NodeConfig config, FatalHandler fatal, Consumer<Runnable> checked, Runnable removed) {
-    return start(config, Host.process(fatal, removed), core -> checked.accept(core::abort));
+    return start(config, fatal, checked, removed, Hooks.NONE);
+  }
+
+  /** Starts a member as the method above does, for a program that takes part in the start. */
+  public static RunningMember start(
+      NodeConfig config,
+      FatalHandler fatal,
+      Consumer<Runnable> checked,
+      Runnable removed,
+      Hooks hooks) {
+    return start(config, Host.process(fatal, removed, hooks), core -> checked.accept(core::abort));
   }
 
   /**
@@ -189,7 +199,7 @@ public final class RunningMember implements AutoCloseable {
     storage.engineEvents().logFormat(storage.engine());
     RunningMember member = new RunningMember(core);
     try {
-      member.serve(tokenKeys);
+      member.serve(tokenKeys, host.hooks());
       return member;
     } catch (EtcdException e) {
       member.undoStart();
@@ -201,7 +211,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  private void serve(@Nullable JwtKeys tokenKeys) {
+  private void serve(@Nullable JwtKeys tokenKeys, Hooks hooks) {
     Auditor.Log auditLog = openAuditLog();
     core.start();
     parts.push(new Part("ending the calls to former members", Newcomers.announce(core)));
@@ -236,6 +246,7 @@ public final class RunningMember implements AutoCloseable {
       awaitReplay(logins);
       startCatalogue(catalogue);
       joinCluster(background, api);
+      hooks.beforeClients();
       listenForClients(api);
     }
     registry = api.registry().verticle();

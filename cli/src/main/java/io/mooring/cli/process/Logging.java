@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Appender;
+import org.apache.logging.log4j.core.Filter;
+import org.apache.logging.log4j.core.LogEvent;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.StringLayout;
 import org.apache.logging.log4j.core.appender.ConsoleAppender;
@@ -36,6 +38,7 @@ import org.apache.logging.log4j.core.config.Configuration;
 import org.apache.logging.log4j.core.config.ConfigurationSource;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.apache.logging.log4j.core.config.LoggerConfig;
+import org.apache.logging.log4j.core.filter.AbstractFilter;
 import org.apache.logging.log4j.core.layout.PatternLayout;
 import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +80,16 @@ public final class Logging {
           // Logs an error when a connection ends after its event loop, which any stop can cause.
           "io.netty.util.concurrent.DefaultPromise.rejectedExecution",
           Level.OFF);
+
+  private static final Filter WITHOUT_WARM_UP =
+      new AbstractFilter() {
+        @Override
+        public Result filter(LogEvent event) {
+          return event.getThreadName().startsWith(RequestWarmUp.THREADS)
+              ? Result.DENY
+              : Result.NEUTRAL;
+        }
+      };
 
   private Logging() {}
 
@@ -163,7 +176,7 @@ public final class Logging {
     for (String output : logs.outputs()) {
       Appender appender = appender(config, "output" + number++, output, logs);
       config.addAppender(appender);
-      config.getRootLogger().addAppender(appender, null, null);
+      config.getRootLogger().addAppender(appender, null, WITHOUT_WARM_UP);
     }
     QUIET.forEach(
         (logger, level) ->

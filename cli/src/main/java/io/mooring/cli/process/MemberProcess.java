@@ -6,6 +6,7 @@ import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.console.ConsoleUrl;
 import io.mooring.member.FatalReason;
+import io.mooring.member.Hooks;
 import io.mooring.member.RunningMember;
 import io.mooring.member.WarmUp;
 import io.mooring.member.datadir.MemberFolder;
@@ -34,6 +35,9 @@ public final class MemberProcess {
 
   /** System property that the launcher sets when a person reads what the program prints. */
   private static final String TERMINAL = "mooring.terminal";
+
+  /** System property that the launcher sets when a {@link RequestWarmUp} pays. */
+  private static final String WARM_UP = "mooring.warmUp";
 
   private final PrintStream terminal;
   private final LoggerContext logContext;
@@ -74,7 +78,8 @@ public final class MemberProcess {
                 announce(config, notes);
                 Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(abort), "shutdown"));
               },
-              this::removed);
+              this::removed,
+              hooks(config));
     } catch (RuntimeException e) {
       if (stopping.get()) {
         log.info("{}", e.getMessage());
@@ -96,6 +101,19 @@ public final class MemberProcess {
     }
     HeapGrowth.limit(
         Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
+  }
+
+  /** Only a new member warms up: the clients of one that restarts are waiting for it. */
+  private static Hooks hooks(NodeConfig config) {
+    if (!Boolean.getBoolean(WARM_UP) || MemberFolder.format(config.dataDir()) != null) {
+      return Hooks.NONE;
+    }
+    return new Hooks() {
+      @Override
+      public void beforeClients() {
+        RequestWarmUp.run(MemberFolder.engine(config));
+      }
+    };
   }
 
   /**

@@ -1,0 +1,91 @@
+package io.mooring.it.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.Tools;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A warm-up leaves no trace in the member, so the JVM's list of classes tells whether it ran. */
+@Tag("long")
+class WarmUpIT {
+
+  private static final String LOAD_GENERATOR = "io.mooring.bench.load.Recorder ";
+
+  @TempDir Path directory;
+
+  private final int clientPort = Tools.freePort();
+  private final int peerPort = Tools.freePort();
+
+  @Test
+  void aNewMemberWarmsUpWithoutATraceAndARestartedOneServesAtOnce() throws Exception {
+    Path temporary = Files.createDirectory(directory.resolve("tmp"));
+    try (ServerProcess member = start(temporary, "first")) {
+      assertThat(loadedClasses("first")).contains(LOAD_GENERATOR);
+      assertThat(member.output())
+          .doesNotContain("temporary", "warm-up")
+          .containsOnlyOnce("ready to serve");
+      assertThat(metrics().lines())
+          .contains("etcd_debugging_mvcc_current_revision 1.0")
+          .filteredOn(line -> line.startsWith("grpc_server_started_total"))
+          .allMatch(line -> line.endsWith(" 0.0"));
+      assertThat(temporary).isDirectoryNotContaining(Files::isDirectory);
+      member.sigterm();
+      assertThat(member.awaitEnd()).isZero();
+    }
+    try (ServerProcess member = start(temporary, "second")) {
+      assertThat(member.isAlive()).isTrue();
+      assertThat(loadedClasses("second")).contains("io.mooring.").doesNotContain(LOAD_GENERATOR);
+    }
+  }
+
+  @Test
+  void aMemberServesWhenItsWarmUpFails() throws Exception {
+    try (ServerProcess member = start(Files.createFile(directory.resolve("file")), "first")) {
+      assertThat(loadedClasses("first")).contains("RequestWarmUp ").doesNotContain(LOAD_GENERATOR);
+      assertThat(member.output()).doesNotContain("warm-up");
+      assertThat(metrics()).contains("etcd_server_has_leader 1");
+    }
+  }
+
+  private ServerProcess start(Path temporary, String run) {
+    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    command.addAll(
+        command.indexOf("-jar"),
+        List.of(
+            "-Dmooring.warmUp=true",
+            "-Djava.io.tmpdir=" + temporary,
+            "-Xlog:class+load:file=" + directory.resolve(run)));
+    command.addAll(
+        List.of(
+            "--storage-engine=memory",
+            "--data-dir=" + directory.resolve("data"),
+            "--listen-client-urls=" + ServerProcess.url(clientPort),
+            "--advertise-client-urls=" + ServerProcess.url(clientPort),
+            "--listen-peer-urls=" + ServerProcess.url(peerPort)));
+    return ServerProcess.run(command, Map.of(), clientPort).whenReady("ready to serve");
+  }
+
+  private String loadedClasses(String run) throws IOException {
+    return Files.readString(directory.resolve(run));
+  }
+
+  private String metrics() throws IOException, InterruptedException {
+    URI page = URI.create(ServerProcess.url(clientPort) + "/metrics");
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
+        .body();
+  }
+}
