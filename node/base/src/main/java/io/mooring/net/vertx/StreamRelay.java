@@ -14,6 +14,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2Error;
@@ -25,8 +26,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +53,10 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
   private static final int RESPONSE_WINDOW_BYTES = 4 << 10;
 
   private final Map<Integer, ServerStream> streams = new HashMap<>();
+
+  /** The streams of HEAD requests. Over HTTP/2, Vert.x sends whatever body a handler writes. */
+  private final Set<Integer> withoutBody = new HashSet<>();
+
   private final List<ChannelPromise> writes = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init") // set by handlerAdded, like the next two
@@ -89,6 +96,9 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     int id = stream.id();
     boolean hasBody = !stream.requestEnded();
     streams.put(id, stream);
+    if (HttpMethod.HEAD.asciiName().contentEquals(headers.method())) {
+      withoutBody.add(id);
+    }
     toBackend.headers(id, block, !hasBody);
     stream.widenWindow(DEFAULT_WINDOW_SIZE);
     stream.listen(
@@ -109,6 +119,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
           @Override
           public void onClose() {
             streams.remove(id);
+            withoutBody.remove(id);
           }
         });
   }
@@ -204,8 +215,9 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
       }
       ServerStream stream = streams.get(id);
       if (stream != null) {
+        byte[] body = withoutBody.contains(id) ? new byte[0] : ByteBufUtil.getBytes(data);
         stream.writeData(
-            List.of(ByteBuffer.wrap(ByteBufUtil.getBytes(data))),
+            List.of(ByteBuffer.wrap(body)),
             last,
             written -> {
               if (written && bytes > 0 && !last) {

@@ -106,6 +106,17 @@ class StreamRelayTest {
   }
 
   @Test
+  void theAnswerToHeadHasNoBody() throws Exception {
+    Future<Buffer> body =
+        client
+            .request(HttpMethod.HEAD, "/")
+            .compose(request -> request.send().compose(HttpClientResponse::body));
+
+    assertThat(await(body).getBytes()).isEmpty();
+    assertThat(await(post("/", "text/plain", new byte[0]))).asString().isEqualTo("HTTP_2");
+  }
+
+  @Test
   void anOfferToUpgradeIsIgnored() throws Exception {
     client = client(true);
     assertThat(await(post("/", "text/plain", new byte[0]))).asString().isEqualTo("HTTP_1_1");
