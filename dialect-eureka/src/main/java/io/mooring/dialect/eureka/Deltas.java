@@ -66,7 +66,8 @@ final class Deltas {
    * Identifies the changes of an application: the window only gains newer ones and loses older.
    *
    * @param newestNumber that of the newest change in the history
-   * @param permissions null if the caller sees all of them, like any other such caller
+   * @param permissions null if the caller sees all of them and all instances, like any other such
+   *     caller
    */
   private record ApplicationVersion(
       long newestNumber, int changeCount, @Nullable Permissions permissions) {}
@@ -133,16 +134,19 @@ final class Deltas {
     Reading reading = request.reading();
     String service = changes.newestFirst.get(0).service().name();
     List<Service> services = names.named(reading.view(), namespace, service);
-    boolean sameForAllCallers = changes.allVisible && !changes.mayHaveSwitchedWeights;
+    boolean sameForAllCallers =
+        changes.allVisible && reading.versionOf(services).permissions() == null;
     ApplicationVersion version =
         new ApplicationVersion(
-            changes.newestNumber, changes.count, sameForAllCallers ? null : reading.permissions());
+            changes.newestNumber,
+            changes.all.size(),
+            sameForAllCallers ? null : reading.permissions());
     return applications.get(
         new ApplicationKey(request.format(), app),
         version,
         () -> {
           List<Entry> entries = changes.latestStates();
-          if (changes.mayHaveSwitchedWeights) {
+          if (Weights.wereSwitchedBy(changes.all, services)) {
             addUnchanged(entries, reading.instances(services));
           }
           Weights weights = Weights.of(services);
@@ -174,16 +178,16 @@ final class Deltas {
     /** Those that the caller sees. */
     final List<Change> newestFirst = new ArrayList<>();
 
+    /** Also those that the caller does not see, in the same order. */
+    final List<Change> all = new ArrayList<>();
+
     long newestNumber;
-    int count;
     boolean allVisible = true;
-    boolean mayHaveSwitchedWeights;
 
     void addOlder(long number, Change change, @Nullable Change visible) {
       newestNumber = Math.max(newestNumber, number);
-      count++;
+      all.add(change);
       allVisible &= change.equals(visible);
-      mayHaveSwitchedWeights |= Weights.mayBeSwitchedBy(change);
       if (visible != null) {
         newestFirst.add(visible);
       }

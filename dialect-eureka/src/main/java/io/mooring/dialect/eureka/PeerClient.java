@@ -98,8 +98,7 @@ final class PeerClient implements Peer.Server {
     return request(HttpMethod.GET, path)
         .compose(
             request ->
-                request
-                    .send()
+                fetch(request)
                     .expecting(HttpResponseExpectation.SC_OK)
                     .compose(response -> PeerList.read(response, refusals))
                     .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -113,11 +112,15 @@ final class PeerClient implements Peer.Server {
     return request(HttpMethod.GET, path.replace(" ", "%20"))
         .compose(
             request ->
-                request
-                    .send()
+                fetch(request)
                     .compose(PeerClient::documentOf)
                     .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onFailure(cause -> request.reset()));
+  }
+
+  /** A failed fetch is reset, which Vert.x logs as an error unless the response has a handler. */
+  private static Future<HttpClientResponse> fetch(HttpClientRequest request) {
+    return request.send().map(response -> response.exceptionHandler(reset -> {}));
   }
 
   private static Future<Optional<JsonObject>> documentOf(HttpClientResponse response) {

@@ -1,58 +1,83 @@
 package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Change;
-import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
 import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the documents of an application state their weights.
  *
  * <p>Eureka has no weights, but Spring's weighted balancer reads {@code metadata.weight}, and takes
- * 1 where that is absent. If an operator lowered one instance from the default of 100 to 10, it
- * would get ten times the traffic of the others. So while an operator has weighted one instance,
- * all instances of its application state their weights (G1).
+ * 1 where that is absent. The catalogue takes 100. So whenever the metadata would give that
+ * balancer other ratios than the catalogue has, all instances state their weights (G1).
  */
 enum Weights {
   /** The metadata are returned as they were registered. */
   AS_REGISTERED,
   STATED;
 
+  private static final String METADATA_KEY = "weight";
+
   static Weights of(List<Service> services) {
-    for (Service service : services) {
-      if (service.hasDefaultWeights()) {
-        continue;
-      }
-      for (Instance instance : service.allInstances()) {
-        if (isWeightedByOperator(instance)) {
-          return STATED;
-        }
+    return new Scales(services).weights();
+  }
+
+  /**
+   * Returns whether some changes have altered the documents of all instances of an application.
+   *
+   * @param services as they are after the changes
+   */
+  static boolean wereSwitchedBy(List<Change> newestFirst, List<Service> services) {
+    Scales scales = new Scales(services);
+    Weights now = scales.weights();
+    for (Change change : newestFirst) {
+      scales.add(change.after(), -1);
+      scales.add(change.before(), 1);
+      if (scales.weights() != now) {
+        return true;
       }
     }
-    return AS_REGISTERED;
+    return false;
   }
 
-  /** Returns whether a change may have altered the documents of all instances of an application. */
-  static boolean mayBeSwitchedBy(Change change) {
-    Instance before = change.before();
-    Instance after = change.after();
-    // The end of a control key shows only when the registered weight is stored again.
-    boolean reweighted = before != null && after != null && before.weight() != after.weight();
-    return reweighted || isWeightedByOperator(before) != isWeightedByOperator(after);
-  }
+  /** Counts instances by the factor between their weight and that which their metadata suggest. */
+  private static final class Scales {
+    private final Map<Double, Integer> counts = new HashMap<>();
 
-  private static boolean isWeightedByOperator(@Nullable Instance instance) {
-    Control control = instance == null ? null : instance.control();
-    return control != null && control.weight() > 0 && control.weight() != Instance.DEFAULT_WEIGHT;
+    Scales(List<Service> services) {
+      services.forEach(service -> service.allInstances().forEach(instance -> add(instance, 1)));
+    }
+
+    void add(@Nullable Instance instance, int count) {
+      if (instance != null) {
+        double scale = (double) instance.weight() / weightInMetadata(instance);
+        counts.merge(scale, count, (old, added) -> old + added == 0 ? null : old + added);
+      }
+    }
+
+    Weights weights() {
+      return counts.size() > 1 ? STATED : AS_REGISTERED;
+    }
+
+    /** Spring's balancer also takes 1 for what is no positive number. */
+    private static int weightInMetadata(Instance instance) {
+      try {
+        return Math.max(1, Integer.parseInt(instance.metadata().getOrDefault(METADATA_KEY, "1")));
+      } catch (NumberFormatException malformed) {
+        return 1;
+      }
+    }
   }
 
   /** Completes the document of an instance, and returns it. */
   JsonObject applyTo(JsonObject document, Instance instance) {
     if (this == STATED) {
-      document.getJsonObject("metadata").put("weight", Integer.toString(instance.weight()));
+      document.getJsonObject("metadata").put(METADATA_KEY, Integer.toString(instance.weight()));
     }
     return document;
   }

@@ -38,11 +38,6 @@ public record Service(
     return TreeValues.of(instances::cursor);
   }
 
-  /** Returns whether no instance has another weight than {@link Instance#DEFAULT_WEIGHT}. */
-  public boolean hasDefaultWeights() {
-    return !tally.hasOtherWeights();
-  }
-
   /**
    * Returns the instances that take traffic, in the order of their keys. Nothing is copied: {@code
    * get} costs O(log n), so a reader can pick a few of very many.

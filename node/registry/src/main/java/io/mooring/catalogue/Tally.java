@@ -11,7 +11,6 @@ public final class Tally {
 
   private final int[] byStatus;
   private final int[] byLayout;
-  private int otherWeights;
 
   Tally() {
     this(new int[Status.values().length], new int[LAYOUTS.size()]);
@@ -23,28 +22,18 @@ public final class Tally {
   }
 
   Tally copy() {
-    Tally copy = new Tally(byStatus.clone(), byLayout.clone());
-    copy.otherWeights = otherWeights;
-    return copy;
+    return new Tally(byStatus.clone(), byLayout.clone());
   }
 
   @SuppressWarnings("EnumOrdinal") // never stored
   void add(Instance instance, int count) {
     byStatus[instance.status().ordinal()] += count;
     byLayout[instance.layout().ordinal()] += count;
-    if (instance.weight() != Instance.DEFAULT_WEIGHT) {
-      otherWeights += count;
-    }
   }
 
   void addAll(Tally other) {
     Arrays.setAll(byStatus, i -> byStatus[i] + other.byStatus[i]);
     Arrays.setAll(byLayout, i -> byLayout[i] + other.byLayout[i]);
-    otherWeights += other.otherWeights;
-  }
-
-  boolean hasOtherWeights() {
-    return otherWeights > 0;
   }
 
   /** Returns the number of all instances. */

@@ -113,6 +113,7 @@ class EurekaCopyIT {
 
       first.statusCode = 200;
       assertThat(firstList(member)).containsExactly("a UP");
+      assertThat(cluster.logs()).contains("does not give its list").doesNotContain("Stream reset");
 
       // The server restarts, and wants the list of a member that has restarted, too.
       first.statusCode = 403;

@@ -197,6 +197,29 @@ class EurekaIT {
 
   @Test
   @Covers("G1")
+  void aDeltaHasAllInstancesOnlyIfAnArrivalOrADepartureChangesWhetherWeightsAreStated() {
+    try (MooringCluster fresh = MooringCluster.builder().eureka().start()) {
+      EurekaClient client = EurekaClient.of(fresh.member(0));
+      JsonObject lease = JsonObject.of("durationInSecs", 9_000);
+      JsonObject weight = JsonObject.of("weight", "100");
+      client.register(instance("pay", "plain").put("leaseInfo", lease));
+      fresh.advance(Duration.ofMinutes(4));
+
+      client.register(instance("pay", "a").put("leaseInfo", lease).put("metadata", weight));
+      assertThat(client.each("apps/delta", "metadata"))
+          .containsExactly("a " + weight, "plain " + weight);
+
+      fresh.advance(Duration.ofMinutes(4));
+      client.register(instance("pay", "b").put("leaseInfo", lease));
+      assertThat(client.each("apps/delta", "metadata")).containsExactly("b " + weight);
+
+      assertThat(client.code("DELETE apps/PAY/a")).isEqualTo(200);
+      assertThat(client.each("apps/delta", "metadata")).contains("b {}", "plain {}");
+    }
+  }
+
+  @Test
+  @Covers("G1")
   void aCallForUpEndsADrainOfAnyDoorOrIsRefused() {
     ClusterMember member = cluster.followers().get(0);
     JsonClient store = new JsonClient(member.clientUrl().getPort());
