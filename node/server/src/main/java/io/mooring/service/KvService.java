@@ -84,15 +84,23 @@ public final class KvService {
   /** Serves KV.Txn. A transaction that only reads is answered like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Claim ofMove = InstanceMoves.claimOf(request);
-    return ownTxn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request);
+    return txn(ofMove == Claim.NONE ? call : call.onReserve(ofMove), request, limits.maxTxnOps());
   }
 
-  /** Runs a transaction of the member's own, whose context has its claim on the reserve. */
+  /**
+   * Runs a transaction of the member's own, whose context has its claim on the reserve. {@code
+   * max-txn-ops} does not hold for it: the request that causes it has a limit of its own, and may
+   * need several steps for each key.
+   */
   Future<ReplyBuffer> ownTxn(CallContext context, TxnRequest request) {
+    return txn(context, request, Integer.MAX_VALUE);
+  }
+
+  private Future<ReplyBuffer> txn(CallContext context, TxnRequest request, int maxOps) {
     WireError refusal =
         admission.checkSpace(context.loop(), TxnShape.quotaBytes(request), context.reserveClaim());
     if (refusal == null) {
-      refusal = Validation.txn(request, limits.maxTxnOps());
+      refusal = Validation.txn(request, maxOps);
     }
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());

@@ -410,11 +410,19 @@ class ConsulIT {
     assertThat(txn("{'Node':{'Verb':'get'}}").statusCode()).isEqualTo(400);
 
     String[] most =
-        IntStream.range(0, 64)
+        IntStream.range(0, 128)
             .mapToObj(i -> op("set", "many/" + i, ",'Flags':1"))
             .toArray(String[]::new);
     assertThat(txn(most).statusCode()).isEqualTo(200);
-    assertThat(consul.list("kv/many/?recurse")).hasSize(64);
+    assertThat(consul.list("kv/many/?recurse")).hasSize(128);
+
+    String[] locks =
+        IntStream.range(0, 128)
+            .mapToObj(i -> op("lock", "many/" + i, session))
+            .toArray(String[]::new);
+    assertThat(txn(locks).statusCode()).isEqualTo(200);
+    assertThat(txn(String.join(",", most), holds).statusCode()).isEqualTo(413);
+    assertThat(consul.put("txn", "null")).isEqualTo(consul.put("txn", "[]"));
   }
 
   @Test

@@ -10,7 +10,7 @@ public final class ConsulLimits {
   public static final int TXN_BYTES = 1 << 20;
 
   /** Operations in a transaction. */
-  public static final int TXN_OPERATIONS = 64;
+  public static final int TXN_OPERATIONS = 128;
 
   /** A body with a service or a check. */
   public static final int DEFINITION_BYTES = 128 << 10;

@@ -39,9 +39,6 @@ final class KvTransaction {
       Comparator.comparing(
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
 
-  /** The store limits the sum of the steps of all levels of a transaction. */
-  private static final int DELETES_PER_STEP = 16;
-
   /** An operation whose condition does not hold, by its position from 0. */
   record Failure(int position, String reason) {}
 
@@ -350,7 +347,6 @@ final class KvTransaction {
           lock.isAvailable(found, copy.meta), "failed to lock " + key + ", lock is already held");
     }
 
-    /** Each key and each tree is a nested step, since the store limits the steps of one level. */
     private Transaction toTransaction() {
       Transaction transaction = new Transaction();
       lockReads.values().forEach(lock -> lock.ifUnchanged(transaction, found));
@@ -400,11 +396,7 @@ final class KvTransaction {
         ranges.add(new Keys(from, Keys.prefix(base + prefix).end()));
       }
       Transaction step = new Transaction();
-      for (int first = 0; first < ranges.size(); first += DELETES_PER_STEP) {
-        Transaction some = new Transaction();
-        ranges.stream().skip(first).limit(DELETES_PER_STEP).forEach(some::delete);
-        step.nested(some);
-      }
+      ranges.forEach(step::delete);
       mark(step, OwnKeys.parentOf(prefix));
       return step;
     }

@@ -21,6 +21,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** {@code PUT txn}, for keys of the KV. Vault and OpenTofu write all their data with it. */
@@ -73,7 +74,9 @@ public final class TxnRoute {
   }
 
   private static List<TxnOperation> parse(Call call, String root) {
-    if (!(call.exchange().jsonValue() instanceof JsonArray body)) {
+    // Go's client encodes a list without operations as null.
+    Object sent = Objects.requireNonNullElseGet(call.exchange().jsonValue(), JsonArray::new);
+    if (!(sent instanceof JsonArray body)) {
       throw Exchange.invalid("the body must be a JSON array");
     }
     if (body.size() > ConsulLimits.TXN_OPERATIONS) {
