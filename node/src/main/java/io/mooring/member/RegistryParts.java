@@ -4,7 +4,6 @@ import io.mooring.auth.Logins;
 import io.mooring.base.Dangers;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
@@ -47,7 +46,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** What the APIs of the registry share between all loops of a member, and their metrics. */
@@ -65,7 +63,7 @@ final class RegistryParts {
   private final HttpMemory budget;
   private final Duties duties;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
-  private final Map<String, Consumer<Draft>> undrainers = Dialect.undrainers();
+  private final Map<String, ControlKeys.Undrainer> undrainers = Dialect.undrainers();
   private final DialectMeter requests = new DialectMeter();
 
   RegistryParts(

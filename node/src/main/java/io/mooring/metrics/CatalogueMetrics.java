@@ -137,6 +137,11 @@ public final class CatalogueMetrics {
         new String[] {"dialect", "code"},
         series -> requests.forEach((labels, count) -> series.show(count, labels)));
     metrics.counters(
+        "mooring_dialect_query_rereads_total",
+        "Reads that blocking queries have made while they waited. Equal queries share one.",
+        new String[] {"dialect"},
+        series -> requests.forEachReread((dialect, count) -> series.show(count, dialect)));
+    metrics.counters(
         "mooring_dialect_peer_refusals_total",
         "Instances and changes of Eureka servers that were refused. The log names them.",
         new String[] {"dialect"},

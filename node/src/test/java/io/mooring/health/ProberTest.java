@@ -93,6 +93,8 @@ class ProberTest {
     HttpServerResponse response = request.response();
     switch (request.path()) {
       case "/hang" -> {}
+      case "/named" ->
+          response.setStatusCode(request.authority().host().equals("0.0.0.0") ? 200 : 400).end();
       case "/large-headers" -> response.putHeader("Set-Cookie", "c".repeat(40_000)).end();
       case "/unescaped" ->
           response.setStatusCode(302).putHeader("Location", "/200?a=b|c d&e=[100%]#x y").end();
@@ -192,6 +194,21 @@ class ProberTest {
     assertThat(probe("http://HERE/to?url=/201", 30_000, options)).isEqualTo("passing");
     assertThat(probe("http://HERE/to?url=http://OTHER/202", 30_000, options)).isEqualTo("passing");
     assertThat(SEEN).contains("POST /201 t", "GET /202 null");
+  }
+
+  /** The policy refuses the address 0.0.0.0, so these pass only at that of the host. */
+  @Test
+  void aProbeOnBehalfOfAHostKeepsItsNameAndItsAddressThroughRedirects() {
+    String own = "http://0.0.0.0:" + port;
+    String other = "http://0.0.0.0:" + otherPort;
+    for (String path :
+        List.of("/named", "/to?url=" + own + "/named", "/to?url=" + other + "/named")) {
+      Probe probe =
+          new Probe(own + path, 1_000, 30_000, 1, 1, Probe.Options.DEFAULT).onBehalfOf("127.0.0.1");
+      assertThat(probe(probe.url(), 30_000, probe.options())).as(path).isEqualTo("passing");
+    }
+    assertThat(probe("http://HERE/to?url=" + own + "/200", 30_000, Probe.Options.DEFAULT))
+        .isEqualTo("critical it redirects to an address that may not be probed");
   }
 
   @Test

@@ -137,6 +137,7 @@ class MetricsManualTest {
     DialectMeter requests = new DialectMeter();
     requests.count("any", 200);
     requests.countPeerRefusal("any");
+    requests.countReread("any");
     Registrar metrics = new Registrar();
     CatalogueMetrics.registerDialects(metrics, requests);
     ByteArrayOutputStream page = new ByteArrayOutputStream();

@@ -12,6 +12,7 @@ import io.mooring.dialect.consul.agent.AgentWrites;
 import io.mooring.dialect.consul.agent.CallerNodes;
 import io.mooring.dialect.consul.agent.ClusterRoutes;
 import io.mooring.dialect.consul.agent.ConsulDetails;
+import io.mooring.dialect.consul.agent.NodeEffects;
 import io.mooring.dialect.consul.agent.NodeWrites;
 import io.mooring.dialect.consul.agent.RecentNotes;
 import io.mooring.dialect.consul.catalog.CatalogRoutes;
@@ -28,6 +29,7 @@ import io.mooring.dialect.consul.kv.KvWriter;
 import io.mooring.dialect.consul.kv.TxnRoute;
 import io.mooring.dialect.consul.session.OrphanCollector;
 import io.mooring.dialect.consul.session.SessionChecks;
+import io.mooring.dialect.consul.session.SessionFeeds;
 import io.mooring.dialect.consul.session.SessionRoutes;
 import io.mooring.dialect.consul.session.SessionSweeper;
 import io.mooring.dialect.consul.session.Sessions;
@@ -65,6 +67,11 @@ public final class ConsulDialect implements Dialect {
   }
 
   @Override
+  public String drainOfNode(Draft own) {
+    return NodeEffects.maintenanceOf(own);
+  }
+
+  @Override
   public Optional<Dependents.Format> format() {
     return Optional.of(new SessionChecks.Format());
   }
@@ -97,11 +104,12 @@ public final class ConsulDialect implements Dialect {
     NodeWrites nodes = new NodeWrites(registry, loop, agents);
     AgentWrites writes = new AgentWrites(registry, agents, nodes, notes);
     writes.addTo(api);
-    new CatalogWrites(registry, loop, agents, writes, nodes).addTo(api);
+    new CatalogWrites(registry, loop, agents, shared.caches(), writes, nodes).addTo(api);
     new KvRoutes(registry, indexed, kv).addTo(api);
     new TxnRoute(registry.store(), indexed).addTo(api);
     SessionChecks sessionChecks = new SessionChecks(registry, loop, agents, sessions);
-    new SessionRoutes(registry.store(), indexed, sessions, sessionChecks).addTo(api);
+    SessionFeeds sessionFeeds = new SessionFeeds(registry.store(), loop);
+    new SessionRoutes(registry.store(), indexed, sessionFeeds, sessions, sessionChecks).addTo(api);
 
     if (loop.isFirst()) {
       loop.whileLeading(DUTY_PERIOD_NS, new NodeFollower(loop, nodes));

@@ -1,5 +1,6 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.api.error.Code;
 import io.mooring.catalogue.Control;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
@@ -353,11 +354,9 @@ final class Instances {
   }
 
   private static Future<Outcome> outcomeOf(Undrain result) {
-    return switch (result) {
-      case DONE -> Future.succeededFuture(Outcome.DONE);
-      case PARTLY_DONE, NOT_POSSIBLE ->
-          Future.failedFuture(Refusals.DRAINED_BY_PROGRAM.exception());
-    };
+    return result.obstacle().isEmpty()
+        ? Future.succeededFuture(Outcome.DONE)
+        : Future.failedFuture(Exchange.error(Code.FAILED_PRECONDITION, result.obstacle()));
   }
 
   /** Adds or replaces entries of the metadata, until the instance's next registration. */

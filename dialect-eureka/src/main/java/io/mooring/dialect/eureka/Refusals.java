@@ -15,11 +15,6 @@ import io.mooring.registry.web.HttpReply;
  */
 final class Refusals {
 
-  static final WireError DRAINED_BY_PROGRAM =
-      new TransportError(
-          Code.FAILED_PRECONDITION,
-          "the instance's program has drained it, and only it can end that");
-
   private Refusals() {}
 
   static HttpReply replyFor(WireError error) {
@@ -29,7 +24,7 @@ final class Refusals {
     if (error.code() == Code.PERMISSION_DENIED) {
       return HttpReply.empty(403);
     }
-    if (Ownership.KEPT_BY_PROGRAM.equals(error) || DRAINED_BY_PROGRAM.equals(error)) {
+    if (isConflict(error)) {
       return HttpReply.text(409, error.text() + "\n");
     }
     if (isMalformed(error)) {
@@ -46,10 +41,13 @@ final class Refusals {
   static boolean isAboutInstance(WireError error) {
     boolean catalogueIsFull =
         error instanceof TransportError && error.code() == Code.RESOURCE_EXHAUSTED;
-    return isMalformed(error)
-        || catalogueIsFull
-        || Ownership.KEPT_BY_PROGRAM.equals(error)
-        || DRAINED_BY_PROGRAM.equals(error);
+    return isMalformed(error) || catalogueIsFull || isConflict(error);
+  }
+
+  /** Returns whether another program keeps the instance, or keeps it drained. */
+  private static boolean isConflict(WireError error) {
+    return Ownership.KEPT_BY_PROGRAM.equals(error)
+        || (error instanceof TransportError && error.code() == Code.FAILED_PRECONDITION);
   }
 
   /** Some of etcd's errors are invalid arguments, too, but are not the fault of the request. */

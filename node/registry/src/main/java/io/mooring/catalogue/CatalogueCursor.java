@@ -110,6 +110,16 @@ public final class CatalogueCursor {
     return true;
   }
 
+  /** Returns the number of its next change in the history; negative without a place. */
+  long position() {
+    return next;
+  }
+
+  /** Skips the changes before a {@link #position}, unless it is past them. */
+  void advanceTo(long position) {
+    next = Math.max(next, position);
+  }
+
   /** Gives up its place, so that the next delivery is a reset. */
   public void rewind() {
     next = NO_PLACE;

@@ -182,10 +182,10 @@ public final class Draft {
   public Draft put(HealthCheck check) {
     Map<String, HealthCheck> all = new LinkedHashMap<>();
     checks().forEach(other -> all.put(other.id(), other));
-    all.put(check.id(), check);
     Probe.require(
-        all.size() <= Limits.INSTANCE_CHECKS,
+        check.fitsBeside(all.keySet()),
         "an instance has at most " + Limits.INSTANCE_CHECKS + " checks");
+    all.put(check.id(), check);
     return setChecks(all.values());
   }
 

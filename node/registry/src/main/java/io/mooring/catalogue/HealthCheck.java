@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -126,11 +127,19 @@ public record HealthCheck(
     Map<String, HealthCheck> checks = new LinkedHashMap<>();
     for (InstanceRecord.Check stored : record.checks()) {
       HealthCheck check = parse(stored);
-      if (check != null && checks.size() < Limits.INSTANCE_CHECKS) {
+      if (check != null && check.fitsBeside(checks.keySet())) {
         checks.putIfAbsent(check.id, check);
       }
     }
     return List.copyOf(checks.values());
+  }
+
+  /** Returns whether its owner may have it beside some checks. Maintenance does not count. */
+  boolean fitsBeside(Set<String> ids) {
+    int counted = ids.size() - (ids.contains(Nodes.MAINTENANCE_CHECK) ? 1 : 0);
+    return counted < Limits.INSTANCE_CHECKS
+        || ids.contains(id)
+        || id.equals(Nodes.MAINTENANCE_CHECK);
   }
 
   private static @Nullable HealthCheck parse(InstanceRecord.Check stored) {

@@ -25,6 +25,9 @@ import java.util.List;
  */
 public record Nodes(PersistentTree<Service> services, History history, long revision) {
 
+  /** The id of the critical check that a node has while it is in maintenance, as in Consul. */
+  public static final String MAINTENANCE_CHECK = "_node_maintenance";
+
   static final Nodes NONE = new Nodes(PersistentTree.empty(), History.EMPTY, 0);
 
   static final Source UP = new Source(Layout.MOORING, NamespaceKeys.RESERVED + "nodes/up/");

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How a member tests an instance.
@@ -31,6 +32,11 @@ public record Probe(
   private static final Set<String> FRAMING =
       Set.of("content-length", "transfer-encoding", "connection", "upgrade", "expect");
   private static final int MAX_IN_A_ROW = 100;
+  private static final String HOST_HEADER = "Host";
+
+  /** The names by which a host means itself. */
+  private static final Set<String> OWN_HOST =
+      Set.of("localhost", "127.0.0.1", "::1", "0.0.0.0", "::");
 
   /**
    * The request of an HTTP probe, and TLS.
@@ -98,6 +104,67 @@ public record Probe(
     return new Probe(other, intervalMs, timeoutMs, passes, failures, otherOptions);
   }
 
+  /**
+   * Returns the probe that a member makes in place of a host. If the URL means that host itself, as
+   * {@code localhost} does, the member connects to the host's address. The server still gets the
+   * name of the URL, and its certificate must have that.
+   */
+  public Probe onBehalfOf(String address) {
+    Endpoint named = target();
+    if (!isOwnHost(named) || named.host().equals(address)) {
+      return this;
+    }
+    Map<String, String> headers = new TreeMap<>(options.headers);
+    if (named.scheme().startsWith("http") && hostHeader() == null) {
+      headers.put(HOST_HEADER, url.substring(authorityStart(), authorityEnd()));
+    }
+    // An IPv6 address is no valid server name.
+    boolean keepsName =
+        named.scheme().endsWith("s") && options.serverName.isEmpty() && !named.host().contains(":");
+    String serverName = keepsName ? named.host() : options.serverName;
+    return at(
+        urlAt(address),
+        new Options(
+            options.method, headers, options.body, options.redirects, options.verify, serverName));
+  }
+
+  /** Returns whether it is made {@link #onBehalfOf} the host to which it connects. */
+  public boolean isOnBehalfOfTarget() {
+    String header = hostHeader();
+    Endpoint named = header == null ? null : Endpoint.parse(header);
+    return named != null && isOwnHost(named);
+  }
+
+  private static boolean isOwnHost(Endpoint endpoint) {
+    return OWN_HOST.contains(endpoint.host().toLowerCase(Locale.ROOT));
+  }
+
+  private @Nullable String hostHeader() {
+    return options.headers.entrySet().stream()
+        .filter(header -> header.getKey().equalsIgnoreCase(HOST_HEADER))
+        .map(Map.Entry::getValue)
+        .findAny()
+        .orElse(null);
+  }
+
+  /** Returns its URL with another host. */
+  public String urlAt(String host) {
+    String authority = new Endpoint("", host, target().port()).address();
+    return url.substring(0, authorityStart()) + authority + url.substring(authorityEnd());
+  }
+
+  private int authorityStart() {
+    return url.indexOf("://") + "://".length();
+  }
+
+  private int authorityEnd() {
+    int end = authorityStart();
+    while (end < url.length() && "/?#".indexOf(url.charAt(end)) < 0) {
+      end++;
+    }
+    return end;
+  }
+
   /** Returns where it connects. */
   public Endpoint target() {
     return Check.present(Endpoint.parse(url), "a checked URL");
@@ -105,13 +172,8 @@ public record Probe(
 
   /** Returns the path and the query of the URL, with a leading slash. */
   public String path() {
-    String rest = url.substring(url.indexOf("://") + 3);
-    int start = 0;
-    while (start < rest.length() && "/?#".indexOf(rest.charAt(start)) < 0) {
-      start++;
-    }
-    int fragment = rest.indexOf('#');
-    String path = rest.substring(start, fragment < 0 ? rest.length() : fragment);
+    int fragment = url.indexOf('#');
+    String path = url.substring(authorityEnd(), fragment < 0 ? url.length() : fragment);
     return path.startsWith("/") ? path : "/" + path;
   }
 

@@ -2,8 +2,8 @@ package io.mooring.dialect;
 
 import io.mooring.base.StartException;
 import io.mooring.catalogue.Dependents;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.config.DialectSettings;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
@@ -12,19 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
-import java.util.function.Consumer;
 
 /** The protocol of another registry, found by {@link ServiceLoader}. */
-public interface Dialect {
+public interface Dialect extends ControlKeys.Undrainer {
 
   /** Returns the same word as its {@link Flags}. */
   String name();
-
-  /**
-   * Ends this protocol's own kind of drain in one of its instances, for a request through any door.
-   * A drain that the instance's program reports stays. Any thread.
-   */
-  default void undrain(Draft own) {}
 
   /** Returns how it stores sessions and nodes; empty if it has neither. */
   default Optional<Dependents.Format> format() {
@@ -88,11 +81,11 @@ public interface Dialect {
         .toList();
   }
 
-  /** Returns {@link #undrain} of each protocol by its name, also of those that do not listen. */
-  static Map<String, Consumer<Draft>> undrainers() {
-    Map<String, Consumer<Draft>> all = new HashMap<>();
+  /** Returns each protocol by its name, also those that do not listen. */
+  static Map<String, ControlKeys.Undrainer> undrainers() {
+    Map<String, ControlKeys.Undrainer> all = new HashMap<>();
     for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {
-      all.put(dialect.name(), dialect::undrain);
+      all.put(dialect.name(), dialect);
     }
     return Map.copyOf(all);
   }

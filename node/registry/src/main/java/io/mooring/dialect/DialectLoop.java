@@ -3,17 +3,18 @@ package io.mooring.dialect;
 import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.Subscriptions;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.read.ReaderPool;
 import io.mooring.registry.leader.Duties;
 import io.mooring.registry.leader.LeaderTask;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClient;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
@@ -80,6 +81,11 @@ public final class DialectLoop {
     return shared.readers.submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 
+  /** Returns a result of another thread on this loop. */
+  public <T> Future<T> onLoop(CompletionStage<T> result) {
+    return Future.fromCompletionStage(result, loop.context());
+  }
+
   /** Runs a task when the member begins to stop, to answer the requests that wait. */
   public void onStop(Runnable task) {
     onStop.add(task);
@@ -88,10 +94,6 @@ public final class DialectLoop {
   void stop() {
     onStop.forEach(Runnable::run);
     onStop.clear();
-  }
-
-  Context context() {
-    return loop.context();
   }
 
   // The catalogue and leadership.
@@ -104,6 +106,16 @@ public final class DialectLoop {
   /** Lets a cursor wake this loop; see {@link CatalogueCursor#onChange}. */
   public void onChange(CatalogueCursor cursor, long gatherNs, Runnable task) {
     cursor.onChange(loop, gatherNs, task);
+  }
+
+  /** Creates subscriptions that wake this loop. No permission is checked for them. */
+  public Subscriptions subscriptions(long gatherNs, Subscriptions.Subjects subjects) {
+    return new Subscriptions(shared.catalogue, loop, gatherNs, subjects);
+  }
+
+  /** Counts a further read of a query that waits. */
+  public void countReread() {
+    shared.meter.countReread(shared.name);
   }
 
   /**

@@ -78,7 +78,7 @@ public final class Encodings<V> {
     }
     return value.isDone() && !value.isCompletedExceptionally()
         ? Future.succeededFuture(value.join())
-        : Future.fromCompletionStage(value, loop.context());
+        : loop.onLoop(value);
   }
 
   @SuppressWarnings("unchecked") // only this object puts entries under keys that name it

@@ -9,7 +9,6 @@ import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Control;
-import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
@@ -18,6 +17,7 @@ import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.Tally;
 import io.mooring.catalogue.control.CatalogueService;
+import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +50,7 @@ public final class RegistryAccess {
       Outages outages,
       Catalogue catalogue,
       ProbePolicy policy,
-      Map<String, Consumer<Draft>> undrainers,
+      Map<String, ControlKeys.Undrainer> undrainers,
       ReaderPool readers,
       IntSupplier maxConnections) {
 
@@ -65,6 +64,11 @@ public final class RegistryAccess {
 
     private Reading(CatalogueView view, CatalogueService.Reader reader) {
       this(view, reader, Selection.of(reader::mayRead));
+    }
+
+    /** Returns the same caller's reading of a later view. */
+    public Reading at(CatalogueView later) {
+      return new Reading(later, reader, selection);
     }
 
     /** Returns the instances of services that the caller may see. */
@@ -104,6 +108,14 @@ public final class RegistryAccess {
     private boolean mayReadControls(Service service) {
       String prefix = new InstanceName(service.fullName(), "").controlKey();
       return reader.mayRead(Keys.prefix(prefix).range());
+    }
+
+    /** Returns whether the caller may read all nodes that a namespace has. */
+    public boolean mayReadNodes(Namespace namespace) {
+      InstanceName any = new InstanceName(ServiceName.nodesOf(namespace), "");
+      return view.service(any.service()) == null
+          || (reader.mayRead(Keys.prefix(any.servingKey()).range())
+              && reader.mayRead(Keys.prefix(any.standbyKey()).range()));
     }
 
     /** Returns the name of the caller's user; empty while users are off. */

@@ -39,7 +39,11 @@ final class Redirects {
       // Headers may hold a password, and must not reach another server.
       Probe.Options elsewhere =
           new Probe.Options("GET", Map.of(), "", true, probe.options().verify(), "");
-      return probe.at(url, to.equals(from) ? probe.options() : elsewhere);
+      Probe next = probe.at(url, elsewhere);
+      if (probe.isOnBehalfOfTarget()) {
+        next = next.onBehalfOf(from.host()); // a server that was called localhost redirects to that
+      }
+      return next.target().equals(from) ? next.at(next.url(), probe.options()) : next;
     } catch (URISyntaxException | IllegalArgumentException malformed) {
       return null;
     }

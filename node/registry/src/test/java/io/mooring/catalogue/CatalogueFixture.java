@@ -6,7 +6,7 @@ import java.util.List;
 /** A catalogue without a store or a thread, for the tests of its followers. */
 public final class CatalogueFixture implements CatalogueReader {
 
-  private final Keys keys = new Keys();
+  private final Keys keys = new Keys(Nodes.UP, Nodes.DOWN);
   private final List<Runnable> listeners = new ArrayList<>();
   private CatalogueView view = keys.view();
 

@@ -6,11 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
+import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Consul's nodes, their checks, and the sessions that depend on checks, by the virtual clock. */
 class ConsulNodesIT {
@@ -186,6 +191,134 @@ class ConsulNodesIT {
 
     consul.put("agent/maintenance?enable=false", "");
     assertThat(keys("/services/")).hasSize(1);
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeWithTheMostChecksEntersAndLeavesMaintenance() {
+    String check = "{'Name':'c%d','TTL':'300s','Status':'passing'}";
+    consul.put(SERVICE, "{'Name':'pay'}");
+    IntStream.range(0, 15).forEach(i -> consul.put(CHECK, check.formatted(i)));
+    consul.put("agent/maintenance?enable=true", "");
+    consul.put(CHECK, check.formatted(15));
+    assertThat(consul.send("PUT " + CHECK, check.formatted(16)).body()).contains("at most 16");
+    consul.put("agent/maintenance?enable=false", "");
+    assertThat(keys("/services/")).hasSize(1);
+
+    consul.put("agent/maintenance?enable=true", "");
+    consul.put("agent/check/warn/c3", "");
+    assertThat(keys("/services/")).isEmpty();
+    assertThat(fieldOfEach("health/state/critical", "CheckID"))
+        .containsExactly("_node_maintenance");
+  }
+
+  @Test
+  void anUndrainSaysThatTheNodeIsInMaintenance() {
+    JsonClient api = new JsonClient(cluster.followers().get(1).clientUrl().getPort());
+    String pay = "{\"service\":\"pay\",\"id\":\"pay@127.0.0.1\"}";
+    String[] json = {"Content-Type", "application/json"};
+    consul.put("agent/maintenance?enable=true", "");
+    other.put(SERVICE + "?replace-existing-checks", "{'Name':'pay'}");
+
+    JsonClient.Answer refused = api.post("/catalogue/v1/undrain", pay, json);
+    assertThat(refused.status()).isEqualTo(409);
+    assertThat(refused.body().encode()).contains("127.0.0.1", "consul maint -disable");
+
+    api.post("/catalogue/v1/drain", pay, json);
+    assertThat(api.post("/catalogue/v1/undrain", pay, json).body().getString("warning"))
+        .contains("is in maintenance");
+    other.put("agent/service/maintenance/pay?enable=false", "");
+    assertThat(keys("/services/")).isEmpty();
+
+    other.put("agent/maintenance?enable=false", "");
+    assertThat(api.post("/catalogue/v1/undrain", pay, json).status()).isEqualTo(200);
+    assertThat(keys("/services/")).hasSize(1);
+  }
+
+  @Test
+  void theRemovalOfItsCheckEndsTheMaintenanceOfAService() {
+    consul.put(SERVICE, "{'Name':'pay'}");
+    consul.put("agent/service/maintenance/pay?enable=true", "");
+    other.put("agent/check/deregister/_service_maintenance:pay", "");
+
+    assertThat(keys("/services/")).hasSize(1);
+    assertThat(other.code("PUT agent/check/deregister/_service_maintenance:none")).isEqualTo(404);
+  }
+
+  @Test
+  void anInstanceHasTheAddressFromWhichItsHostRegistersIt() {
+    String node = "{'Node':'127.0.0.1','Address':'10.0.0.7','NodeMeta':{'rack':'a'}}";
+    consul.put(CATALOG, node);
+    consul.put(SERVICE, "{'Name':'plain','Port':1}");
+    assertThat(fieldOfEach("catalog/nodes?node-meta=rack:a", "Address"))
+        .containsExactly("127.0.0.1");
+    assertThat(hostsInStore()).containsExactly("127.0.0.1:1");
+
+    consul.put(SERVICE, "{'Name':'checked','Port':2,'Check':{'TTL':'300s','Status':'passing'}}");
+    consul.put(CATALOG, node);
+    assertThat(hostsInStore()).containsExactly("127.0.0.1:2", "10.0.0.7:1");
+    assertThat(fieldOfEach("catalog/service/checked", "Address")).containsExactly("127.0.0.1");
+    assertThat(fieldOfEach("catalog/service/plain", "Address")).containsExactly("10.0.0.7");
+  }
+
+  private static List<String> hostsInStore() {
+    return client.blocking().execute(Get.prefix("/services/")).keyValues().stream()
+        .map(key -> new JsonObject(key.value().toString()).getString("Addr"))
+        .toList();
+  }
+
+  @Test
+  void theDefinitionOfAnExternalCheckReachesItsReaders() {
+    String checks =
+        "[{'Name':'a','Definition':{'http':'http://db/','Header':{'A':['b']},'Interval':'90s'}},"
+            + "{'Name':'b','ServiceID':'db','Definition':{'TCP':'db:1','Timeout':500000000}}]";
+    consul.put(
+        CATALOG, "{'Node':'n','Address':'db','Service':{'Service':'db'},'Checks':" + checks + "}");
+
+    assertThat(other.list("health/node/n"))
+        .extracting(check -> check.getJsonObject("Definition").encode().replace('"', '\''))
+        .containsExactly(
+            "{'HTTP':'http://db/','Interval':'1m30s','Header':{'A':['b']}}",
+            "{'TCP':'db:1','Timeout':'500ms'}");
+    String malformed =
+        "{'Node':'n','Address':'db','Check':{'Name':'a','Definition':{'Timeout':'1'}}}";
+    assertThat(consul.send("PUT " + CATALOG, malformed).body()).contains("must be a duration");
+  }
+
+  @Test
+  @Tag("long")
+  void aHostKeepsItsNodeUnderANewNameAndTheNextHostAtItsAddressDoesNot(@TempDir Path temp)
+      throws IOException {
+    Path hosts = Files.writeString(temp.resolve("hosts"), "127.0.0.1 first.test localhost");
+    try (MooringCluster named =
+        MooringCluster.builder()
+            .consul()
+            .flag("consul-nodes", "host")
+            .childProcess("-Djdk.net.hosts.file=" + hosts)
+            .start()) {
+      ConsulClient agent = ConsulClient.of(named.member(0));
+      String service = "{'Name':'pay','ID':'%s','Check':{'TTL':'300s','Status':'passing'}}";
+      agent.put(SERVICE, service.formatted("a"));
+
+      Files.writeString(hosts, "127.0.0.1 second.test localhost");
+      named.member(0).stop();
+      named.member(0).restart(); // forgets the names that it has looked up
+      await()
+          .ignoreException(UncheckedIOException.class)
+          .until(() -> !agent.get("status/leader").equals("\"\""));
+      agent.put("agent/check/pass/service:a", "");
+      agent.put(SERVICE, service.formatted("b"));
+      assertThat(agent.get("catalog/nodes")).contains("first.test").doesNotContain("second.test");
+
+      eventually(
+          () -> {
+            named.advance(Duration.ofMinutes(10));
+            assertThat(agent.ids("health/service/pay?passing")).isEmpty();
+          });
+      agent.put("agent/service/deregister/b", "");
+      agent.put(SERVICE, service.formatted("c"));
+      assertThat(agent.get("health/service/pay?passing")).contains("second.test");
+    }
   }
 
   @Test
@@ -354,6 +487,15 @@ class ConsulNodesIT {
           .isEqualTo(403);
       app.put("catalog/deregister", "{'Node':'hidden'}");
       assertThat(root.list("catalog/nodes")).hasSize(2);
+
+      String secret = "'NodeMeta':{'a':'secret'},'Check':{'Name':'c','Output':'secret'}";
+      root.put(CATALOG, "{'Node':'n','Address':'10.0.0.2'," + secret + "}");
+      for (String path : List.of("health/service/db", "catalog/nodes", "health/node/n")) {
+        assertThat(root.get(path)).contains("secret");
+        assertThat(app.get(path)).contains("\"n\"").doesNotContain("secret");
+      }
+      assertThat(app.get("health/node/n")).contains("a check of its node is critical");
+      assertThat(app.get("health/service/db?passing")).isEqualTo("[]");
     }
   }
 }

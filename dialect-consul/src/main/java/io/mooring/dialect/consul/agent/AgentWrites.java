@@ -8,7 +8,6 @@ import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.catalogue.control.ControlKeys;
 import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.InstanceAccess;
@@ -81,15 +80,24 @@ public final class AgentWrites {
     ServiceDefinition sent = ServiceDefinition.ofAgent(call.body(), node);
     OtherChecks otherChecks =
         call.isTrue("replace-existing-checks") ? OtherChecks.REMOVE : OtherChecks.KEEP;
-    return store(call, sent, otherChecks).map(DONE);
+    return store(call, sent, otherChecks, view -> nodes.followCaller(call, view)).map(DONE);
   }
 
   /** Adds or replaces a service on the node of its definition. */
   public Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
+    return store(call, sent, otherChecks, view -> Future.succeededFuture());
+  }
+
+  private Future<?> store(
+      Call call,
+      ServiceDefinition sent,
+      OtherChecks otherChecks,
+      Function<CatalogueView, Future<?>> prepareNode) {
     InstanceName spelled = sent.details().nameIn(call.namespace());
     return instances
         .admit(call.requester(), spelled, sent.healthChecks())
         .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(reading -> prepareNode.apply(reading.view()).map(reading))
         .compose(
             reading ->
                 instances
@@ -194,12 +202,13 @@ public final class AgentWrites {
     return details.withMaintenance(first).writeTo(own);
   }
 
+  /** As in Consul, it succeeds while the maintenance of the node goes on. */
   private Future<Boolean> undrain(Call call, InstanceName name) {
     return instances
         .undrain(call.requester(), name)
         .map(
             outcome -> {
-              if (outcome != ControlKeys.Undrain.DONE) {
+              if (outcome.byProgram()) {
                 throw Exchange.invalid("The value of this instance itself says that it is drained");
               }
               return true;
@@ -278,6 +287,10 @@ public final class AgentWrites {
 
   private Future<HttpReply> deregisterCheck(Call call) {
     String id = call.requiredRest("check ID");
+    if (id.startsWith(ServiceEntry.MAINTENANCE_PREFIX)) {
+      String serviceId = id.substring(ServiceEntry.MAINTENANCE_PREFIX.length());
+      return apply(call, LocalId.ofService(serviceId), name -> undrain(call, name));
+    }
     return apply(call, LocalId.ofCheck(id), name -> removeCheck(call, Agent.of(call), name, id));
   }
 

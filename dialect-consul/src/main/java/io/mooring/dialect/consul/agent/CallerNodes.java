@@ -14,20 +14,27 @@ import io.mooring.registry.web.HttpMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * Names the node of a caller after its host, as an agent of Consul names itself. RabbitMQ takes
  * that name for the host of a peer. The first of these rules that applies decides:
  *
  * <ol>
- *   <li>The node that is named after the address keeps its callers while it has instances or a
- *       record, and the host's has neither. So a change of the flag strands no heartbeat.
- *   <li>The name that the member's resolver has for the address.
- *   <li>The node with that address: one that has instances, or else a stored one. So an outage of
- *       DNS renames nothing, and {@code catalog/register} can name a host that DNS does not know.
+ *   <li>The node with the name that the member's resolver has for the address, if it has instances.
+ *   <li>The node that is named after the address, if it has instances. So a change of the flag
+ *       strands no heartbeat.
+ *   <li>The node that the host has used under an earlier name: a caller's node with this address,
+ *       which has instances or checks. If all of those have failed, the address may have gone to
+ *       another host; that node then gets only the requests that name an id.
+ *   <li>The resolver's name, unless only the node that is named after the address has a record.
+ *   <li>Without such a name, any node with that address: one that has instances, or else a stored
+ *       one. So an outage of DNS renames nothing, and {@code catalog/register} can name a host that
+ *       DNS does not know.
  *   <li>The address.
  * </ol>
  *
@@ -61,48 +68,84 @@ public final class CallerNodes {
     String address = call.exchange().caller();
     return index
         .read(call.requester(), Consistency.LOCAL)
-        .compose(
-            reading ->
-                hostName(address)
-                    .compose(host -> choose(reading.view(), call.namespace(), address, host)));
+        .compose(reading -> hostName(address).compose(host -> choose(reading.view(), call, host)));
   }
 
-  private Future<String> choose(
+  private Future<String> choose(CatalogueView view, Call call, String host) {
+    Namespace namespace = call.namespace();
+    String address = call.exchange().caller();
+    if (!host.isEmpty() && index.table().has(new Agent(namespace, host))) {
+      return Future.succeededFuture(host);
+    }
+    if (index.table().has(new Agent(namespace, address))) {
+      return Future.succeededFuture(address);
+    }
+    boolean namesId = !call.rest().isEmpty();
+    return nodesByAddress.get(
+        loop,
+        List.of(namespace.name(), address, host, namesId),
+        view.revision(),
+        () ->
+            host.isEmpty()
+                ? nodeOfNamelessHost(view, namespace, address)
+                : earlierNode(view, namespace, address, namesId)
+                    .orElseGet(() -> nodeOfNewHost(view, namespace, address, host)));
+  }
+
+  private Optional<String> earlierNode(
+      CatalogueView view, Namespace namespace, String address, boolean evenIfFailed) {
+    return nodesAt(view, namespace, address)
+        .filter(name -> isInUse(view, new Agent(namespace, name), evenIfFailed))
+        .findFirst();
+  }
+
+  private boolean isInUse(CatalogueView view, Agent agent, boolean evenIfFailed) {
+    Instance stored = NodeRecord.find(view, agent);
+    if (stored != null && !NodeRecord.of(stored).hasAgent()) {
+      return false; // it describes an external service that has the caller's address
+    }
+    if (stored != null && hasLiveChecks(stored) && (evenIfFailed || showsLife(stored))) {
+      return true;
+    }
+    return index.table().allOf(agent).stream()
+        .flatMap(name -> Stream.ofNullable(view.instance(name)))
+        .anyMatch(instance -> evenIfFailed || !hasLiveChecks(instance) || showsLife(instance));
+  }
+
+  private static boolean hasLiveChecks(Instance owner) {
+    return owner.checks().stream().anyMatch(CheckDefinition::isLive);
+  }
+
+  private static boolean showsLife(Instance owner) {
+    return owner.checks().stream().anyMatch(CheckDefinition::showsLife);
+  }
+
+  private static String nodeOfNewHost(
       CatalogueView view, Namespace namespace, String address, String host) {
-    if (host.isEmpty()) {
-      return nodesByAddress.get(
-          loop,
-          List.of(namespace.name(), address),
-          view.revision(),
-          () -> nodeAt(view, namespace, address));
-    }
-    boolean keepsAddress =
-        exists(view, new Agent(namespace, address)) && !exists(view, new Agent(namespace, host));
-    return Future.succeededFuture(keepsAddress ? address : host);
+    return hasRecord(view, namespace, address) && !hasRecord(view, namespace, host)
+        ? address
+        : host;
   }
 
-  private boolean exists(CatalogueView view, Agent agent) {
-    return index.table().has(agent) || NodeRecord.find(view, agent) != null;
+  private String nodeOfNamelessHost(CatalogueView view, Namespace namespace, String address) {
+    return hasRecord(view, namespace, address)
+        ? address
+        : nodesAt(view, namespace, address).findFirst().orElse(address);
   }
 
-  private String nodeAt(CatalogueView view, Namespace namespace, String address) {
-    if (exists(view, new Agent(namespace, address))) {
-      return address;
-    }
-    return index.table().nodesAt(namespace, address).stream()
-        .filter(name -> !name.equals(ConsulSettings.SHARED_NODE))
-        .min(Comparator.naturalOrder())
-        .orElseGet(() -> storedNodeAt(view, namespace, address));
+  private static boolean hasRecord(CatalogueView view, Namespace namespace, String node) {
+    return NodeRecord.find(view, new Agent(namespace, node)) != null;
   }
 
-  private static String storedNodeAt(CatalogueView view, Namespace namespace, String address) {
+  /** Returns the nodes with an address, in the same order on each member: stored ones come last. */
+  private Stream<String> nodesAt(CatalogueView view, Namespace namespace, String address) {
     byte[] ip = new Endpoint("", address, 0).ip();
-    for (Instance node : NodeRecord.allOf(view, namespace)) {
-      if (ip != null && Arrays.equals(node.ip(), ip)) {
-        return NodeRecord.nameOf(node);
-      }
-    }
-    return address;
+    Stream<String> stored =
+        StreamSupport.stream(NodeRecord.allOf(view, namespace).spliterator(), false)
+            .filter(node -> ip != null && Arrays.equals(node.ip(), ip))
+            .map(NodeRecord::nameOf);
+    return Stream.concat(index.table().nodesAt(namespace, address).stream().sorted(), stored)
+        .filter(name -> !name.equals(ConsulSettings.SHARED_NODE));
   }
 
   /** Only the first request of an address waits; later ones get the last result. */

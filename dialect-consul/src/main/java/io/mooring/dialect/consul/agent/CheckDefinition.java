@@ -3,7 +3,6 @@ package io.mooring.dialect.consul.agent;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.catalogue.Draft;
-import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Probe;
@@ -45,9 +44,8 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
           "OSService",
           "TCPUseTLS");
 
-  /** The scheme of a URL, as group 1, and a host that means the agent's: loopback, or none. */
-  private static final Pattern AGENT_HOST =
-      Pattern.compile("^([a-z]+://)(?:localhost|127\\.0\\.0\\.1|\\[::1])?(?=[:/?]|$)");
+  /** The scheme of a URL without a host, which Go's client takes for its own. */
+  private static final Pattern NO_HOST = Pattern.compile("^[a-z]+://(?=[:/?]|$)");
 
   private static final Pattern LOGIN = Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
 
@@ -70,11 +68,11 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
       throw Exchange.invalid("Invalid check: it needs either a TTL, or one of HTTP, TCP and GRPC");
     }
     long removalMs = removalMs(fields);
-    Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url), caller)) : null;
+    Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url)).onBehalfOf(caller)) : null;
     State state = fields.isSet("Status") ? parseState(fields.text("Status")) : State.PENDING;
     return new CheckDefinition(
         valid(() -> new HealthCheck(id, probe, ttlSeconds, 0, removalMs, state, "")),
-        CheckLabel.of(fields));
+        CheckLabel.ofAgent(fields));
   }
 
   /** Reads a check of {@code catalog/register}, whose status only another registration changes. */
@@ -83,7 +81,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     String id = fields.text("CheckID", fields.text("Name"));
     return new CheckDefinition(
         valid(() -> new HealthCheck(id, null, 0, 0, 0, state, fields.text("Output"))),
-        CheckLabel.of(fields));
+        CheckLabel.ofCatalog(fields));
   }
 
   /** Turns a broken rule of the catalogue into an error for the caller. */
@@ -142,13 +140,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return ascii.toString();
   }
 
-  /** In Consul a check of {@code localhost} runs on the host that has registered it. */
-  static String atCaller(String url, String caller) {
-    String host = new Endpoint("", caller, 0).address();
-    return AGENT_HOST.matcher(url).replaceFirst("$1" + Matcher.quoteReplacement(host));
-  }
-
-  private static Probe probeOf(Fields fields, String sentUrl, String caller) {
+  private static Probe probeOf(Fields fields, String sentUrl) {
     long intervalMs = millis(fields, "Interval");
     long sentTimeoutMs = millis(fields, "Timeout");
     if (intervalMs == 0) {
@@ -157,7 +149,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     long timeoutMs = sentTimeoutMs == 0 ? DEFAULT_TIMEOUT_MS : sentTimeoutMs;
     Map<String, String> headers = JsonFields.textMap(fields, "Header");
     headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe has its own
-    String url = atCaller(moveLoginToHeader(sentUrl, headers), caller);
+    String url = NO_HOST.matcher(moveLoginToHeader(sentUrl, headers)).replaceFirst("$0localhost");
     return new Probe(
         url,
         Math.max(MIN_INTERVAL_MS, intervalMs),
@@ -196,6 +188,14 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   /** Returns whether a check has a TTL or a probe, so that its status follows the instance. */
   static boolean isLive(HealthCheck check) {
     return check.probe() != null || check.ttlSeconds() > 0;
+  }
+
+  /** Returns whether a check proves that its host runs: it is renewed, or its probe succeeds. */
+  public static boolean showsLife(HealthCheck check) {
+    if (check.probe() == null) {
+      return check.leaseId() != 0;
+    }
+    return check.state() == State.PASSING || check.state() == State.WARNING;
   }
 
   /**

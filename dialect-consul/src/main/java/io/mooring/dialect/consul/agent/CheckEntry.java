@@ -18,11 +18,11 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
 
   static CheckEntry of(HealthCheck check, CheckLabel label) {
     State state = check.state() == State.PENDING ? State.CRITICAL : check.state();
-    return new CheckEntry(check.id(), label, state, check.reason(), typeOf(check));
+    return new CheckEntry(check.id(), label, state, check.reason(), typeOf(check, label));
   }
 
   /** Consul calls a check by HTTPS {@code http}, and one by gRPC with TLS {@code grpc}. */
-  private static String typeOf(HealthCheck check) {
+  private static String typeOf(HealthCheck check, CheckLabel label) {
     Probe probe = check.probe();
     if (probe != null) {
       return probe.target().scheme().replaceFirst("s$", "");
@@ -30,7 +30,9 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
     if (check.ttlSeconds() > 0) {
       return "ttl";
     }
-    return check.id().equals(NodeRecord.MAINTENANCE) ? MAINTENANCE_TYPE : "";
+    return check.id().equals(NodeRecord.MAINTENANCE)
+        ? MAINTENANCE_TYPE
+        : ExternalProbe.typeOf(label.definition());
   }
 
   boolean isMaintenance() {
@@ -49,7 +51,7 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
         .put("ServiceName", of.name())
         .put("ServiceTags", new JsonArray(of.tags()))
         .put("Type", type)
-        .put("Definition", new JsonObject())
+        .put("Definition", label.definition())
         .put("CreateIndex", index)
         .put("ModifyIndex", index);
   }

@@ -16,8 +16,11 @@ import io.vertx.core.json.JsonObject;
 /** What clients ask about the cluster, and about the agent that they take a member for. */
 public final class ClusterRoutes {
 
-  /** The release of Consul that the API was compared with. */
-  private static final String VERSION = "1.7.3";
+  /**
+   * The oldest release with which Nomad places a job that has a service. A later one would make it
+   * expect more of the service mesh, and none of the other programs in the guide reads this.
+   */
+  private static final String VERSION = "1.8.0";
 
   private static final String LOOPBACK = "127.0.0.1";
   private static final int STATUS_ALIVE = 1;

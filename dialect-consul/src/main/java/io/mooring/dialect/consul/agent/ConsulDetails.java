@@ -85,17 +85,34 @@ public record ConsulDetails(
     }
   }
 
-  /** What a check has only for people to read. Each part may be empty. */
-  record CheckLabel(String name, String notes) {
+  /**
+   * What a check has only for its readers. Each part may be empty.
+   *
+   * @param definition what a monitor of external services is to probe; never changed
+   */
+  record CheckLabel(String name, String notes, JsonObject definition) {
 
     static final CheckLabel NONE = new CheckLabel("", "");
 
-    static CheckLabel of(Fields check) {
+    private static final String DEFINITION = "Definition";
+
+    CheckLabel(String name, String notes) {
+      this(name, notes, new JsonObject());
+    }
+
+    static CheckLabel ofAgent(Fields check) {
       return new CheckLabel(check.text("Name"), check.text("Notes"));
     }
 
+    /** Reads a check of {@code catalog/register}, or a stored label. */
+    static CheckLabel ofCatalog(Fields check) {
+      JsonObject definition = ExternalProbe.normalize(check.object(DEFINITION));
+      return new CheckLabel(check.text("Name"), check.text("Notes"), definition);
+    }
+
     JsonObject toJson() {
-      return withoutZeros(new JsonObject().put("Name", name).put("Notes", notes));
+      return withoutZeros(
+          new JsonObject().put("Name", name).put("Notes", notes).put(DEFINITION, definition));
     }
   }
 
@@ -113,11 +130,18 @@ public record ConsulDetails(
     return parse(own.details());
   }
 
+  static String nodeNameOf(Instance instance) {
+    return JsonFields.stored(instance.origin().details()).text("node");
+  }
+
   private static ConsulDetails parse(JsonObject json) {
     Fields fields = JsonFields.stored(json);
     Fields checks = fields.object("checks");
     Map<String, CheckLabel> labels = new HashMap<>();
-    checks.json().fieldNames().forEach(id -> labels.put(id, CheckLabel.of(checks.object(id))));
+    checks
+        .json()
+        .fieldNames()
+        .forEach(id -> labels.put(id, CheckLabel.ofCatalog(checks.object(id))));
     return new ConsulDetails(
         new Node(fields.text("node"), fields.text("nodeAddress")),
         fields.text("name"),

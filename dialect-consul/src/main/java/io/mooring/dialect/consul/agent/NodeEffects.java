@@ -9,6 +9,8 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +21,13 @@ import org.jspecify.annotations.Nullable;
  * @param failure why the node takes its instances out; empty if it does not. Each of them then has
  *     a critical check, the <i>mirror</i>, which Consul's readers do not see. One that is at its
  *     limit of checks gets a {@link ConsulDetails#nodeFailure} instead
- * @param address the host of an instance that names none; empty to leave that as it is
+ * @param address the host of an instance that names none; empty to leave that as it is. One with a
+ *     TTL or a probe keeps the address from which it was registered, since its status is about that
  */
 public record NodeEffects(String failure, String address) {
 
   private static final String MIRROR = "_node_health";
+  private static final String IN_MAINTENANCE = "its node is in maintenance";
   private static final NodeEffects NONE = new NodeEffects("", "");
 
   static NodeEffects of(CatalogueView view, Agent agent) {
@@ -50,8 +54,26 @@ public record NodeEffects(String failure, String address) {
       return "";
     }
     return node.check(NodeRecord.MAINTENANCE) != null
-        ? "its node is in maintenance"
+        ? IN_MAINTENANCE
         : "a check of its node is critical";
+  }
+
+  /** Returns all that a reader who may not read a node learns of its checks. */
+  static List<CheckEntry> mirrorOf(Instance node) {
+    String failure = failureOf(node);
+    CheckLabel label = new CheckLabel("Node Health", "");
+    return failure.isEmpty()
+        ? List.of()
+        : List.of(new CheckEntry(MIRROR, label, State.CRITICAL, failure, ""));
+  }
+
+  /** Returns that the node of an instance is in maintenance, and how to end that; or else empty. */
+  public static String maintenanceOf(Draft instance) {
+    if (!storedIn(instance).failure.equals(IN_MAINTENANCE)) {
+      return "";
+    }
+    return "its node \"%s\" is in maintenance; run \"consul maint -disable\" on that host"
+        .formatted(ConsulDetails.of(instance).node().name());
   }
 
   static boolean isMirror(HealthCheck check) {
@@ -68,13 +90,14 @@ public record NodeEffects(String failure, String address) {
   /** Returns whether one of Consul's instances needs no {@link #applyTo}. */
   boolean holdFor(Instance instance) {
     ConsulDetails details = ConsulDetails.of(instance);
-    return storedFailure(instance.check(MIRROR), details).equals(failure) && !moves(details);
+    return storedFailure(instance.check(MIRROR), details).equals(failure)
+        && !moves(details, instance.checks());
   }
 
   /** Changes one of Consul's instances, and returns it. */
   Draft applyTo(Draft instance) {
     ConsulDetails details = ConsulDetails.of(instance);
-    if (moves(details)) {
+    if (moves(details, instance.checks())) {
       details = details.withNodeAddress(address);
       if (details.address().isEmpty()) {
         moveToAddress(instance);
@@ -92,8 +115,13 @@ public record NodeEffects(String failure, String address) {
     return equals(NONE);
   }
 
-  private boolean moves(ConsulDetails details) {
-    return !address.isEmpty() && !address.equals(details.node().address());
+  private boolean moves(ConsulDetails details, List<HealthCheck> checks) {
+    return !address.isEmpty() && !address.equals(details.node().address()) && followsNode(checks);
+  }
+
+  /** Returns whether an instance with some checks takes the address of its node's record. */
+  static boolean followsNode(List<HealthCheck> checks) {
+    return checks.stream().noneMatch(CheckDefinition::isLive);
   }
 
   private void moveToAddress(Draft instance) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
@@ -59,19 +60,35 @@ public record NodeEntry(
     String address = call.exchange().caller();
     return stored == null || !reading.selection().has(stored)
         ? implied(call.node(), address, datacenter, 1)
-        : of(stored, address, datacenter);
+        : of(stored, NodeRecord.of(stored).isInCatalog() ? "" : address, datacenter);
+  }
+
+  /**
+   * Returns the node of one of Consul's instances. The permission for the instance shows only
+   * whether its node fails.
+   */
+  static NodeEntry of(Named named, ConsulDetails.Node own, Reading reading, String datacenter) {
+    Instance instance = named.instance();
+    Instance stored =
+        NodeRecord.find(reading.view(), new Agent(named.service().namespace(), own.name()));
+    if (stored == null || !reading.selection().has(stored)) {
+      return implied(own.name(), own.address(), datacenter, instance.modRevision())
+          .withChecks(stored == null ? List.of() : NodeEffects.mirrorOf(stored));
+    }
+    boolean hasAddressOfRecord =
+        NodeRecord.of(stored).isInCatalog() && NodeEffects.followsNode(instance.checks());
+    return of(stored, hasAddressOfRecord ? "" : own.address(), datacenter);
   }
 
   /**
    * Converts a stored node.
    *
-   * @param callerAddress if not empty, it replaces an address that is only that of another caller
+   * @param otherAddress if not empty, it replaces that of the record
    */
-  public static NodeEntry of(Instance stored, String callerAddress, String datacenter) {
+  public static NodeEntry of(Instance stored, String otherAddress, String datacenter) {
     NodeRecord record = NodeRecord.of(stored);
     String name = NodeRecord.nameOf(stored);
-    String address =
-        record.isInCatalog() || callerAddress.isEmpty() ? record.address() : callerAddress;
+    String address = otherAddress.isEmpty() ? record.address() : otherAddress;
     return new NodeEntry(
         record.id().isEmpty() ? derivedId(name) : record.id(),
         name,
@@ -107,7 +124,10 @@ public record NodeEntry(
   }
 
   NodeEntry withChecks(UnaryOperator<CheckEntry> change) {
-    List<CheckEntry> changed = checks.stream().map(change).toList();
+    return withChecks(checks.stream().map(change).toList());
+  }
+
+  private NodeEntry withChecks(List<CheckEntry> changed) {
     return new NodeEntry(
         id, name, address, datacenter, taggedAddresses, meta, changed, hasAgent, index);
   }

@@ -7,6 +7,8 @@ import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Nodes;
+import io.mooring.catalogue.Probe;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.dialect.RegistryAccess;
@@ -25,16 +27,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The details of a stored node; {@link io.mooring.catalogue.Nodes} has its keys. Its checks and its
- * {@code NodeMeta} are the checks and the metadata of that value.
+ * The details of a stored node; {@link Nodes} has its keys. Its checks and its {@code NodeMeta} are
+ * the checks and the metadata of that value.
  *
  * <p>A node needs no record. One that {@code catalog/register} has never named, and that has no
  * check of its own, exists by its services. Not thread-safe.
  */
 public final class NodeRecord {
 
-  /** Maintenance is a critical check with this id, as in Consul. */
-  static final String MAINTENANCE = "_node_maintenance";
+  static final String MAINTENANCE = Nodes.MAINTENANCE_CHECK;
 
   private static final String ADDRESS = "address";
   private static final String ID = "id";
@@ -99,15 +100,43 @@ public final class NodeRecord {
       throw Exchange.invalid(
           "The name of a node has at most " + ConsulLimits.NAME_CHARS + " characters");
     }
-    // Consul takes any text for an address, and the catalogue needs some endpoint.
-    String url = Objects.requireNonNullElse(Endpoint.url("node", address, 0), "node://0.0.0.0:0");
-    Draft node = Draft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(url), meta);
+    Draft node = Draft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
     if (earlier != null) {
       earlier.checks().forEach(node::put);
       node.details().mergeIn(earlier.details());
     }
     node.details().put(ADDRESS, address);
     return node;
+  }
+
+  /** Consul takes any text for an address, and the catalogue needs some endpoint. */
+  private static String urlOf(String address) {
+    return Objects.requireNonNullElse(Endpoint.url("node", address, 0), "node://0.0.0.0:0");
+  }
+
+  /** Gives a node the new address of its host, also where its probes and tags have the old one. */
+  static Draft moveTo(Draft node, String address) {
+    NodeRecord record = of(node);
+    String old = record.address();
+    if (old.equals(address)) {
+      return node;
+    }
+    for (HealthCheck check : node.checks()) {
+      Probe probe = check.probe();
+      if (probe != null && probe.target().host().equals(old)) {
+        Probe moved = probe.at(probe.urlAt(address), probe.options());
+        node.put(
+            new HealthCheck(
+                check.id(), moved, 0, 0, check.removeAfterMs(), check.state(), check.reason()));
+      }
+    }
+    if (record.isInCatalog()) {
+      Map<String, String> tagged = record.taggedAddresses();
+      tagged.replaceAll((tag, other) -> other.equals(old) ? address : other);
+      record.setInCatalog(record.id(), tagged);
+    }
+    record.json.put(ADDRESS, address);
+    return node.moveTo(urlOf(address));
   }
 
   /** Adds or replaces a check. None removes its node, whose instances would then pass. */
@@ -145,7 +174,7 @@ public final class NodeRecord {
   }
 
   CheckLabel labelOf(String checkId) {
-    return CheckLabel.of(fields.object(LABELS).object(checkId));
+    return CheckLabel.ofCatalog(fields.object(LABELS).object(checkId));
   }
 
   /** Returns whether it is the node of a caller, for which Consul would have an agent. */

@@ -86,13 +86,41 @@ public final class NodeWrites {
   }
 
   private static Draft ofCaller(Call call, @Nullable Draft earlier) {
+    String caller = call.exchange().caller();
     Draft node =
-        earlier != null && NodeRecord.of(earlier).isInCatalog()
-            ? earlier
-            : NodeRecord.draft(Agent.of(call), call.exchange().caller(), Map.of(), earlier);
+        earlier == null ? NodeRecord.draft(Agent.of(call), caller, Map.of(), null) : earlier;
+    if (!call.settings().sharesNode()) {
+      NodeRecord.moveTo(node, caller);
+    }
     NodeRecord.of(node).setHasAgent();
     NodeRecord.of(node).setIdleSince(0);
     return node;
+  }
+
+  /**
+   * Gives the record of the caller's node the caller's address, as an agent does with its own. It
+   * leaves a record that the caller may not write.
+   *
+   * @param view from a linearizable read
+   */
+  Future<?> followCaller(Call call, CatalogueView view) {
+    Agent agent = Agent.of(call);
+    Instance stored = NodeRecord.find(view, agent);
+    if (stored == null || call.settings().sharesNode()) {
+      return Future.succeededFuture();
+    }
+    NodeRecord record = NodeRecord.of(stored);
+    if (record.hasAgent() && record.address().equals(call.exchange().caller())) {
+      return Future.succeededFuture();
+    }
+    InstanceName key = NodeRecord.keyOf(agent);
+    Supplier<Future<Boolean>> move =
+        () -> instances.update(call.requester(), key, node -> ofCaller(call, node));
+    return index
+        .writable(call, List.of(key))
+        .compose(
+            writable ->
+                writable.isEmpty() ? Future.succeededFuture(false) : withEffects(agent, move));
   }
 
   /** Returns false if the node has no record. */

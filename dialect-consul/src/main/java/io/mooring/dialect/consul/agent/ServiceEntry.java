@@ -8,7 +8,6 @@ import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
-import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.mooring.dialect.consul.agent.ConsulDetails.TaggedAddress;
 import io.mooring.dialect.consul.agent.ConsulDetails.Weights;
@@ -34,7 +33,7 @@ import java.util.stream.Stream;
 public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> checks, long index) {
 
   /** Spring recognizes maintenance by the name of its check, and Go's client by this prefix. */
-  private static final String MAINTENANCE_PREFIX = "_service_maintenance:";
+  static final String MAINTENANCE_PREFIX = "_service_maintenance:";
 
   private static final String MAINTENANCE_NAME = "Service Maintenance Mode";
 
@@ -96,6 +95,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     return ofOtherProtocol(named, datacenter, drainReason);
   }
 
+  /** Returns the name of the node on which readers see an instance, without converting it. */
+  public static String nodeNameOf(Instance instance) {
+    return ConsulDetails.isConsuls(instance)
+        ? ConsulDetails.nodeNameOf(instance)
+        : instance.webEndpoint().host();
+  }
+
   private static ServiceEntry ofConsul(
       Named named, Reading reading, String datacenter, String drainReason) {
     Instance instance = named.instance();
@@ -126,13 +132,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     if (instance.checks().isEmpty() && !isUpOrDrained(instance)) {
       checks.add(statusCheck(instance, service)); // its key was written directly
     }
-    ConsulDetails.Node own = details.node();
-    Instance stored =
-        NodeRecord.find(reading.view(), new Agent(named.service().namespace(), own.name()));
-    NodeEntry node =
-        stored == null
-            ? NodeEntry.implied(own.name(), own.address(), datacenter, instance.modRevision())
-            : NodeEntry.of(stored, own.address(), datacenter);
+    NodeEntry node = NodeEntry.of(named, details.node(), reading, datacenter);
     Service shown = node.hasAgent() ? service.asAgentHasIt() : service;
     return new ServiceEntry(node, shown, checks, instance.modRevision());
   }
@@ -175,7 +175,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
 
   private static CheckEntry checkOf(HealthCheck check, CheckLabel label, Service service) {
     String name = label.name().isEmpty() ? defaultCheckName(service) : label.name();
-    return CheckEntry.of(check, new CheckLabel(name, label.notes()));
+    return CheckEntry.of(check, new CheckLabel(name, label.notes(), label.definition()));
   }
 
   private static String defaultCheckName(Service service) {

@@ -10,7 +10,11 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.Encodings;
 import io.mooring.dialect.FoldedNames;
+import io.mooring.dialect.NodeIndex;
+import io.mooring.dialect.NodeIndex.NodeName;
+import io.mooring.dialect.NodeIndex.Revisions;
 import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
 import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.agent.NodeEntry;
@@ -22,6 +26,7 @@ import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.Filter;
 import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.IndexedReads.Feed;
 import io.mooring.dialect.consul.http.JsonParts;
 import io.mooring.dialect.consul.http.ReadMode;
 import io.mooring.registry.web.Exchange;
@@ -30,7 +35,6 @@ import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +46,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +68,7 @@ public final class CatalogRoutes {
   /** What all loops of a member share. */
   public static final class Caches {
     private final FoldedNames names = new FoldedNames();
+    final SharedNodeIndex nodes = new SharedNodeIndex(CatalogFeeds.NAMING);
 
     /** What a service adds to a reply, as {@link JsonParts} takes it. */
     private final Encodings<byte[]> parts;
@@ -75,11 +81,25 @@ public final class CatalogRoutes {
   /** The key of a cached part. */
   private record Part(String selector, String service) {}
 
-  /** The version of a cached part, which also shows the nodes of its instances. */
-  private record PartVersion(RegistryAccess.Version ofServices, long nodesRevision) {
-    static PartVersion of(Reading reading, List<Service> services) {
-      Namespace namespace = services.get(0).fullName().namespace();
-      return new PartVersion(reading.versionOf(services), revisionOfNodes(reading, namespace));
+  /**
+   * The version of a cached part, which also shows the nodes of its instances.
+   *
+   * @param forNodes null if the caller may read all nodes
+   */
+  private record PartVersion(
+      RegistryAccess.Version ofServices,
+      long nodesRevision,
+      RegistryAccess.@Nullable Permissions forNodes) {}
+
+  /** A reading, and when the parts of its view have changed. */
+  private record DatedReading(Reading reading, Revisions revisions) {
+
+    PartVersion versionOf(List<Service> services) {
+      boolean seesNodes = reading.mayReadNodes(services.get(0).fullName().namespace());
+      return new PartVersion(
+          reading.versionOf(services),
+          revisions.ofNodes(services),
+          seesNodes ? null : reading.permissions());
     }
   }
 
@@ -96,6 +116,7 @@ public final class CatalogRoutes {
   private final RegistryAccess registry;
   private final DialectLoop loop;
   private final IndexedReads indexed;
+  private final CatalogFeeds feeds;
   private final Caches caches;
   private final JsonParts json;
 
@@ -108,6 +129,7 @@ public final class CatalogRoutes {
     this.registry = registry;
     this.loop = loop;
     this.indexed = indexed;
+    this.feeds = new CatalogFeeds(registry, loop, caches.nodes);
     this.caches = caches;
     this.json = json;
   }
@@ -136,7 +158,14 @@ public final class CatalogRoutes {
     Part key = new Part(call.selector(), name);
     return serve(
         call,
-        reading -> {
+        feeds.of(new ServiceName(namespace, name)),
+        first -> {
+          // Where no node was ever stored, the index of nodes would tell nothing.
+          DatedReading dated =
+              first.view().nodes().revision() == 0
+                  ? new DatedReading(first, Revisions.of(first.view()))
+                  : dated(first);
+          Reading reading = dated.reading;
           List<Service> services = caches.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
           if (services.isEmpty()) {
@@ -148,19 +177,21 @@ public final class CatalogRoutes {
               Math.max(
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
                   caches.names.lastDeparture(reading.view(), namespace, name));
-          long index = Math.max(ofInstances, revisionOfNodes(reading, namespace));
+          long index = Math.max(ofInstances, dated.revisions.ofNodes(services));
           Supplier<byte[]> encode = () -> encode(entries(reading, services, call), shape);
           return caches
               .parts
-              .get(loop, key, PartVersion.of(reading, services), encode)
+              .get(loop, key, dated.versionOf(services), encode)
               .map(part -> new Answer(JsonParts.array(List.of(part)), index, revision));
         });
   }
 
-  /** Returns a revision that rises with each change of a stored node of a namespace. */
-  private static long revisionOfNodes(Reading reading, Namespace namespace) {
-    Service nodes = reading.view().service(ServiceName.nodesOf(namespace));
-    return nodes == null ? reading.view().nodes().revision() : nodes.revision();
+  /** It does not wait for the index of nodes: without that, any change counts for all parts. */
+  private DatedReading dated(Reading reading) {
+    NodeIndex.Snapshot index = caches.nodes.poll(reading.view(), loop);
+    return index == null
+        ? new DatedReading(reading, Revisions.of(reading.view()))
+        : new DatedReading(reading.at(index.view()), index.revisions());
   }
 
   private Future<HttpReply> checksInState(Call call) {
@@ -175,14 +206,14 @@ public final class CatalogRoutes {
     Shape shape = entry -> checks.of(entry).filter(inState);
     return serveAllServices(
         call,
-        (reading, all) -> {
+        dated -> {
           Stream<JsonObject> ofNodes =
-              storedNodes(reading, call)
+              storedNodes(dated.reading, call)
                   .filter(node -> node.hasMeta(call.all("node-meta")))
                   .flatMap(NodeEntry::registeredChecksJson);
           List<byte[]> parts = new ArrayList<>();
           parts.add(json.elements(ofNodes.filter(inState.and(filter))));
-          parts.addAll(parts(call, reading, all, (name, entries) -> encode(entries, shape)));
+          parts.addAll(parts(call, dated, (name, entries) -> encode(entries, shape)));
           return JsonParts.array(parts);
         });
   }
@@ -190,8 +221,7 @@ public final class CatalogRoutes {
   private Future<HttpReply> serviceNames(Call call) {
     Shape shape = selected(call, CATALOG);
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
-    return serveAllServices(
-        call, (reading, all) -> JsonParts.object(parts(call, reading, all, encoder)));
+    return serveAllServices(call, dated -> JsonParts.object(parts(call, dated, encoder)));
   }
 
   /** Returns a field with the tags of all selected instances; nothing if none is selected. */
@@ -213,17 +243,25 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> nodes(Call call) {
     Predicate<JsonObject> filter = filterOf(call, entry -> Stream.of(entry.node().toJson()));
-    return serveAllServices(
+    Namespace namespace = call.namespace();
+    return serveIndexed(
         call,
-        (reading, all) -> {
+        feeds.of(namespace),
+        index -> index.revisions().ofNamespace(namespace),
+        (reading, index) -> {
           Map<String, Supplier<NodeEntry>> byName = new TreeMap<>();
           for (Instance stored : NodeRecord.allOf(reading.view(), call.namespace())) {
             if (reading.selection().has(stored)) {
               byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, call));
             }
           }
-          listed(reading, all, call)
-              .forEach(one -> byName.putIfAbsent(one.node(), () -> nodeOf(one, reading, call)));
+          for (NodeName node : index.nodesIn(namespace)) {
+            index.instancesOn(node).stream()
+                .filter(named -> reading.selection().has(named.instance()))
+                .findFirst()
+                .ifPresent(
+                    one -> byName.putIfAbsent(node.name(), () -> nodeOf(one, reading, call)));
+          }
           Stream<JsonObject> nodes =
               byName.values().stream()
                   .map(Supplier::get)
@@ -244,8 +282,8 @@ public final class CatalogRoutes {
     return NodeEntry.of(storedNode, "", call.settings().datacenter());
   }
 
-  private static NodeEntry nodeOf(ListedInstance one, Reading reading, Call call) {
-    return one.toEntry(reading, call.settings().datacenter()).node();
+  private static NodeEntry nodeOf(Named named, Reading reading, Call call) {
+    return ServiceEntry.of(named, reading, call.settings().datacenter()).node();
   }
 
   /** An unknown node is 200, as in Consul, where each route has its own body for it. */
@@ -284,12 +322,14 @@ public final class CatalogRoutes {
 
   private Future<HttpReply> serveNode(
       Call call, HttpReply unknown, BiFunction<NodeEntry, Stream<ServiceEntry>, HttpReply> query) {
-    String name = call.requiredRest("node name");
-    return serveAllServices(
+    NodeName name = new NodeName(call.namespace(), call.requiredRest("node name"));
+    return serveIndexed(
         call,
-        (reading, all) -> {
+        feeds.of(name),
+        index -> index.revisionOf(name),
+        (reading, index) -> {
           List<ListedInstance> onNode =
-              listed(reading, all, call).filter(one -> one.node().equals(name)).toList();
+              ListedInstance.onNode(index.instancesOn(name), reading, call.settings().datacenter());
           NodeEntry node = findNode(call, reading, onNode);
           return node == null ? unknown : query.apply(node, entriesOf(reading, onNode, call));
         });
@@ -302,7 +342,7 @@ public final class CatalogRoutes {
       return entryOf(stored, call);
     }
     if (!onNode.isEmpty()) {
-      return nodeOf(onNode.get(0), reading, call);
+      return nodeOf(onNode.get(0).named(), reading, call);
     }
     return call.namesOwnNode() ? NodeEntry.ofCaller(call, reading) : null;
   }
@@ -315,36 +355,55 @@ public final class CatalogRoutes {
   }
 
   /** Returns a part for each service. Only those that have changed are encoded again. */
-  private List<byte[]> parts(
-      Call call, Reading reading, Collection<List<Service>> all, PartEncoder encoder) {
+  private List<byte[]> parts(Call call, DatedReading dated, PartEncoder encoder) {
+    Reading reading = dated.reading;
     String selector = call.selector();
     List<byte[]> parts = new ArrayList<>();
-    for (List<Service> services : all) {
+    for (List<Service> services : caches.names.in(reading.view(), call.namespace()).values()) {
       String name = services.get(0).name();
       Supplier<byte[]> encode = () -> encoder.encode(name, entries(reading, services, call));
-      parts.add(
-          caches.parts.get(new Part(selector, name), PartVersion.of(reading, services), encode));
+      parts.add(caches.parts.get(new Part(selector, name), dated.versionOf(services), encode));
     }
     return parts;
   }
 
-  /** Serves a query off the loop. Any change may alter it, so its index is the revision. */
-  private Future<HttpReply> serveAllServices(
-      Call call, BiFunction<Reading, Collection<List<Service>>, HttpReply> query) {
+  /** Serves a query that any change in its namespace may alter, off the loop. */
+  private Future<HttpReply> serveAllServices(Call call, Function<DatedReading, HttpReply> query) {
     Namespace namespace = call.namespace();
     return serve(
         call,
-        reading ->
-            loop.offLoop(
-                () -> {
-                  Collection<List<Service>> all =
-                      caches.names.in(reading.view(), namespace).values();
-                  long revision = reading.view().revision();
-                  return new Answer(query.apply(reading, all), revision, revision);
-                }));
+        feeds.of(namespace),
+        reading -> {
+          DatedReading dated = dated(reading);
+          long index = dated.revisions.ofNamespace(namespace);
+          long revision = dated.reading.view().revision();
+          return loop.offLoop(() -> new Answer(query.apply(dated), index, revision));
+        });
   }
 
-  private Future<HttpReply> serve(Call call, Function<Reading, Future<Answer>> query) {
+  /** Serves a query that needs the instances of nodes, off the loop. */
+  private Future<HttpReply> serveIndexed(
+      Call call,
+      Feed feed,
+      ToLongFunction<NodeIndex.Snapshot> lastChange,
+      BiFunction<Reading, NodeIndex.Snapshot, HttpReply> query) {
+    BiFunction<Reading, NodeIndex.Snapshot, Answer> answer =
+        (reading, index) ->
+            new Answer(
+                query.apply(reading.at(index.view()), index),
+                lastChange.applyAsLong(index),
+                index.view().revision());
+    return serve(
+        call,
+        feed,
+        reading ->
+            caches
+                .nodes
+                .get(reading.view(), loop)
+                .compose(index -> loop.offLoop(() -> answer.apply(reading, index))));
+  }
+
+  private Future<HttpReply> serve(Call call, Feed feed, Function<Reading, Future<Answer>> query) {
     return read(call)
         .compose(
             reading -> {
@@ -352,7 +411,7 @@ public final class CatalogRoutes {
               // A node without a service or a record exists only for its own callers.
               String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
               BlockingQueries.Source source =
-                  indexed.ofCatalogue(() -> reread(call).compose(query));
+                  indexed.ofCatalogue(feed, () -> reread(call).compose(query));
               return query
                   .apply(reading)
                   .compose(first -> indexed.reply(call, user, first, source));
@@ -377,13 +436,6 @@ public final class CatalogRoutes {
     return registry
         .read(requester.withTimeout(LEADER_WAIT_NS), Consistency.LINEARIZABLE)
         .recover(cause -> registry.read(requester, Consistency.LOCAL));
-  }
-
-  private static Stream<ListedInstance> listed(
-      Reading reading, Collection<List<Service>> all, Call call) {
-    String datacenter = call.settings().datacenter();
-    return all.stream()
-        .flatMap(services -> ListedInstance.allOf(services, reading, datacenter).stream());
   }
 
   /** Returns the entries of the services that have one name. */

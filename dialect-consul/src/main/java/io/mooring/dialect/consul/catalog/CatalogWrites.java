@@ -2,11 +2,11 @@ package io.mooring.dialect.consul.catalog;
 
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
-import io.mooring.catalogue.Namespace;
-import io.mooring.catalogue.Service;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.InstanceAccess;
+import io.mooring.dialect.NodeIndex;
+import io.mooring.dialect.NodeIndex.NodeName;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.RegistryAccess.Named;
 import io.mooring.dialect.RegistryAccess.Reading;
@@ -28,6 +28,7 @@ import io.mooring.registry.json.Fields;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class CatalogWrites {
   private final InstanceAccess instances;
   private final DialectLoop loop;
   private final AgentIndex index;
+  private final SharedNodeIndex nodes;
   private final AgentWrites agentWrites;
   private final NodeWrites nodeWrites;
 
@@ -54,11 +56,13 @@ public final class CatalogWrites {
       RegistryAccess registry,
       DialectLoop loop,
       AgentIndex index,
+      CatalogRoutes.Caches caches,
       AgentWrites agentWrites,
       NodeWrites nodeWrites) {
     this.instances = registry.instances();
     this.loop = loop;
     this.index = index;
+    this.nodes = caches.nodes;
     this.agentWrites = agentWrites;
     this.nodeWrites = nodeWrites;
   }
@@ -266,8 +270,8 @@ public final class CatalogWrites {
     }
 
     private Future<?> removeOther(Named named) {
-      Instance atOwnKey = reading.view().instance(named.name());
-      if (!named.instance().equals(atOwnKey)) {
+      String key = new String(named.instance().key(), StandardCharsets.UTF_8);
+      if (!key.equals(named.name().servingKey()) && !key.equals(named.name().standbyKey())) {
         throw Exchange.invalid(
             "This instance is a key that another framework has written; stop or drain it there");
       }
@@ -276,21 +280,18 @@ public final class CatalogWrites {
 
     /** Finds instances as the caller sees them on the node. */
     private Future<List<Named>> listed(Predicate<ServiceEntry> wanted) {
-      Namespace namespace = agent.namespace();
+      return nodes
+          .get(reading.view(), loop)
+          .compose(indexed -> loop.offLoop(() -> listedIn(indexed, wanted)));
+    }
+
+    private List<Named> listedIn(NodeIndex.Snapshot indexed, Predicate<ServiceEntry> wanted) {
+      Reading current = reading.at(indexed.view());
       String datacenter = call.settings().datacenter();
-      return loop.offLoop(
-          () -> {
-            List<Named> found = new ArrayList<>();
-            for (Service service : reading.view().servicesOf(namespace)) {
-              for (Named named : reading.instances(List.of(service))) {
-                ServiceEntry entry = ServiceEntry.of(named, reading, datacenter);
-                if (entry.node().name().equals(agent.node()) && wanted.test(entry)) {
-                  found.add(named);
-                }
-              }
-            }
-            return found;
-          });
+      return indexed.instancesOn(new NodeName(agent.namespace(), agent.node())).stream()
+          .filter(named -> current.selection().has(named.instance()))
+          .filter(named -> wanted.test(ServiceEntry.of(named, current, datacenter)))
+          .toList();
     }
   }
 }

@@ -3,7 +3,6 @@ package io.mooring.dialect.consul.catalog;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
-import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.store.Consistency;
@@ -12,6 +11,7 @@ import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.consul.agent.AgentIndex;
 import io.mooring.dialect.consul.agent.AgentTable.Agent;
+import io.mooring.dialect.consul.agent.CheckDefinition;
 import io.mooring.dialect.consul.agent.ConsulDetails;
 import io.mooring.dialect.consul.agent.NodeRecord;
 import io.mooring.dialect.consul.http.ConsulApi;
@@ -92,14 +92,7 @@ public final class IdleNodes implements LeaderTask.Duty {
   private boolean isIdle(Agent agent, NodeRecord record, List<HealthCheck> checks) {
     return !record.isPermanent()
         && !index.table().has(agent)
-        && checks.stream().noneMatch(IdleNodes::showsLife);
-  }
-
-  private static boolean showsLife(HealthCheck check) {
-    if (check.probe() == null) {
-      return check.leaseId() != 0;
-    }
-    return check.state() == State.PASSING || check.state() == State.WARNING;
+        && checks.stream().noneMatch(CheckDefinition::showsLife);
   }
 
   private Future<?> update(Agent agent, long nowMs) {

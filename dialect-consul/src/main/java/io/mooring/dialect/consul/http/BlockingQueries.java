@@ -99,7 +99,7 @@ public final class BlockingQueries {
   }
 
   /** Receives the reports of a {@link Source}, never during its call of subscribe. */
-  interface Subscriber {
+  public interface Subscriber {
     /** The result may have changed. A read has the change once it has reached the revision. */
     void onChange(long revision);
 

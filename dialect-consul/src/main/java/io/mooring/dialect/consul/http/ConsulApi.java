@@ -73,7 +73,7 @@ public final class ConsulApi implements WebApi {
   public RouteTable.Route add(String method, String path, Handler handler) {
     boolean takesRest = path.endsWith("/");
     String pattern = ROOT + path + (takesRest ? "{rest...}" : "");
-    boolean shared = settings.nodes() == ConsulSettings.Nodes.SHARED;
+    boolean shared = settings.sharesNode();
     boolean needsHostName =
         settings.nodes() == ConsulSettings.Nodes.HOST
             && NODE_PATHS.stream().anyMatch(path::startsWith);

@@ -49,4 +49,9 @@ public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes
       throw Exchange.invalid("Mooring has no partitions and no peerings");
     }
   }
+
+  /** Returns whether all callers are one node, whatever their hosts are. */
+  public boolean sharesNode() {
+    return nodes == Nodes.SHARED;
+  }
 }

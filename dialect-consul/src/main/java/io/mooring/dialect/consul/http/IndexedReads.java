@@ -2,7 +2,6 @@ package io.mooring.dialect.consul.http;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.dialect.DialectLoop;
@@ -15,9 +14,7 @@ import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,38 +33,38 @@ public final class IndexedReads {
   /** Up to this part is added to a wait at random, so that clients do not return together. */
   private static final int JITTER_PART = 16;
 
-  /** Changes of the catalogue that follow each other faster are read together. */
-  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+  /** Reports the changes that concern one query; see {@link Source#subscribe}. */
+  @FunctionalInterface
+  public interface Feed {
+    Runnable subscribe(long afterRevision, Subscriber subscriber);
+  }
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
   private final BlockingQueries blocking;
   private final SplittableRandom jitter;
 
-  /** Wakes this loop only while the catalogue has a subscriber. */
-  private final CatalogueCursor cursor;
-
-  private final Set<Subscriber> catalogueSubscribers = new HashSet<>();
-
   public IndexedReads(RegistryAccess registry, DialectLoop loop, AtomicInteger waitingOnAllLoops) {
     this.registry = registry;
     this.loop = loop;
     this.blocking = new BlockingQueries(new ThisMember(), waitingOnAllLoops);
     this.jitter = new SplittableRandom(loop.nowNs());
-    this.cursor = loop.cursor();
-    cursor.pause();
-    loop.onChange(cursor, GATHER_NS, this::onCatalogueChange);
     loop.onStop(blocking::close);
   }
 
-  /** Returns the source of a query that any change of the catalogue may alter. */
-  public Source ofCatalogue(Supplier<Future<Answer>> read) {
-    return new CatalogueSource(read);
+  /** Returns the source of a query of the catalogue. */
+  public Source ofCatalogue(Feed feed, Supplier<Future<Answer>> read) {
+    return new FedSource(feed, read, false);
+  }
+
+  /** Returns the source of a query of the store. */
+  public Source ofStore(Feed feed, Supplier<Future<Answer>> read) {
+    return new FedSource(feed, read, true);
   }
 
   /** Returns the source of a query whose result changes only together with some keys. */
   public Source ofKeys(Keys watched, Supplier<Future<Answer>> read) {
-    return new KeySource(watched, read);
+    return ofStore((revision, subscriber) -> watch(watched, revision, subscriber), read);
   }
 
   /**
@@ -128,9 +125,27 @@ public final class IndexedReads {
         .with("X-Consul-LastContact", Long.toString(leaderlessMs));
   }
 
-  private void onCatalogueChange() {
-    long revision = registry.view().revision();
-    List.copyOf(catalogueSubscribers).forEach(subscriber -> subscriber.onChange(revision));
+  /** It watches as root: each read checks the caller's permission. */
+  private Runnable watch(Keys watched, long afterRevision, Subscriber subscriber) {
+    KeyWatch.Listener listener =
+        new KeyWatch.Listener() {
+          @Override
+          public void onChanges(long revision, List<KeyWatch.Change> changes) {
+            long newest = changes.get(changes.size() - 1).revision();
+            loop.execute(() -> subscriber.onChange(newest));
+          }
+
+          @Override
+          public void onEnd() {
+            loop.execute(subscriber::onEnd);
+          }
+        };
+    StoreAccess store = registry.store();
+    Future<KeyWatch> opened =
+        store
+            .watch(store.root(), watched, afterRevision + 1, listener)
+            .onFailure(cause -> listener.onEnd());
+    return () -> opened.onSuccess(KeyWatch::close);
   }
 
   private final class ThisMember implements BlockingQueries.Member {
@@ -161,91 +176,36 @@ public final class IndexedReads {
     }
   }
 
-  private final class CatalogueSource implements Source {
+  private final class FedSource implements Source {
+    private final Feed feed;
     private final Supplier<Future<Answer>> read;
+    private final boolean readsStore;
 
-    CatalogueSource(Supplier<Future<Answer>> read) {
+    FedSource(Feed feed, Supplier<Future<Answer>> read, boolean readsStore) {
+      this.feed = feed;
       this.read = read;
+      this.readsStore = readsStore;
     }
 
     @Override
     public Future<Answer> read() {
+      loop.countReread();
       return read.get();
     }
 
     @Override
     public boolean hasExactIndex() {
-      return false;
+      return readsStore;
     }
 
     @Override
     public boolean needsLeader() {
-      return false;
+      return readsStore;
     }
 
     @Override
     public Runnable subscribe(long afterRevision, Subscriber subscriber) {
-      catalogueSubscribers.add(subscriber);
-      cursor.resume();
-      long revision = registry.view().revision();
-      if (revision != afterRevision) {
-        loop.execute(() -> subscriber.onChange(revision));
-      }
-      return () -> {
-        catalogueSubscribers.remove(subscriber);
-        if (catalogueSubscribers.isEmpty()) {
-          cursor.pause();
-        }
-      };
-    }
-  }
-
-  private final class KeySource implements Source {
-    private final Keys watched;
-    private final Supplier<Future<Answer>> read;
-
-    KeySource(Keys watched, Supplier<Future<Answer>> read) {
-      this.watched = watched;
-      this.read = read;
-    }
-
-    @Override
-    public Future<Answer> read() {
-      return read.get();
-    }
-
-    @Override
-    public boolean hasExactIndex() {
-      return true;
-    }
-
-    @Override
-    public boolean needsLeader() {
-      return true;
-    }
-
-    /** It watches as root: each read checks the caller's permission. */
-    @Override
-    public Runnable subscribe(long afterRevision, Subscriber subscriber) {
-      KeyWatch.Listener listener =
-          new KeyWatch.Listener() {
-            @Override
-            public void onChanges(long revision, List<KeyWatch.Change> changes) {
-              long newest = changes.get(changes.size() - 1).revision();
-              loop.execute(() -> subscriber.onChange(newest));
-            }
-
-            @Override
-            public void onEnd() {
-              loop.execute(subscriber::onEnd);
-            }
-          };
-      StoreAccess store = registry.store();
-      Future<KeyWatch> opened =
-          store
-              .watch(store.root(), watched, afterRevision + 1, listener)
-              .onFailure(cause -> listener.onEnd());
-      return () -> opened.onSuccess(KeyWatch::close);
+      return feed.subscribe(afterRevision, subscriber);
     }
   }
 }

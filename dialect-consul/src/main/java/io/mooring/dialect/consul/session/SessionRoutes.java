@@ -10,6 +10,7 @@ import io.mooring.dialect.consul.http.Call;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.dialect.consul.http.ConsulLimits;
 import io.mooring.dialect.consul.http.IndexedReads;
+import io.mooring.dialect.consul.http.IndexedReads.Feed;
 import io.mooring.dialect.consul.kv.Listing;
 import io.mooring.dialect.consul.kv.OwnKeys;
 import io.mooring.registry.json.Fields;
@@ -31,6 +32,7 @@ public final class SessionRoutes {
 
   private final StoreAccess store;
   private final IndexedReads indexed;
+  private final SessionFeeds feeds;
   private final Sessions sessions;
   private final SessionChecks checks;
 
@@ -52,10 +54,15 @@ public final class SessionRoutes {
   }
 
   public SessionRoutes(
-      StoreAccess store, IndexedReads indexed, Sessions sessions, SessionChecks checks) {
+      StoreAccess store,
+      IndexedReads indexed,
+      SessionFeeds feeds,
+      Sessions sessions,
+      SessionChecks checks) {
     this.checks = checks;
     this.store = store;
     this.indexed = indexed;
+    this.feeds = feeds;
     this.sessions = sessions;
   }
 
@@ -63,8 +70,8 @@ public final class SessionRoutes {
     api.add("PUT", "session/create", this::create).body(ConsulLimits.SESSION_BYTES);
     api.add("PUT", "session/renew/", this::renew);
     api.add("PUT", "session/destroy/", this::destroy);
-    api.add("GET", "session/info/", call -> list(call, named(call), any -> true));
-    api.add("GET", "session/list", call -> list(call, all(call), any -> true));
+    api.add("GET", "session/info/", this::listOne);
+    api.add("GET", "session/list", this::listAll);
     api.add("GET", "session/node/", this::listOfNode);
   }
 
@@ -137,12 +144,22 @@ public final class SessionRoutes {
         : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception());
   }
 
-  private Future<HttpReply> listOfNode(Call call) {
-    String node = call.requiredRest("node name");
-    return list(call, all(call), session -> session.node().equals(node));
+  private Future<HttpReply> listOne(Call call) {
+    Feed feed = feeds.ofSession(call.requiredRest("session"));
+    return list(call, feed, named(call), any -> true);
   }
 
-  private Future<HttpReply> list(Call call, Lookup lookup, Predicate<Session> selected) {
+  private Future<HttpReply> listAll(Call call) {
+    return list(call, feeds.ofNamespace(call.namespace()), all(call), any -> true);
+  }
+
+  private Future<HttpReply> listOfNode(Call call) {
+    String node = call.requiredRest("node name");
+    Feed feed = feeds.ofNode(call.namespace(), node);
+    return list(call, feed, all(call), session -> session.node().equals(node));
+  }
+
+  private Future<HttpReply> list(Call call, Feed feed, Lookup lookup, Predicate<Session> selected) {
     Function<Requester, Future<Answer>> read =
         requester ->
             callerOf(requester, call)
@@ -152,7 +169,7 @@ public final class SessionRoutes {
                             .as(store.asRoot(requester))
                             .map(found -> encode(found, selected.and(caller::owns))));
     BlockingQueries.Source source =
-        indexed.ofKeys(Keys.key(OwnKeys.LAST_SESSION), () -> read.apply(call.renewedRequester()));
+        indexed.ofStore(feed, () -> read.apply(call.renewedRequester()));
     indexed.requireLeader(call);
     return read.apply(call.requester()).compose(first -> indexed.reply(call, first, source));
   }

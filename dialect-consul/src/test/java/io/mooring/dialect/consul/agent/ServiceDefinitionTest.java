@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
+import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Probe;
+import io.mooring.dialect.consul.agent.AgentTable.Agent;
 import io.mooring.dialect.consul.http.JsonFields;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -47,9 +49,51 @@ public class ServiceDefinitionTest {
     assertThat(http.probe().options().headers()).containsEntry("A", "b, c");
     assertThat(http.removeAfterMs()).isEqualTo(60_000);
     assertThat(sent.checks().get(1).check().ttlSeconds()).isEqualTo(2);
-    assertThat(CheckDefinition.atCaller("tcp://:80", "fd00::1")).isEqualTo("tcp://[fd00::1]:80");
-    assertThat(CheckDefinition.atCaller("http://localhost.example/", "a"))
-        .contains("localhost.example");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          HTTP | http://0.0.0.0:1/a        | http://10.0.0.7:1/a       | 0.0.0.0:1   |
+          HTTP | http://[::]:1?a           | http://10.0.0.7:1?a       | [::]:1      |
+          HTTP | https://localhost/        | https://10.0.0.7:443/     | localhost   | localhost
+          HTTP | https://127.0.0.1:1       | https://10.0.0.7:1        | 127.0.0.1:1 | 127.0.0.1
+          HTTP | http://localhost.example/ | http://localhost.example/ |             |
+          TCP  | 0.0.0.0:1                 | tcp://10.0.0.7:1          |             |
+          TCP  | :1                        | tcp://10.0.0.7:1          |             |
+          """)
+  void aCheckOfTheOwnHostConnectsToTheCallerAndKeepsItsName(
+      String kind, String sent, String url, String hostHeader, String serverName) {
+    JsonObject check = JsonObject.of(kind, sent, "Interval", "1s");
+    Probe probe =
+        parse(JsonObject.of("Name", "a", "Check", check).encode()).checks().get(0).check().probe();
+
+    assertThat(probe.url()).isEqualTo(url);
+    assertThat(probe.options().headers().get("Host")).isEqualTo(hostHeader);
+    assertThat(probe.options().serverName()).isEqualTo(serverName == null ? "" : serverName);
+  }
+
+  @Test
+  void aNodeTakesItsProbesAndTagsToItsNewAddress() {
+    Agent agent = new Agent(Namespace.DEFAULT, "web");
+    Draft node = NodeRecord.draft(agent, "10.0.0.7", Map.of(), null);
+    NodeRecord.of(node).setInCatalog("", Map.of("lan", "10.0.0.7", "wan", "192.0.2.1"));
+    for (String host : List.of("localhost", "gateway")) {
+      JsonObject check = JsonObject.of("TCP", host + ":22", "Interval", "1s");
+      NodeRecord.withCheck(
+          node, CheckDefinition.ofAgent(JsonFields.ofBody(check), host, "10.0.0.7"));
+    }
+
+    NodeRecord.moveTo(node, "fd00::8");
+
+    assertThat(node.mainEndpoint().host()).isEqualTo("fd00::8");
+    assertThat(node.checks())
+        .extracting(check -> check.probe().url())
+        .containsExactly("tcp://[fd00::8]:22", "tcp://gateway:22");
+    assertThat(NodeRecord.of(node).taggedAddresses())
+        .isEqualTo(Map.of("lan", "fd00::8", "wan", "192.0.2.1"));
   }
 
   @Test
@@ -62,7 +106,8 @@ public class ServiceDefinitionTest {
     Probe probe = parse(json).checks().get(0).check().probe();
 
     assertThat(probe.url()).isEqualTo("http://10.0.0.7:1/a%20b/%C3%A4");
-    assertThat(probe.options().headers()).isEqualTo(Map.of("Authorization", "Basic YW5uOnBAc3M="));
+    assertThat(probe.options().headers())
+        .isEqualTo(Map.of("Authorization", "Basic YW5uOnBAc3M=", "Host", "localhost:1"));
   }
 
   @ParameterizedTest

@@ -14,13 +14,12 @@ import io.mooring.client.internal.ControlValue;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes control keys, and ends drains. All doors show an instance as drained, whichever of three
- * has drained it:
+ * Writes control keys, and ends drains. All doors leave an instance out of service, whoever has
+ * drained it:
  *
  * <pre>
  *   who                       stored in          ended by
@@ -28,34 +27,53 @@ import org.jspecify.annotations.Nullable;
  *   its protocol: an override the instance's key any door, with the permission for the instance
  *     of Eureka, or Consul's maintenance
  *   its program               the instance's key only the program, which would write it again
+ *   its node's maintenance    the node's key     only for the whole node, through its protocol
  * </pre>
  *
  * <p>One for each loop that uses it, and confined to that.
  */
 public final class ControlKeys {
 
-  /** What an undrain has achieved. */
-  public enum Undrain {
-    /** The instance is not drained, or does not exist. */
-    DONE,
+  private static final String DRAINED_BY_PROGRAM =
+      "the instance's own program has drained it, and only that can end the drain";
 
-    /** A drain has ended, but the instance's program keeps it drained. */
-    PARTLY_DONE,
+  /** The drains that a door keeps in its own instances. Any thread. */
+  public interface Undrainer {
 
-    /** Nothing has changed: only the instance's program has drained it. */
-    NOT_POSSIBLE
+    /** Ends the door's own kind of drain. One that the instance's program reports stays. */
+    default void undrain(Draft own) {}
+
+    /** Returns that the instance's node is drained, and how to end that; empty if it is not. */
+    default String drainOfNode(Draft own) {
+      return "";
+    }
+  }
+
+  /**
+   * What an undrain has achieved.
+   *
+   * @param endedAny whether it has ended a drain
+   * @param byProgram whether the instance's program keeps it drained
+   * @param byNode see {@link Undrainer#drainOfNode}
+   */
+  public record Undrain(boolean endedAny, boolean byProgram, String byNode) {
+
+    /** Returns why the instance stays out of service; empty if no drain remains. */
+    public String obstacle() {
+      return byProgram ? DRAINED_BY_PROGRAM : byNode;
+    }
   }
 
   private final InstanceRegistrar registrar;
   private final Transactions transactions;
-  private final Map<String, Consumer<Draft>> undrainers;
+  private final Map<String, Undrainer> undrainers;
 
   /**
    * Creates the writer of a registrar's loop.
    *
-   * @param undrainers by door, what ends that door's own kind of drain in a draft
+   * @param undrainers by the names of their doors
    */
-  public ControlKeys(InstanceRegistrar registrar, Map<String, Consumer<Draft>> undrainers) {
+  public ControlKeys(InstanceRegistrar registrar, Map<String, Undrainer> undrainers) {
     this.registrar = registrar;
     this.transactions = registrar.transactions();
     this.undrainers = undrainers;
@@ -129,6 +147,8 @@ public final class ControlKeys {
     Draft trial = keys.draft();
     boolean byProtocol = trial != null && endOwnDrain(trial);
     boolean byProgram = trial != null && trial.isDrainedByOwner();
+    Undrainer undrainer = trial == null ? null : undrainers.get(trial.via());
+    String byNode = trial == null || undrainer == null ? "" : undrainer.drainOfNode(trial);
 
     Future<?> steps = Future.succeededFuture();
     if (byProtocol) {
@@ -143,11 +163,7 @@ public final class ControlKeys {
       // Every member does so soon; but the caller's next read is to find the instance up.
       steps = steps.compose(done -> registrar.reconcile(name).otherwiseEmpty());
     }
-
-    if (!byProgram) {
-      return steps.map(Undrain.DONE);
-    }
-    return steps.map(byOperator || byProtocol ? Undrain.PARTLY_DONE : Undrain.NOT_POSSIBLE);
+    return steps.map(new Undrain(byOperator || byProtocol, byProgram, byNode));
   }
 
   private @Nullable Draft withoutOwnDrain(@Nullable Draft stored) {
@@ -159,12 +175,12 @@ public final class ControlKeys {
 
   /** Ends the drain of the draft's protocol, and returns whether there was one. */
   private boolean endOwnDrain(Draft draft) {
-    Consumer<Draft> undrainer = undrainers.get(draft.via());
+    Undrainer undrainer = undrainers.get(draft.via());
     if (undrainer == null) {
       return false;
     }
     String before = draft.stored(ControlValue.NONE).encode();
-    undrainer.accept(draft);
+    undrainer.undrain(draft);
     return !before.equals(draft.stored(ControlValue.NONE).encode());
   }
 }

@@ -3,7 +3,7 @@ package io.mooring.registry.api;
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
-import io.mooring.catalogue.CatalogueCursor;
+import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.Loop;
@@ -54,8 +54,7 @@ public final class CatalogueApi {
   private final CatalogueService service;
   private final Set<ChangeStream> streams = new HashSet<>();
 
-  /** Wakes this loop while it has streams, each of which has a place of its own. */
-  private final CatalogueCursor changes;
+  private final Subscriptions subscriptions;
 
   private boolean stopping;
 
@@ -69,9 +68,7 @@ public final class CatalogueApi {
     this.shared = shared;
     this.catalogue = shared.catalogue();
     this.service = service;
-    this.changes = new CatalogueCursor(catalogue);
-    changes.pause();
-    changes.onChange(loop, 0, () -> streams.forEach(ChangeStream::schedule));
+    this.subscriptions = new Subscriptions(catalogue, loop, 0, ChangeStream::subjectsOf);
     calls.whenDraining(this::stop);
   }
 
@@ -163,7 +160,7 @@ public final class CatalogueApi {
         .map(
             reader ->
                 new ChangeStream(
-                    context, catalogue, service, reader, arguments, routing.response()))
+                    context, subscriptions, service, reader, arguments, routing.response()))
         .compose(stream -> open(context, stream, routing));
   }
 
@@ -193,15 +190,11 @@ public final class CatalogueApi {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
     streams.add(stream);
-    changes.resume();
     routing.addEndHandler(
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
             shared.streams().decrementAndGet();
-          }
-          if (streams.isEmpty()) {
-            changes.pause();
           }
         });
   }

@@ -1,12 +1,14 @@
 package io.mooring.registry.api;
 
 import io.mooring.api.error.WireError;
+import io.mooring.base.Check;
 import io.mooring.catalogue.CatalogueCursor;
-import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.CatalogueService.Reader;
 import io.mooring.eventloop.CoalescingTask;
@@ -19,6 +21,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +49,8 @@ final class ChangeStream {
   private final long wantedAfter;
   private final long wantedCluster;
 
-  private final CatalogueCursor cursor;
+  private final Subscriptions subscriptions;
+  private Subscriptions.@Nullable Subscription subscription;
   private Reader reader;
 
   /** The client is at this revision, although the catalogue has had no change since its own. */
@@ -60,7 +64,7 @@ final class ChangeStream {
   /** Checks the arguments, and writes nothing yet. */
   ChangeStream(
       CallContext context,
-      CatalogueReader catalogue,
+      Subscriptions subscriptions,
       CatalogueService access,
       Reader reader,
       Arguments arguments,
@@ -68,7 +72,7 @@ final class ChangeStream {
     this.loop = context.loop();
     this.context = context;
     this.nextTurn = CoalescingTask.soon(loop, this::turn);
-    this.cursor = new CatalogueCursor(catalogue);
+    this.subscriptions = subscriptions;
     this.access = access;
     this.reader = reader;
     this.arguments = arguments;
@@ -78,6 +82,12 @@ final class ChangeStream {
     this.wantedAfter = arguments.number("revision", 0, Long.MAX_VALUE, -1);
     this.wantedCluster = arguments.hexadecimal("cluster", access.clusterId());
     var unused = Lists.selection(reader, arguments);
+  }
+
+  /** Returns what streams subscribe to: a service, or all services of a namespace. */
+  static List<Object> subjectsOf(Change change) {
+    ServiceName service = change.service();
+    return service.ofNodes() ? List.of() : List.of(service, service.namespace());
   }
 
   /**
@@ -91,6 +101,9 @@ final class ChangeStream {
   }
 
   void start(CatalogueView view, boolean continuesHistory) {
+    Object subject = service == null ? namespace : new ServiceName(namespace, service);
+    subscription = subscriptions.add(subject, this::schedule);
+    CatalogueCursor cursor = subscription.cursor();
     response
         .setChunked(true)
         .putHeader(HttpHeaders.CONTENT_TYPE, "application/x-ndjson")
@@ -123,7 +136,7 @@ final class ChangeStream {
   }
 
   /** Sends what is new, in a later turn of the loop. */
-  void schedule() {
+  private void schedule() {
     nextTurn.schedule();
   }
 
@@ -149,6 +162,7 @@ final class ChangeStream {
       return;
     }
     Buffer lines = Buffer.buffer();
+    CatalogueCursor cursor = Check.present(subscription, "a started stream").cursor();
     CatalogueView view = cursor.deliver(new Turn(lines));
     if (!cursor.isAt(view)) {
       schedule();
@@ -206,9 +220,12 @@ final class ChangeStream {
     }
   }
 
-  /** Stops its timer, when the response has ended or its client has disconnected. */
+  /** Stops its wake-ups, when the response has ended or its client has disconnected. */
   void close() {
     closed = true;
+    if (subscription != null) {
+      subscription.close();
+    }
     if (progress != null) {
       progress.cancel();
     }

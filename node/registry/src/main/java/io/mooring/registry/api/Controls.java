@@ -32,9 +32,6 @@ import java.util.function.BiFunction;
 /** The routes that drain an instance or change its weight. Confined to one client loop. */
 public final class Controls {
 
-  private static final String DRAINED_BY_PROGRAM =
-      "the instance's own program has drained it, and only that can end the drain";
-
   private final Loop loop;
   private final Catalogue catalogue;
   private final CatalogueService service;
@@ -123,16 +120,15 @@ public final class Controls {
 
   private Future<JsonObject> undrained(
       Reader caller, InstanceName name, ControlKeys.Undrain outcome) {
-    return switch (outcome) {
-      case DONE -> control(caller, name);
-      case PARTLY_DONE ->
-          control(caller, name)
-              .map(
-                  answer -> answer.put("warning", "It stays drained: " + DRAINED_BY_PROGRAM + "."));
-      case NOT_POSSIBLE ->
-          Future.failedFuture(
-              new TransportError(Code.ABORTED, "mooring: " + DRAINED_BY_PROGRAM).exception());
-    };
+    String obstacle = outcome.obstacle();
+    if (obstacle.isEmpty()) {
+      return control(caller, name);
+    }
+    if (!outcome.endedAny()) {
+      throw new TransportError(Code.ABORTED, "mooring: " + obstacle).exception();
+    }
+    return control(caller, name)
+        .map(answer -> answer.put("warning", "It stays drained: " + obstacle + "."));
   }
 
   Future<Buffer> deleteControl(CallContext context, Arguments arguments) {

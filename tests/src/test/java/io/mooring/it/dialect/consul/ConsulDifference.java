@@ -58,7 +58,8 @@ enum ConsulDifference implements KnownDifferences.Difference {
       "A member is no agent: it has other addresses, no gossip, and not Consul's settings",
       "`agent/self`, `agent/members` and `status` describe Mooring's members",
       it ->
-          (it.on("agent/self") && it.at("DebugConfig.*|Stats.*|Member/(Port|Tags/.*)"))
+          (it.on("agent/self")
+                  && it.at("Config/Version|DebugConfig.*|Stats.*|Member/(Port|Tags/.*)"))
               || (it.on("agent/members") && it.at("Name|Port|Tags/.*"))
               || (it.on("status/.*") && it.at("body") && it.mooring().body().contains("127.0.0.1:"))
               || (it.on("agent/service/.*") && it.at("ContentHash"))),
@@ -108,12 +109,11 @@ enum ConsulDifference implements KnownDifferences.Difference {
               && it.mooring().text().equals("unchanged")
               && it.mooring().parent().getString("ModifyIndex").equals("raised")),
 
-  TXN_OF_MANY_LOCKS(
-      "A lock takes five reads, and a transaction of the store has at most 128",
-      "at most 25 locks",
-      it -> it.hasStatuses(200, 500),
-      put("session/create", "{'LockDelay':'0s'}"),
-      put("txn", FixedCalls.operations("lock", 26))),
+  TXN_OF_MANY_OPERATIONS(
+      "1.7.3 takes 64 operations, and newer servers take 128",
+      "takes 128 operations",
+      it -> it.hasStatuses(413, 200),
+      put("txn", FixedCalls.operations("get-tree", 128))),
 
   TXN_OF_KV_ONLY(
       "No known program needs the operations on nodes, services and checks",

@@ -4,6 +4,7 @@ import static io.mooring.it.dialect.consul.Call.get;
 import static io.mooring.it.dialect.consul.Call.put;
 
 import com.sun.net.httpserver.HttpServer;
+import io.mooring.dialect.consul.http.ConsulLimits;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -19,6 +20,9 @@ final class FixedCalls {
   private static final String REGISTER = "agent/service/register";
   private static final int MAX_VALUE_BYTES = 512 * 1024;
   private static final int MAX_OPERATIONS = 64;
+  private static final String EXTERNAL_CHECK =
+      "{'Node':'db','Address':'db','Check':{'Name':'web','Definition':{'HTTP':'http://db/',"
+          + "'Header':{'A':['b']},'TLSSkipVerify':true,'Interval':'90s','Timeout':500000000}}}";
 
   private FixedCalls() {}
 
@@ -31,7 +35,8 @@ final class FixedCalls {
             put("txn", replaceTree),
             put("txn", operations("get", MAX_OPERATIONS - 1)),
             put("txn", operations("delete", MAX_OPERATIONS)),
-            put("txn", operations("set", MAX_OPERATIONS + 1)),
+            put("txn", operations("set", ConsulLimits.TXN_OPERATIONS + 1)),
+            put("txn", "null"),
             put("txn", "{"),
             put("kv/large", "x".repeat(MAX_VALUE_BYTES)),
             Call.delete("kv/large"),
@@ -66,6 +71,8 @@ final class FixedCalls {
             put("agent/service/maintenance/pay?enable=true&reason=second"),
             get("agent/health/service/name/pay"),
             get("agent/health/service/name/pay?format=text"),
+            put("agent/check/deregister/_service_maintenance:pay"),
+            put("catalog/register", EXTERNAL_CHECK),
             get(REGISTER),
             Call.delete("catalog/services"),
             get("health/service/"),

@@ -1,0 +1,71 @@
+package io.mooring.dialect.consul.agent;
+
+import io.mooring.registry.json.Fields;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The {@code Definition} of a check in {@code catalog/register}. As in Consul, no server runs it: a
+ * monitor reads it, and registers the results.
+ */
+final class ExternalProbe {
+
+  private static final List<String> TEXTS =
+      List.of("HTTP", "Method", "Body", "TLSServerName", "TCP", "UDP", "GRPC", "H2PING");
+  private static final List<String> PROTOCOLS = List.of("GRPC", "HTTP", "TCP", "UDP", "H2PING");
+  private static final List<String> FLAGS =
+      List.of("TLSSkipVerify", "DisableRedirects", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS");
+  private static final List<String> DURATIONS =
+      List.of("Interval", "Timeout", "DeregisterCriticalServiceAfter");
+
+  private ExternalProbe() {}
+
+  /** Returns the fields that are set, in the spelling and the types that Go's client reads. */
+  static JsonObject normalize(Fields sent) {
+    JsonObject json = new JsonObject();
+    if (sent.isEmpty()) {
+      return json;
+    }
+    TEXTS.stream().filter(sent::isSet).forEach(name -> json.put(name, sent.text(name)));
+    FLAGS.stream().filter(sent::isTrue).forEach(name -> json.put(name, true));
+    for (String name : DURATIONS) {
+      long ns = sent.durationNs(name);
+      if (ns > 0) {
+        json.put(name, inGoNotation(Duration.ofNanos(ns)));
+      }
+    }
+    Fields sentHeaders = sent.object("Header");
+    JsonObject headers = new JsonObject();
+    for (String name : sentHeaders.json().fieldNames()) {
+      headers.put(name, new JsonArray(sentHeaders.texts(name)));
+    }
+    return headers.isEmpty() ? json : json.put("Header", headers);
+  }
+
+  /** Returns the type of a check with a normalized definition; empty if that probes nothing. */
+  static String typeOf(JsonObject definition) {
+    return PROTOCOLS.stream()
+        .filter(protocol -> definition.containsKey(protocol) && definition.containsKey("Interval"))
+        .findFirst()
+        .orElse("")
+        .toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns a text such as {@code 500ms}, {@code 1.5s} or {@code 1h0m0s}. */
+  private static String inGoNotation(Duration time) {
+    if (time.toSeconds() == 0) {
+      return decimal(time.toNanos(), 6) + "ms";
+    }
+    String hours = time.toHours() == 0 ? "" : time.toHours() + "h";
+    String minutes = time.toMinutes() == 0 ? "" : time.toMinutesPart() + "m";
+    return hours + minutes + decimal(time.minusMinutes(time.toMinutes()).toNanos(), 9) + "s";
+  }
+
+  private static String decimal(long digits, int scale) {
+    return BigDecimal.valueOf(digits, scale).stripTrailingZeros().toPlainString();
+  }
+}

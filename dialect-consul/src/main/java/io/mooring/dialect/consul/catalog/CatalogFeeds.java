@@ -1,0 +1,93 @@
+package io.mooring.dialect.consul.catalog;
+
+import io.mooring.catalogue.Change;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.Subscriptions;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.NodeIndex;
+import io.mooring.dialect.NodeIndex.NodeName;
+import io.mooring.dialect.RegistryAccess;
+import io.mooring.dialect.consul.agent.NodeRecord;
+import io.mooring.dialect.consul.agent.ServiceEntry;
+import io.mooring.dialect.consul.http.IndexedReads.Feed;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the blocking queries of the catalogue about the changes that concern them.
+ *
+ * <pre>
+ *   a change of     concerns the queries of
+ *   an instance     its namespace, its node, and its service in any case
+ *   a stored node   its namespace, that node, and the services that have an instance on it
+ * </pre>
+ *
+ * Confined to its loop.
+ */
+final class CatalogFeeds {
+
+  static final NodeIndex.Naming NAMING =
+      new NodeIndex.Naming(ServiceEntry::nodeNameOf, NodeRecord::nameOf);
+
+  /** Changes that follow each other faster are read together. */
+  private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final RegistryAccess registry;
+  private final DialectLoop loop;
+  private final SharedNodeIndex index;
+  private final Subscriptions subscriptions;
+
+  CatalogFeeds(RegistryAccess registry, DialectLoop loop, SharedNodeIndex index) {
+    this.registry = registry;
+    this.loop = loop;
+    this.index = index;
+    this.subscriptions = loop.subscriptions(GATHER_NS, this::subjectsOf);
+  }
+
+  Feed of(Namespace namespace) {
+    return ofSubject(namespace);
+  }
+
+  Feed of(NodeName node) {
+    return ofSubject(node);
+  }
+
+  Feed of(ServiceName service) {
+    return ofSubject(service.folded());
+  }
+
+  private Feed ofSubject(Object subject) {
+    return (afterRevision, subscriber) -> {
+      Runnable report = () -> subscriber.onChange(subscriptions.revision());
+      Subscriptions.Subscription subscription = subscriptions.add(subject, report);
+      if (subscriptions.revision() > afterRevision) {
+        loop.execute(report);
+      }
+      return subscription::close;
+    };
+  }
+
+  private @Nullable Collection<?> subjectsOf(Change change) {
+    Set<NodeName> nodes = NAMING.nodesOf(change);
+    List<Object> subjects = new ArrayList<>(nodes);
+    subjects.add(change.service().namespace());
+    if (!change.service().ofNodes()) {
+      subjects.add(change.service().folded());
+      return subjects;
+    }
+    // The index may be ahead. An instance that has left since then is a change of its own.
+    NodeIndex.Snapshot indexed = index.poll(registry.view(), loop);
+    if (indexed == null) {
+      return null;
+    }
+    for (NodeName node : nodes) {
+      indexed.instancesOn(node).forEach(named -> subjects.add(named.service().folded()));
+    }
+    return subjects;
+  }
+}

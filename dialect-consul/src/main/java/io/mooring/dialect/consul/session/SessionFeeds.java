@@ -1,0 +1,160 @@
+package io.mooring.dialect.consul.session;
+
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.store.Consistency;
+import io.mooring.catalogue.store.KeyWatch;
+import io.mooring.catalogue.store.Keys;
+import io.mooring.catalogue.store.Read;
+import io.mooring.dialect.DialectLoop;
+import io.mooring.dialect.StoreAccess;
+import io.mooring.dialect.consul.http.BlockingQueries.Subscriber;
+import io.mooring.dialect.consul.http.IndexedReads.Feed;
+import io.mooring.dialect.consul.kv.OwnKeys;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the blocking queries of sessions about the changes that concern them: those of one session,
+ * one node or one namespace. While any query waits, one watch follows the records of all sessions,
+ * and reads each that has come or gone. Confined to its loop.
+ */
+public final class SessionFeeds {
+
+  /** So many of the largest sessions take 1 MiB. More changes at once concern all queries. */
+  private static final int MAX_READS = 256;
+
+  private record OfSession(String id) {}
+
+  private record OfNode(String namespace, String node) {}
+
+  private record OfNamespace(String namespace) {}
+
+  private final StoreAccess store;
+  private final DialectLoop loop;
+  private @Nullable Watch watch;
+
+  public SessionFeeds(StoreAccess store, DialectLoop loop) {
+    this.store = store;
+    this.loop = loop;
+  }
+
+  Feed ofSession(String id) {
+    return feedOf(new OfSession(id));
+  }
+
+  Feed ofNode(Namespace namespace, String node) {
+    return feedOf(new OfNode(namespace.name(), node));
+  }
+
+  Feed ofNamespace(Namespace namespace) {
+    return feedOf(new OfNamespace(namespace.name()));
+  }
+
+  private Feed feedOf(Object subject) {
+    return (afterRevision, subscriber) -> {
+      if (watch == null || watch.closed) {
+        watch = new Watch(afterRevision);
+      }
+      return watch.add(subject, afterRevision, subscriber);
+    };
+  }
+
+  private static Stream<Object> subjectsOf(Session session) {
+    String namespace = session.owner().namespace();
+    return Stream.of(
+        new OfSession(session.id()),
+        new OfNode(namespace, session.node()),
+        new OfNamespace(namespace));
+  }
+
+  /** Lasts from the first subscriber until the last has left, or until it ends by itself. */
+  private final class Watch implements KeyWatch.Listener {
+    private final Map<Object, Set<Subscriber>> subscribers = new HashMap<>();
+    private final Future<KeyWatch> opened;
+
+    /** It reports only the changes after this one from now on. */
+    private long seenRevision;
+
+    private boolean closed;
+
+    /** It watches as root: each read of a query checks the caller's permission. */
+    Watch(long afterRevision) {
+      this.seenRevision = afterRevision;
+      this.opened =
+          store
+              .watch(store.root(), Keys.prefix(OwnKeys.SESSIONS), afterRevision + 1, this)
+              .onFailure(cause -> onEnd());
+    }
+
+    Runnable add(Object subject, long afterRevision, Subscriber subscriber) {
+      subscribers.computeIfAbsent(subject, any -> new LinkedHashSet<>()).add(subscriber);
+      long missedRevision = seenRevision;
+      if (missedRevision > afterRevision) {
+        loop.execute(() -> subscriber.onChange(missedRevision));
+      }
+      return () -> remove(subject, subscriber);
+    }
+
+    private void remove(Object subject, Subscriber subscriber) {
+      Set<Subscriber> others = subscribers.get(subject);
+      if (others != null && others.remove(subscriber) && others.isEmpty()) {
+        subscribers.remove(subject);
+      }
+      if (subscribers.isEmpty()) {
+        closed = true;
+        opened.onSuccess(KeyWatch::close);
+      }
+    }
+
+    @Override
+    public void onChanges(long revision, List<KeyWatch.Change> changes) {
+      long newest = changes.get(changes.size() - 1).revision();
+      seenRevision = newest;
+      loop.execute(
+          () ->
+              concernedBy(changes)
+                  .otherwise(unknown -> List.copyOf(subscribers.keySet()))
+                  .onSuccess(all -> subscribersOf(all).forEach(one -> one.onChange(newest))));
+    }
+
+    /** A record that is deleted is read as it was before. */
+    private Future<List<Object>> concernedBy(List<KeyWatch.Change> changes) {
+      if (changes.size() > MAX_READS) {
+        return Future.succeededFuture(List.copyOf(subscribers.keySet()));
+      }
+      List<Read> reads =
+          changes.stream()
+              .map(one -> Read.key(one.key()).atRevision(one.revision() - (one.deleted() ? 1 : 0)))
+              .toList();
+      return store
+          .transactions()
+          .read(store.root(), Consistency.LOCAL, reads)
+          .map(
+              found ->
+                  reads.stream()
+                      .flatMap(read -> found.all(read).stream())
+                      .flatMap(record -> subjectsOf(Session.of(record)))
+                      .distinct()
+                      .toList());
+    }
+
+    private List<Subscriber> subscribersOf(List<Object> subjects) {
+      return subjects.stream()
+          .flatMap(subject -> subscribers.getOrDefault(subject, Set.of()).stream())
+          .toList();
+    }
+
+    @Override
+    public void onEnd() {
+      closed = true;
+      loop.execute(
+          () -> subscribersOf(List.copyOf(subscribers.keySet())).forEach(Subscriber::onEnd));
+    }
+  }
+}
