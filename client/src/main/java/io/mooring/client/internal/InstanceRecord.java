@@ -310,9 +310,15 @@ public final class InstanceRecord {
 
   // The two forms.
 
-  /** Returns the stored form of this own form: under its checks, and then under a control key. */
+  /**
+   * Returns the stored form of this own form: under its checks, and then under a control key. The
+   * two share their details, which are most of a record and the same in both forms.
+   */
   public InstanceRecord stored(ControlValue control) {
-    InstanceRecord stored = new InstanceRecord(json.copy(), serving);
+    JsonObject shallow = new JsonObject(new LinkedHashMap<>(json.getMap()));
+    Object details = shallow.getMap().replace(DETAILS, null);
+    InstanceRecord stored = new InstanceRecord(shallow.copy(), serving);
+    stored.json.getMap().replace(DETAILS, details);
     stored.applyChecks();
     stored.applyControl(control);
     return stored;

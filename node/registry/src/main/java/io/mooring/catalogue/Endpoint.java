@@ -1,9 +1,9 @@
 package io.mooring.catalogue;
 
 import io.netty.util.NetUtil;
+import java.util.HexFormat;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,23 +15,89 @@ import org.jspecify.annotations.Nullable;
  */
 public record Endpoint(String scheme, String host, int port) {
 
-  /** {@link java.net.URI} refuses host names with an underscore, which containers have. */
-  private static final Pattern URL =
-      Pattern.compile(
-          "(?:([A-Za-z][A-Za-z0-9+.-]*+)://(?:[^/?#@]*+@)?)?"
-              + "(?:\\[([0-9A-Fa-f:.]++(?:%[\\w.-]++)?)]|([\\w.-]{1,255}+))"
-              + "(?::([0-9]{1,5}+))?(?:[/?#].*)?");
+  private static final int MAX_NAME_CHARS = 255;
+  private static final int MAX_PORT_DIGITS = 5;
+  private static final int MAX_PORT = 65_535;
 
-  /** Parses a URL, {@code host:port} or a host alone; returns null if the text is none of them. */
+  /**
+   * Parses a URL, {@code host:port} or a host alone; returns null if the text is none of them.
+   *
+   * <p>{@link java.net.URI} refuses host names with an underscore, which containers have. A regular
+   * expression is too slow for the ten calls of each registration.
+   */
   public static @Nullable Endpoint parse(String text) {
-    Matcher url = URL.matcher(text);
-    if (!url.matches()) {
+    int schemeEnd =
+        skip(text, 0, c -> isLetter(c) || isDigit(c) || c == '+' || c == '.' || c == '-');
+    boolean hasScheme = text.startsWith("://", schemeEnd) && isLetter(text.charAt(0));
+    int start = hasScheme ? schemeEnd + "://".length() : 0;
+    int end = skip(text, start, c -> c != '/' && c != '?' && c != '#');
+    if (skip(text, end, c -> !endsLine(c)) < text.length()) {
       return null;
     }
-    String scheme = url.group(1) == null ? "" : url.group(1).toLowerCase(Locale.ROOT);
-    String host = url.group(2) != null ? url.group(2) : url.group(3);
-    int port = url.group(4) != null ? Integer.parseInt(url.group(4)) : defaultPort(scheme);
-    return port > 65_535 ? null : new Endpoint(scheme, host, port);
+    String authority = text.substring(start, end);
+    return hasScheme
+        ? parseAddress(
+            text.substring(0, schemeEnd).toLowerCase(Locale.ROOT),
+            authority.substring(authority.indexOf('@') + 1))
+        : parseAddress("", authority);
+  }
+
+  private static @Nullable Endpoint parseAddress(String scheme, String address) {
+    boolean bracketed = address.startsWith("[");
+    int hostEnd = bracketed ? address.indexOf(']') + 1 : skip(address, 0, Endpoint::isOfName);
+    if (hostEnd == 0) {
+      return null;
+    }
+    String host = bracketed ? address.substring(1, hostEnd - 1) : address.substring(0, hostEnd);
+    boolean validHost = bracketed ? looksLikeIpv6(host) : host.length() <= MAX_NAME_CHARS;
+    int port = hostEnd == address.length() ? defaultPort(scheme) : parsePort(address, hostEnd);
+    return validHost && port >= 0 && port <= MAX_PORT ? new Endpoint(scheme, host, port) : null;
+  }
+
+  /** Accepts hexadecimal digits with separators, and then perhaps a zone. */
+  private static boolean looksLikeIpv6(String host) {
+    int end = skip(host, 0, c -> HexFormat.isHexDigit(c) || c == ':' || c == '.');
+    boolean hasZone =
+        host.startsWith("%", end)
+            && end + 1 < host.length()
+            && skip(host, end + 1, Endpoint::isOfName) == host.length();
+    return end > 0 && (end == host.length() || hasZone);
+  }
+
+  /** Parses the colon and the digits with which an address ends; -1 if it ends otherwise. */
+  private static int parsePort(String address, int colon) {
+    int digits = address.length() - colon - 1;
+    boolean valid =
+        address.charAt(colon) == ':'
+            && digits >= 1
+            && digits <= MAX_PORT_DIGITS
+            && skip(address, colon + 1, Endpoint::isDigit) == address.length();
+    return valid ? Integer.parseInt(address, colon + 1, address.length(), 10) : -1;
+  }
+
+  /** Returns the index of the first character from a start on that is not allowed, or the end. */
+  private static int skip(String text, int start, IntPredicate allowed) {
+    int index = start;
+    while (index < text.length() && allowed.test(text.charAt(index))) {
+      index++;
+    }
+    return index;
+  }
+
+  private static boolean isOfName(int c) {
+    return isLetter(c) || isDigit(c) || c == '_' || c == '.' || c == '-';
+  }
+
+  private static boolean isLetter(int c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+  }
+
+  private static boolean isDigit(int c) {
+    return c >= '0' && c <= '9';
+  }
+
+  private static boolean endsLine(int c) {
+    return c == '\n' || c == '\r' || c == 0x85 || c == 0x2028 || c == 0x2029;
   }
 
   /** Returns a URL; null unless the host is a name or an IP address, with or without brackets. */

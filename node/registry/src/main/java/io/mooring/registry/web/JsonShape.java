@@ -3,8 +3,8 @@ package io.mooring.registry.web;
 import io.vertx.core.buffer.Buffer;
 
 /**
- * What a JSON text will cost when it is parsed, found in one pass that allocates nothing. Three
- * bytes of {@code {},} become a hundred on the heap, so the length of a body says little.
+ * What a JSON text will cost when it is parsed, found in one pass that builds no tree. Three bytes
+ * of {@code {},} become a hundred on the heap, so the length of a body says little.
  *
  * @param heapBytes an upper estimate of the parsed tree
  * @param depth the deepest nesting of objects and arrays
@@ -24,8 +24,7 @@ record JsonShape(long heapBytes, int depth) {
     int maxDepth = 0;
     boolean inString = false;
     boolean escaped = false;
-    for (int i = 0; i < text.length(); i++) {
-      byte next = text.getByte(i);
+    for (byte next : text.getBytes()) { // a copy costs less than a checked read of each byte
       if (inString) {
         inString = escaped || next != '"';
         escaped = !escaped && next == '\\';
