@@ -205,7 +205,12 @@ class EurekaIT {
       client.register(instance("pay", "plain").put("leaseInfo", lease));
       fresh.advance(Duration.ofMinutes(4));
 
-      client.register(instance("pay", "a").put("leaseInfo", lease).put("metadata", weight));
+      JsonClient api = new JsonClient(fresh.member(0).clientUrl().getPort());
+      JsonObject moved =
+          JsonObject.of(
+              "metadata", weight, "endpoints", List.of("http://host:80"), "Addr", "host:80");
+      api.put("/services/pay/a", moved.encode(), 0);
+      await().until(() -> client.each("apps", "metadata").size() == 2);
       assertThat(client.each("apps/delta", "metadata"))
           .containsExactly("a " + weight, "plain " + weight);
 
@@ -213,9 +218,18 @@ class EurekaIT {
       client.register(instance("pay", "b").put("leaseInfo", lease));
       assertThat(client.each("apps/delta", "metadata")).containsExactly("b " + weight);
 
-      assertThat(client.code("DELETE apps/PAY/a")).isEqualTo(200);
+      api.rpc("kv/deleterange", JsonClient.key("/services/pay/a"));
+      await().until(() -> client.each("apps", "metadata").size() == 2);
       assertThat(client.each("apps/delta", "metadata")).contains("b {}", "plain {}");
     }
+  }
+
+  @Test
+  void anApplicationOfEurekasClientsAloneKeepsItsWeightsAsEurekaDoes() {
+    JsonObject weight = JsonObject.of("weight", "5");
+    eureka.register(instance("pay", "a").put("metadata", weight));
+    eureka.register(instance("pay", "b"));
+    assertThat(eureka.each("apps", "metadata")).containsExactly("a " + weight, "b {}");
   }
 
   @Test

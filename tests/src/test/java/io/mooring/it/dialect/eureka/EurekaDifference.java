@@ -59,17 +59,6 @@ enum EurekaDifference implements KnownDifferences.Difference {
     }
   },
 
-  STATED_WEIGHTS(
-      "An instance without a weight has 100 in the catalogue, and 1 for Spring's balancer.",
-      "beside weighted ones, an instance without `metadata.weight` shows 100") {
-    @Override
-    boolean explainsForm(Comparison both, String path) {
-      return path.endsWith("/metadata/weight")
-          && both.mooring().get(path).equals("100")
-          && !both.eureka().get(path).matches("[0-9]+");
-    }
-  },
-
   STATUS_IN_XML(
       "Eureka contradicts its own lists there, for the sake of its first clients.",
       "The XML of one instance has its true status, where Eureka writes `DOWN`") {
