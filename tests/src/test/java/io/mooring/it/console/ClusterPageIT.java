@@ -89,7 +89,12 @@ class ClusterPageIT {
             .flag("warning-unary-request-duration", "1ns")
             .start()) {
       URI url = cluster.leader().clientUrl();
-      new JsonClient(url).login("root", "root").put("/secret/" + MARKUP, "v", 0);
+      JsonClient root = new JsonClient(url).login("root", "root");
+      root.put("/secret/" + MARKUP, "v", 0);
+      // Such a read waits for no leader, so the reading is most of its time.
+      for (int i = 0; i < 10; i++) {
+        root.rpc("kv/range", JsonClient.key("/secret/" + MARKUP).put("serializable", true));
+      }
       String stopped = cluster.followers().get(0).name();
       cluster.followers().get(0).kill();
 
@@ -104,6 +109,8 @@ class ClusterPageIT {
       browser.open(url.toString(), "cluster");
       browser.logIn("root");
       browser.awaitText(".slow-requests", "PUT", "/secret/" + MARKUP);
+      browser.awaitText(".causes", "The answer was small");
+      assertThat(browser.text(".causes")).doesNotContain("Many or large keys");
       assertThat(browser.script("return document.querySelector('main img')")).isNull();
       browser.checkAccessibility();
     }

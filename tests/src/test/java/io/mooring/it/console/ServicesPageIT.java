@@ -54,6 +54,21 @@ class ServicesPageIT {
   }
 
   @Test
+  void longNamesDoNotMakeAllInstancesScrollSideways(Browser browser, ConsoleCluster cluster) {
+    String service = "com.example.shop.RecommendationService";
+    cluster.put(
+        "/services/" + service + "/a",
+        instance(service, "recommendations.shop.example.com:50051", "europe-north-1-building-7a"),
+        cluster.grant(600));
+    browser.open(cluster.url(0), "services");
+    browser.awaitText(ROWS, "europe-north-1");
+    String overflow =
+        "const t = document.querySelector('.instances .table');"
+            + "return t.scrollWidth - t.clientWidth";
+    assertThat(browser.script(overflow)).isEqualTo(0L);
+  }
+
+  @Test
   void markupStaysTextAndADrainAsksFirst(Browser browser, ConsoleCluster cluster) {
     String service = "drain" + MARKUP;
     cluster.put(

@@ -23,7 +23,19 @@ const CAUSES = {
   APPLY: ['Apply', 'Applying took long. Look for large transactions or deletes, and at the backlog.'],
   READ_INDEX: ['Read index', 'Reads waited for the leader to confirm them, or for this member to catch up.'],
   READING: ['Reading', 'Many or large keys were read. Ask for a narrower range, or in pages.'],
+  SMALL_READ: [
+    'Small read',
+    'The answer was small. Unless the request counted or sorted a wide range, the member was held up: look at its CPU, garbage collection and disk.',
+  ],
 };
+
+/** The size of an answer below this does not explain a slow read. */
+const SMALL_ANSWER_BYTES = 64 * 1024;
+
+/** The entry of CAUSES for a request. @param {SlowRequest} request */
+function causeKey(request) {
+  return request.cause === 'READING' && request.size < SMALL_ANSWER_BYTES ? 'SMALL_READ' : request.cause;
+}
 
 /**
  * The cards of lagging watchers and of slow requests.
@@ -118,7 +130,7 @@ function slowRequests(requests) {
   const causeOf = (/** @type {string} */ cause) => CAUSES[cause] ?? [cause, ''];
   return html`
     <ul class="causes">
-      ${[...new Set(rows.map((request) => request.cause))].sort().map((cause) => {
+      ${[...new Set(rows.map(causeKey))].sort().map((cause) => {
         const [name, advice] = causeOf(cause);
         return html`<li>${badge(name, 'warn')} <span>${advice}</span></li>`;
       })}
@@ -139,7 +151,7 @@ function slowRequests(requests) {
                 </div>`,
           },
           { title: 'Took', numeric: true, cell: (request) => latency(request.seconds) },
-          { title: 'Cause', cell: (request) => badge(causeOf(request.cause)[0], 'warn') },
+          { title: 'Cause', cell: (request) => badge(causeOf(causeKey(request))[0], 'warn') },
           { title: 'Member', optional: true, cell: (request) => request.member },
           { title: 'When', optional: true, cell: (request) => ago(request.ageSeconds) },
         ],
