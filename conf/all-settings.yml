@@ -178,8 +178,8 @@
 # debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds
 #log-level: info
 
-# json or console
-#log-format: json
+# json, console, or auto: console on a terminal, and json elsewhere
+#log-format: auto
 
 # default, stderr, stdout or file paths
 #log-outputs: default

@@ -14,6 +14,11 @@ import java.util.logging.LogManager;
 /** A process that runs one command and nothing else. */
 public final class CommandProcess implements Invocation.Host {
 
+  /** The bits of a file's mode that hold its type, and the type of a character device. */
+  private static final int S_IFMT = 0xf000;
+
+  private static final int S_IFCHR = 0x2000;
+
   private final Supplier<Optional<String>> defaultEndpoints;
 
   /** Creates the host, which asks for the default endpoints only if a command needs them. */
@@ -62,14 +67,24 @@ public final class CommandProcess implements Invocation.Host {
     return Optional.ofNullable(console.readPassword("%s", prompt)).map(String::new);
   }
 
-  /** The JDK only tells whether both streams are terminals. */
-  @SuppressWarnings("SystemConsoleNull") // where it is never null, all output is escaped: no harm
-  private static boolean isTerminal(int descriptor) {
+  /** The JDK only tells whether both the input and the output are terminals. */
+  @SuppressWarnings("SystemConsoleNull") // where it is never null, the type of the file decides
+  static boolean isTerminal(int descriptor) {
     try {
       String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
       return device.matches("/dev/(pts/|tty|console).*");
     } catch (IOException e) {
-      return System.console() != null;
+      return System.console() != null && mayBeDevice(descriptor);
+    }
+  }
+
+  /** Without /proc, as on macOS: false for a file, a pipe or a socket. */
+  private static boolean mayBeDevice(int descriptor) {
+    try {
+      int mode = (Integer) Files.getAttribute(Path.of("/dev/fd/" + descriptor), "unix:mode");
+      return (mode & S_IFMT) == S_IFCHR;
+    } catch (IOException | UnsupportedOperationException e) {
+      return true;
     }
   }
 }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Appender;
@@ -102,7 +103,7 @@ public final class Logging {
     logs.outputs().forEach(Logging::checkWritable);
     Configuration configuration;
     try {
-      configuration = configuration(logs);
+      configuration = configuration(logs, CommandProcess::isTerminal);
     } catch (IllegalStateException e) {
       // Log4j has printed the reason. This happens with a special file, such as a socket.
       throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");
@@ -169,12 +170,16 @@ public final class Logging {
     context.updateLoggers();
   }
 
-  /** Returns the configuration with level, format and outputs. */
-  static Configuration configuration(Logs logs) {
+  /**
+   * Returns the configuration with level, format and outputs.
+   *
+   * @param isTerminal takes the descriptor of the standard output or error
+   */
+  static Configuration configuration(Logs logs, IntPredicate isTerminal) {
     FixedConfiguration config = new FixedConfiguration(Level.valueOf(logs.level()));
     int number = 0;
     for (String output : logs.outputs()) {
-      Appender appender = appender(config, "output" + number++, output, logs);
+      Appender appender = appender(config, "output" + number++, output, logs, isTerminal);
       config.addAppender(appender);
       config.getRootLogger().addAppender(appender, null, WITHOUT_WARM_UP);
     }
@@ -193,9 +198,18 @@ public final class Logging {
     };
   }
 
-  private static Appender appender(Configuration config, String name, String output, Logs logs) {
-    StringLayout layout = layout(config, logs.json());
+  private static Appender appender(
+      Configuration config, String name, String output, Logs logs, IntPredicate isTerminal) {
     ConsoleAppender.Target console = console(output);
+    boolean json =
+        switch (logs.format()) {
+          case JSON -> true;
+          case CONSOLE -> false;
+          case AUTO ->
+              console == null
+                  || !isTerminal.test(console == ConsoleAppender.Target.SYSTEM_OUT ? 1 : 2);
+        };
+    StringLayout layout = layout(config, json);
     if (console != null) {
       return ConsoleAppender.newBuilder()
           .setTarget(console)

@@ -8,6 +8,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.StartException;
 import io.mooring.config.LogRotation;
 import io.mooring.config.NodeConfig.Logs;
+import io.mooring.config.NodeConfig.Logs.Format;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,10 +19,13 @@ import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.config.DefaultConfiguration;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
+import org.apache.logging.log4j.layout.template.json.JsonTemplateLayout;
 import org.apache.logging.log4j.message.ParameterizedMessage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whatever a client puts into a message, the log has one line for it. */
 class LoggingTest {
@@ -33,7 +37,14 @@ class LoggingTest {
           + "\r\n\u0085\u2028\u001b[2J\u009b31m\u202etxt\u0000 \"b\" \\ / ä {} %d ${env:HOME}";
 
   private static String line(boolean json, String text, @Nullable Throwable thrown) {
-    Logs logs = new Logs("INFO", json, List.of("stderr"), false, new Logs.Slow(1, 1), null);
+    Logs logs =
+        new Logs(
+            "INFO",
+            json ? Format.JSON : Format.CONSOLE,
+            List.of("stderr"),
+            false,
+            new Logs.Slow(1, 1),
+            null);
     Log4jLogEvent event =
         Log4jLogEvent.newBuilder()
             .setLoggerName("io.mooring.net.http.BrowserGuard")
@@ -42,7 +53,11 @@ class LoggingTest {
             .setThrown(thrown)
             .build();
     return new String(
-        Logging.configuration(logs).getAppender("output0").getLayout().toByteArray(event), UTF_8);
+        Logging.configuration(logs, descriptor -> false)
+            .getAppender("output0")
+            .getLayout()
+            .toByteArray(event),
+        UTF_8);
   }
 
   @Test
@@ -83,6 +98,23 @@ class LoggingTest {
     assertThat(fields.getString("error")).startsWith("java.lang.IllegalStateException: " + HOSTILE);
   }
 
+  @ParameterizedTest
+  @CsvSource({"AUTO, false, true, true", "JSON, true, true, true", "CONSOLE, false, false, false"})
+  void onlyATerminalGetsTextUnlessTheFlagDecides(
+      Format format, boolean terminal, boolean pipe, boolean file, @TempDir Path directory) {
+    List<String> outputs = List.of("stderr", "stdout", directory.resolve("log").toString());
+    Logs logs = new Logs("INFO", format, outputs, false, new Logs.Slow(1, 1), null);
+    try (LoggerContext context = new LoggerContext("formats")) {
+      context.start(Logging.configuration(logs, descriptor -> descriptor == 2));
+      assertThat(List.of("output0", "output1", "output2"))
+          .map(
+              name ->
+                  context.getConfiguration().getAppender(name).getLayout()
+                      instanceof JsonTemplateLayout)
+          .containsExactly(terminal, pipe, file);
+    }
+  }
+
   /** Without the check Log4j printed stack traces, and the member ran without a log. */
   @Test
   void aFileThatCannotBeWrittenEndsTheStart(@TempDir Path directory) throws IOException {
@@ -90,7 +122,12 @@ class LoggingTest {
     for (Path output : List.of(directory, plainFile.resolve("member.log"))) {
       Logs logs =
           new Logs(
-              "INFO", true, List.of("stderr", output.toString()), false, new Logs.Slow(1, 1), null);
+              "INFO",
+              Format.JSON,
+              List.of("stderr", output.toString()),
+              false,
+              new Logs.Slow(1, 1),
+              null);
       assertThatThrownBy(() -> Logging.install(logs))
           .isInstanceOf(StartException.class)
           .hasMessageStartingWith("cannot write the log to " + output + " (--log-outputs): ");
@@ -101,9 +138,11 @@ class LoggingTest {
   void linesAreAppendedAndLibrariesAreQuietExceptAtDebug(@TempDir Path directory)
       throws IOException {
     Path file = Files.writeString(directory.resolve("member.log"), "earlier\n");
-    Logs logs = new Logs("INFO", false, List.of(file.toString()), false, new Logs.Slow(1, 1), null);
+    Logs logs =
+        new Logs(
+            "INFO", Format.CONSOLE, List.of(file.toString()), false, new Logs.Slow(1, 1), null);
     try (LoggerContext context = new LoggerContext("file")) {
-      context.start(Logging.configuration(logs));
+      context.start(Logging.configuration(logs, descriptor -> false));
       context.getLogger("io.mooring.Test").debug("hidden");
       context.getLogger("io.mooring.Test").info("shown");
       context.getLogger("io.netty.Test").warn("hidden");
@@ -144,13 +183,13 @@ class LoggingTest {
     Logs logs =
         new Logs(
             "INFO",
-            true,
+            Format.JSON,
             List.of(file.toString()),
             false,
             new Logs.Slow(1, 1),
             new LogRotation(1, 7, 2, false, true));
     try (LoggerContext context = new LoggerContext("rotation")) {
-      context.start(Logging.configuration(logs));
+      context.start(Logging.configuration(logs, descriptor -> false));
       String line = "x".repeat(10_000);
       for (int i = 0; i < 500; i++) {
         context.getLogger("test").info(line);

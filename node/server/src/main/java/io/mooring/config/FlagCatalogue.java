@@ -298,7 +298,11 @@ public final class FlagCatalogue {
         Kind.TEXT,
         "info",
         "debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds");
-    honoured("log-format", Kind.TEXT, "json", "json or console");
+    honoured(
+        "log-format",
+        Kind.TEXT,
+        "auto",
+        "json, console, or auto: console on a terminal, and json elsewhere");
     honoured("log-outputs", Kind.LIST, "default", "default, stderr, stdout or file paths");
     honoured("logger", Kind.TEXT, "zap", "only zap, as a name");
     honoured(

@@ -19,7 +19,7 @@ final class LogSettings {
     List<String> outputs = outputs(settings.get("log-outputs"));
     return new Logs(
         level(settings.get("log-level")),
-        settings.get("log-format").oneOf(List.of("json", "console")).equals("json"),
+        format(settings.get("log-format")),
         outputs,
         isExtensive(settings.get("metrics")),
         new Logs.Slow(
@@ -36,6 +36,11 @@ final class LogSettings {
       case "dpanic", "panic" -> "FATAL";
       default -> level.toUpperCase(Locale.ROOT);
     };
+  }
+
+  private static Logs.Format format(Setting setting) {
+    String format = setting.oneOf(List.of("auto", "json", "console"));
+    return Logs.Format.valueOf(format.toUpperCase(Locale.ROOT));
   }
 
   private static boolean isExtensive(Setting setting) {

@@ -544,7 +544,7 @@ public record NodeConfig(
    * Log output and metrics.
    *
    * @param level lowest level that is written, as Log4j names it
-   * @param json JSON lines like those of zap, instead of text
+   * @param format of each line
    * @param outputs {@code stderr}, {@code stdout} or file paths
    * @param extensiveMetrics whether the durations of calls are measured
    * @param slow which requests are logged as slow
@@ -552,15 +552,25 @@ public record NodeConfig(
    */
   public record Logs(
       String level,
-      boolean json,
+      Format format,
       List<String> outputs,
       boolean extensiveMetrics,
       Slow slow,
       @Nullable LogRotation rotation) {
 
+    /** The forms of a line. */
+    public enum Format {
+      /** {@link #CONSOLE} for an output that is a terminal, and {@link #JSON} for any other. */
+      AUTO,
+      /** An object like those of zap. */
+      JSON,
+      /** Text for people. */
+      CONSOLE
+    }
+
     /** Returns these settings with another lowest level. */
     public Logs withLevel(String other) {
-      return new Logs(other, json, outputs, extensiveMetrics, slow, rotation);
+      return new Logs(other, format, outputs, extensiveMetrics, slow, rotation);
     }
 
     /**
