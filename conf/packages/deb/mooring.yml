@@ -1,4 +1,4 @@
-# Settings of the service mooring: the names are those of etcd's flags, and `mooring --help` lists them.
+# Settings of the service mooring: the names are those of etcd's flags, and `mooring help start` lists them.
 # This is one member that serves its own machine. For a cluster, set the addresses and initial-cluster
 # before the first start; later starts ignore what begins with "initial-".
 name: default

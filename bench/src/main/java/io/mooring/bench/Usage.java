@@ -23,6 +23,10 @@ import picocli.CommandLine.ParseResult;
  */
 public final class Usage {
 
+  /** What the other commands call these options. A load knows an option by its first name. */
+  private static final Map<String, String> SYNONYMS =
+      Map.of("--members", "--nodes", "--engines", "--storage-engine");
+
   private final Program program;
   private final Arguments none;
   private final Workload mix;
@@ -103,8 +107,7 @@ public final class Usage {
     Map<String, List<String>> texts = new LinkedHashMap<>();
     for (OptionSpec option : parsed.matchedOptions()) {
       List<String> all = option.originalStringValues();
-      texts.put(
-          option.longestName(), option.isMultiValue() ? all : List.of(all.get(all.size() - 1)));
+      texts.put(option.names()[0], option.isMultiValue() ? all : List.of(all.get(all.size() - 1)));
     }
     return new Arguments(texts, program);
   }
@@ -116,7 +119,9 @@ public final class Usage {
   private static OptionSpec.Builder asText(OptionSpec option) {
     // A list with commas is one value, which a later one replaces.
     boolean repeatable = option.isMultiValue() && option.splitRegex().isEmpty();
-    return OptionSpec.builder(option.longestName())
+    String name = option.longestName();
+    String synonym = SYNONYMS.get(name);
+    return OptionSpec.builder(synonym == null ? new String[] {name} : new String[] {name, synonym})
         .type(repeatable ? String[].class : String.class)
         .paramLabel(option.paramLabel())
         .description(option.description());

@@ -27,66 +27,121 @@ import io.mooring.cli.registry.ControlCommand;
 import io.mooring.cli.registry.DeregisterCommand;
 import io.mooring.cli.registry.RegisterCommand;
 import io.mooring.cli.registry.ServicesCommand;
+import io.mooring.cli.revert.HistoryCommand;
 import io.mooring.cli.revert.RevertCommand;
 import io.mooring.cli.snapshot.SnapshotCommand;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Nearest;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /** All commands beside the start of a member. */
-@CommandLine.Command(
-    name = "mooring",
-    customSynopsis = {"mooring [start] [flags]", "       mooring COMMAND ..."},
-    description = {
-      "A strongly consistent, replicated key-value store with etcd's v3 API, built for service"
-          + " registries. Vert.x event loops run the protocol, Raft and lease expiry. The storage"
-          + " engine is LMDB, RocksDB or memory: --storage-engine chooses it, and bench compares"
-          + " them.",
-      "",
-      "Without a command, or with start, this starts one member."
-    },
-    footer = "mooring help COMMAND explains a command, and mooring --help the flags of a member.")
+@CommandLine.Command(name = "mooring")
 public final class Commands {
 
-  /** In the order of the help. */
-  private static final List<Class<?>> ALL =
+  /** A line of the overview: one command, or a few that belong together. */
+  private record Line(String summary, List<Class<?>> commands) {
+    Line(String summary, Class<?>... commands) {
+      this(summary, List.of(commands));
+    }
+  }
+
+  private record Group(String title, List<Line> lines) {
+    Group(String title, Line... lines) {
+      this(title, List.of(lines));
+    }
+  }
+
+  /** In the order of the overview, which has to fit 48 lines of 80 columns. */
+  private static final List<Group> GROUPS =
       List.of(
-          GetCommand.class,
-          PutCommand.class,
-          DelCommand.class,
-          WatchCommand.class,
-          LeaseCommand.class,
-          ServicesCommand.class,
-          RegisterCommand.class,
-          DeregisterCommand.class,
-          ControlCommand.Drain.class,
-          ControlCommand.Undrain.class,
-          ControlCommand.Weight.class,
-          StatusCommand.class,
-          HealthCommand.class,
-          InitCommand.class,
-          MemberCommand.class,
-          MemberCommand.MoveLeader.class,
-          RecoverCommand.class,
-          AlarmCommand.class,
-          CompactCommand.class,
-          DemoCommand.class,
-          ClusterCommand.class,
-          ConfigCommand.class,
-          CertCommand.class,
-          UserCommand.class,
-          RoleCommand.class,
-          AuthCommand.class,
-          SnapshotCommand.class,
-          RevertCommand.class,
-          ImportCommand.class,
-          BenchCommand.class,
-          SimCommand.class,
-          CompletionCommand.class,
-          VersionCommand.class,
-          HelpCommand.class,
-          RehearseCommand.class);
+          new Group(
+              "On this machine",
+              new Line("run a cluster with sample services, until Ctrl-C", DemoCommand.class),
+              new Line("start, stop and kill the members of a local cluster", ClusterCommand.class),
+              new Line("show the settings in force, and their sources", ConfigCommand.class)),
+          new Group(
+              "Keys",
+              new Line(
+                  "read, write and delete keys",
+                  GetCommand.class,
+                  PutCommand.class,
+                  DelCommand.class),
+              new Line("print changes as they happen", WatchCommand.class),
+              new Line(
+                  "list the versions of a key; undo changes",
+                  HistoryCommand.class,
+                  RevertCommand.class),
+              new Line("grant, renew and revoke leases", LeaseCommand.class)),
+          new Group(
+              "Service registry",
+              new Line("list the services and their instances", ServicesCommand.class),
+              new Line(
+                  "add or remove an instance with health checks",
+                  RegisterCommand.class,
+                  DeregisterCommand.class),
+              new Line(
+                  "take an instance out of service, or put it back",
+                  ControlCommand.Drain.class,
+                  ControlCommand.Undrain.class),
+              new Line("change an instance's share of the traffic", ControlCommand.Weight.class)),
+          new Group(
+              "Operations",
+              new Line("show all members; check one", StatusCommand.class, HealthCommand.class),
+              new Line("found a cluster of members that wait for it", InitCommand.class),
+              new Line(
+                  "add, remove and compare members; choose the leader",
+                  MemberCommand.class,
+                  MemberCommand.MoveLeader.class),
+              new Line(
+                  "list and end alarms; discard old revisions",
+                  AlarmCommand.class,
+                  CompactCommand.class),
+              new Line("save, check and restore backups", SnapshotCommand.class),
+              new Line("make a cluster of one after a majority is lost", RecoverCommand.class),
+              new Line("move a running store to a new cluster", ImportCommand.class)),
+          new Group(
+              "Security",
+              new Line("make and renew certificates", CertCommand.class),
+              new Line(
+                  "manage users and permissions; turn logins on",
+                  UserCommand.class,
+                  RoleCommand.class,
+                  AuthCommand.class)),
+          new Group(
+              "Tools",
+              new Line("compare storage engines, or servers", BenchCommand.class),
+              new Line("simulate clusters under faults", SimCommand.class),
+              new Line("print the completion script for bash and zsh", CompletionCommand.class),
+              new Line(
+                  "print the versions; explain a command",
+                  VersionCommand.class,
+                  HelpCommand.class)));
+
+  /** Those of the overview, and the hidden one that the launcher runs. */
+  private static final List<Class<?>> ALL =
+      Stream.<Class<?>>concat(
+              GROUPS.stream()
+                  .flatMap(group -> group.lines().stream())
+                  .flatMap(line -> line.commands().stream()),
+              Stream.of(RehearseCommand.class))
+          .toList();
+
+  /** What other programs call these commands. The nearest spelling would mislead: get for set. */
+  private static final Map<String, String> OTHER_NAMES =
+      Map.of(
+          "set", "put",
+          "delete", "del",
+          "rm", "del",
+          "ls", "get --prefix",
+          "list", "get --prefix",
+          "log", "history",
+          "undo", "revert",
+          "rollback", "revert",
+          "backup", "snapshot save",
+          "restore", "snapshot restore");
 
   private Commands() {}
 
@@ -103,6 +158,34 @@ public final class Commands {
       invocation.noteIgnored("an earlier " + option, "the last one counts");
     }
     return command.run(invocation);
+  }
+
+  /** Returns the text of {@code mooring --help}. */
+  static String overview() {
+    StringBuilder out = new StringBuilder();
+    out.append(
+        """
+        Usage: mooring [start] [flags]   starts one member
+               mooring COMMAND ...
+
+        A strongly consistent, replicated key-value store with etcd's v3 API, built for
+        service registries. Its storage engine is LMDB, RocksDB or memory.
+        """);
+    for (Group group : GROUPS) {
+      out.append('\n').append(group.title()).append(":\n");
+      for (Line line : group.lines()) {
+        String names = String.join(", ", line.commands().stream().map(Commands::nameOf).toList());
+        out.append("  %-23s%s".formatted(names, line.summary())).append('\n');
+      }
+    }
+    out.append(
+        """
+
+        mooring help COMMAND explains a command and its options.
+        mooring help start lists all flags of a member, such as --config-file,
+        --data-dir, --listen-client-urls and --storage-engine.
+        """);
+    return out.toString();
   }
 
   /** Returns the model of the whole program. */
@@ -122,7 +205,10 @@ public final class Commands {
         return Parser.model(new Commands(), List.of(command));
       }
     }
-    String hint = Nearest.hint(name, ALL.stream().map(Commands::nameOf).toList(), "");
+    List<String> names =
+        Stream.concat(Stream.of("start"), ALL.stream().map(Commands::nameOf)).toList();
+    String meant = OTHER_NAMES.get(name);
+    String hint = meant == null ? Nearest.hint(name, names, "") : Nearest.suggest(meant);
     throw UsageException.invalid(
         "unknown command " + ConfigException.quote(name) + hint + " (see mooring help)");
   }

@@ -20,11 +20,15 @@ final class HelpCommand implements Command {
 
   @Override
   public int run(Invocation invocation) {
-    if (names.equals(List.of("start"))) {
-      invocation.out().print(Parser.help(Commands.model()) + "\n" + ServerHelp.text());
+    if (names.isEmpty()) {
+      invocation.out().print(Commands.overview());
       return 0;
     }
-    CommandLine command = names.isEmpty() ? Commands.model() : Commands.model(names.get(0));
+    if (names.equals(List.of("start"))) {
+      invocation.out().print(ServerHelp.text());
+      return 0;
+    }
+    CommandLine command = Commands.model(names.get(0));
     for (String name : names) {
       CommandLine next = command.getSubcommands().get(name);
       if (next == null) {

@@ -60,6 +60,7 @@ final class RehearseCommand implements Command {
       int exitCode = Commands.run(List.of((line + " --endpoints " + url).split(" ", -1)), quiet);
       Check.that(exitCode == 0, "a command of the training has failed", exitCode);
     }
-    Commands.run(List.of("help"), quiet);
+    Commands.run(List.of("completion"), quiet); // builds the models of all commands
+    Commands.run(List.of("help", "get"), quiet);
   }
 }

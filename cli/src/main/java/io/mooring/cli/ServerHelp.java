@@ -5,7 +5,7 @@ import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Treatment;
 import io.mooring.config.FlagCatalogue;
 
-/** The part of {@code mooring --help} that has every flag of the catalogue. */
+/** The text of {@code mooring help start}, with every flag of the catalogue. */
 final class ServerHelp {
 
   private static final int HELP_COLUMN = 48;
@@ -18,6 +18,10 @@ final class ServerHelp {
     StringBuilder out = new StringBuilder();
     out.append(
         """
+        Usage: mooring [start] [flags]
+
+        Starts one member.
+
         Each flag is written --flag value, --flag=value, or with one dash. It can also be set by an
         environment variable, MOORING_ or ETCD_ and the name in capitals (MOORING_DATA_DIR), or as a
         key of the file named by --config-file. A flag wins over the environment, the environment
@@ -37,7 +41,7 @@ final class ServerHelp {
         """
 
         Other flags:
-          -h, --help      print this text
+          -h, --help      list the commands; after start, print this text
               --version   print the versions
 
         Exit codes: 0 clean stop, 1 an invalid argument, setting, address or directory, 2 a

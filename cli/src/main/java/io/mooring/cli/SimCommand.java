@@ -69,7 +69,7 @@ final class SimCommand implements Command {
   }
 
   @Option(
-      names = "--engine",
+      names = {"--storage-engine", "--engine"},
       order = 5,
       paramLabel = "NAME",
       description =
@@ -77,7 +77,7 @@ final class SimCommand implements Command {
               + " without their native code [each seed chooses]")
   void engine(String name) {
     if (!Simulation.engines().contains(name)) {
-      throw UsageException.syntax("sim: --engine must be memory, lmdb or rocksdb");
+      throw UsageException.syntax("sim: --storage-engine must be memory, lmdb or rocksdb");
     }
     engine = name;
   }

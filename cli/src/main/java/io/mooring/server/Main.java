@@ -88,7 +88,7 @@ public final class Main {
   private static int server(String[] args) {
     Parsed parsed = CommandLineParser.parse(args);
     return switch (parsed.action()) {
-      case HELP -> command("help", "start");
+      case HELP -> args[0].equals("start") ? command("help", "start") : command("help");
       case VERSION -> {
         OUT.print(Program.versions());
         yield 0;

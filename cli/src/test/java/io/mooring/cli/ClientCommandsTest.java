@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -141,6 +142,56 @@ class ClientCommandsTest {
     assertThat(terminal.output("get --prefix --keys-only", "")).contains("r0\n");
     assertThat(terminal.output("del r/ --prefix")).isEqualTo("3\n");
     assertThat(terminal.output("get r/ --prefix")).isEmpty();
+  }
+
+  @Test
+  void aNameWithKeysBelowItSuggestsThePrefix() {
+    Stream.of("/below/a/1", "/below/a/2", "/below/a2")
+        .forEach(key -> terminal.output("put", key, "v"));
+    assertThat(terminal.run("get /below/")).isEqualTo(3);
+    assertThat(terminal.err()).contains("3 keys are below", "--prefix /below/\n");
+    assertThat(terminal.output("del /below/a")).isEqualTo("0\n");
+    assertThat(terminal.err()).contains("2 keys are below", "--prefix /below/a/\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /config/slip/a.yml        | a: [1        | does not parse: line 1
+          /config/slip/a.yml        | - a          | names with values
+          /config/slip/a.yml        | a: 1~        | ''
+          /config/slip/a.properties | a=\\uzz      | four hexadecimal digits
+          slip.yaml                 | a: [1        | does not parse: line 1
+          slip.yaml                 | - !Ref a     | ''
+          slip                      | a: [1        | ''
+          slip                      | 5s~          | the newline at the end
+          slip                      | a~b~         | ''
+          slip=hello                | ''           | mooring put slip hello
+          slip=hello                | v            | ''
+          """)
+  void aLikelySlipIsNamedAndStillStored(String key, String input, String warning) {
+    String value = input.replace('~', '\n');
+    assertThat(terminal.input(value.getBytes(UTF_8)).output("put", key)).isEqualTo("OK\n");
+    assertThat(terminal.err()).contains(warning).hasLineCount(warning.isEmpty() ? 0 : 1);
+    assertThat(terminal.output("get --raw", key)).isEqualTo(value);
+  }
+
+  @Test
+  void aNamespaceConfinesKeysAndRanges() {
+    terminal.output("put /config/a 1 -n one");
+    terminal.output("put /z 2 --namespace one");
+    terminal.output("put /config/a 3 -n one2");
+    assertThat(terminal.output("get /config/a -n one")).isEqualTo("/namespaces/one/config/a\n1\n");
+    assertThat(terminal.output("history /z -n one")).endsWith("  + 2\n");
+    String values = "get -n one --print-value-only";
+    assertThat(terminal.output(values, "/config/", "--prefix")).isEqualTo("1\n");
+    assertThat(terminal.output(values, "/", "--prefix")).isEqualTo("1\n2\n");
+    assertThat(terminal.output(values, "/d", "--from-key")).isEqualTo("2\n");
+    assertThat(terminal.output(values, "/d", "z")).isEqualTo("2\n");
+    assertThat(terminal.output("del -n one --from-key", "")).isEqualTo("2\n");
+    assertThat(terminal.output("del -n one2 /config/a")).isEqualTo("1\n");
   }
 
   @Test

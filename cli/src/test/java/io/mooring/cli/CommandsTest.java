@@ -31,7 +31,7 @@ class CommandsTest {
           cluster                       | 2 | cluster needs one of: start, status, stop, kill
           cluster start --node=3        | 2 | unknown flag --node; did you mean --nodes?
           cluster start --nodes         | 2 | flag --nodes needs a value
-          cluster start --nodes=0       | 1 | nodes: "0": must be a number from 1 to 6
+          cluster start --nodes=0       | 1 | members: "0": must be a number from 1 to 6
           cluster start now             | 1 | unexpected argument "now"
           cluster stop 2                | 1 | unexpected argument "2"
           cluster kill                  | 2 | cluster kill needs N
@@ -60,7 +60,20 @@ class CommandsTest {
           sim --seeds 0                 | 2 | --seeds needs a positive number
           sim --seed -1                 | 2 | --seed needs a positive number
           sim --minutes=                | 2 | --minutes needs a positive number
-          sim --engine x                | 2 | --engine must be memory, lmdb or rocksdb
+          sim --engine x                | 2 | --storage-engine must be memory, lmdb or rocksdb
+          sim --storage-engine x        | 2 | --storage-engine must be memory, lmdb or rocksdb
+          bench --nodes many            | 1 | --members: many
+          bench --storage-engine x:y    | 1 | --engines:
+          set a b                       | 1 | unknown command "set"; did you mean put?
+          strat                         | 1 | did you mean start?
+          demo --engine lmdb            | 2 | unknown flag --engine; did you mean --storage-engine?
+          get a --port 1                | 2 | unknown flag --port; did you mean --endpoints?
+          put a -f b                    | 2 | unknown flag -f (see
+          get a -n test                 | 1 | KEY: "a": must begin with a slash
+          del / --prefix -n default     | 1 | belong to the others
+          history                       | 2 | history needs KEY
+          revert a --previous --rev 1   | 2 | needs one of
+          revert a --prefix --previous  | 2 | --previous takes one KEY
           rehearse                      | 1 | rehearse needs DIRECTORY
           get                           | 2 | get needs KEY
           get a --limit=-1              | 1 | limit: "-1": must be a number from 0
@@ -87,7 +100,7 @@ class CommandsTest {
           lease revoke xyz              | 1 | hexadecimal
           status --certs-dir nowhere    | 1 | has no readable client-ca.crt
           cert member a=b.*.c           | 1 | must be a host name
-          revert a                      | 2 | needs one of --to-revision and --from
+          revert a                      | 2 | needs one of --previous, --to-revision and --from
           revert  --prefix --from b     | 1 | the prefix is empty
           revert a --to-revision 0      | 1 | must be a number from 1
           snapshot save . --keep 0      | 1 | must be a number from 1
@@ -111,7 +124,11 @@ class CommandsTest {
   void everyCommandExplainsItself() {
     String overview = terminal.output("help");
     assertThat(overview).contains("snapshot", "completion").doesNotContain("rehearse");
-    assertThat(terminal.output("help start")).startsWith(overview).contains("--data-dir");
+    assertThat(terminal.output("help start")).contains("--data-dir", "--log-format");
+    assertThat(overview.lines())
+        .hasSizeLessThanOrEqualTo(48)
+        .allMatch(line -> line.length() <= 80, "at most 80 columns")
+        .contains("Keys:", "Service registry:");
     Commands.model().getSubcommands().values().forEach(this::assertHelp);
   }
 

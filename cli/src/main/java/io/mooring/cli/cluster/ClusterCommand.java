@@ -122,9 +122,11 @@ public final class ClusterCommand {
     @Parameters(index = "0..*", hidden = true)
     private List<String> arguments = new ArrayList<>();
 
-    @Option(names = "--nodes", hidden = true)
-    void nodes(String text) {
-      options.nodes(text);
+    @Option(
+        names = {"--members", "--nodes"},
+        hidden = true)
+    void members(String text) {
+      options.members(text);
     }
 
     @Option(names = "--port-offset", hidden = true)
@@ -155,7 +157,7 @@ public final class ClusterCommand {
       LocalCluster cluster = load(expectedArguments);
       String difference = options.difference(cluster);
       if (difference != null) {
-        invocation.noteIgnored("--nodes or --port-offset", "this is a cluster " + difference);
+        invocation.noteIgnored("--members or --port-offset", "this is a cluster " + difference);
       }
       if (cluster.members().stream().anyMatch(it -> !options.engineOf(it).equals(it.engine()))) {
         invocation.noteIgnored("--storage-engine", "only start and restart change an engine");

@@ -20,15 +20,15 @@ import picocli.CommandLine.Parameters;
 /** The options of a new cluster, for {@code cluster start} and {@code demo}. A mixin of picocli. */
 @CommandLine.Command(
     footer =
-        "What follows -- are flags of the server (see mooring --help), for every member. The"
+        "What follows -- are flags of the server (see mooring help start), for every member. The"
             + " first member gets the port of a flag such as --listen-dns, and each further one"
             + " the next.")
 final class ClusterOptions {
 
-  private static final int NODES = 3;
+  private static final int DEFAULT_MEMBERS = 3;
 
   /** Number of members; 0 if not given. */
-  private int nodes;
+  private int members;
 
   /** One engine for all members, or one for each; empty if not given. */
   private List<String> engines = List.of();
@@ -40,12 +40,13 @@ final class ClusterOptions {
   private List<String> arguments = new ArrayList<>();
 
   @Option(
-      names = "--nodes",
+      names = {"--members", "--nodes"},
       order = 1,
       paramLabel = "N",
-      description = "how many members, 1 to " + LocalCluster.MAX_MEMBERS + " [" + NODES + "]")
-  void nodes(String text) {
-    nodes = (int) Values.number("nodes", text, 1, LocalCluster.MAX_MEMBERS);
+      description =
+          "how many members, 1 to " + LocalCluster.MAX_MEMBERS + " [" + DEFAULT_MEMBERS + "]")
+  void members(String text) {
+    members = (int) Values.number("members", text, 1, LocalCluster.MAX_MEMBERS);
   }
 
   @Option(
@@ -93,7 +94,7 @@ final class ClusterOptions {
    */
   LocalCluster cluster(Path directory, List<String> defaultEngines) {
     refuseExtra(arguments, 0);
-    int size = givenSize() == 0 ? NODES : givenSize();
+    int size = givenSize() == 0 ? DEFAULT_MEMBERS : givenSize();
     List<String> inTurn = namesEngines() ? engines : defaultEngines;
     List<String> ofEachMember =
         IntStream.range(0, size).mapToObj(i -> inTurn.get(i % inTurn.size())).toList();
@@ -125,11 +126,11 @@ final class ClusterOptions {
   /** Returns the number of members that the options ask for; 0 if they leave it open. */
   private int givenSize() {
     if (engines.size() <= 1) {
-      return nodes;
+      return members;
     }
-    if (nodes != 0 && engines.size() != nodes) {
+    if (members != 0 && engines.size() != members) {
       throw UsageException.invalid(
-          "storage-engine: " + engines.size() + " engines for " + nodes + " members");
+          "storage-engine: " + engines.size() + " engines for " + members + " members");
     }
     return engines.size();
   }

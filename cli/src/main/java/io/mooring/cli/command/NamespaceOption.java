@@ -1,20 +1,68 @@
 package io.mooring.cli.command;
 
 import io.mooring.catalogue.Namespace;
+import io.mooring.client.Bytes;
+import io.mooring.client.KeyRange;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The namespace of the registry that a command concerns. A mixin of picocli. */
+/** The namespace of the services or keys that a command concerns. A mixin of picocli. */
 public final class NamespaceOption {
+
+  private static final Bytes SLASH = Bytes.of("/");
 
   @Option(
       names = {"-n", "--namespace"},
       order = 9,
       paramLabel = "NAME",
-      description = "the namespace of the registry [default]")
-  private String name = Namespace.DEFAULT.name();
+      description = "the namespace, whose keys are below /namespaces/NAME [default]")
+  private @Nullable String name;
 
   /** Returns the namespace; throws a {@link UsageException} for a malformed name. */
   public Namespace get() {
-    return Values.namespace(name);
+    return name == null ? Namespace.DEFAULT : Values.namespace(name);
+  }
+
+  /** Returns a key of the namespace as it is stored, or throws a {@link UsageException}. */
+  public Bytes key(String key) {
+    Bytes bytes = Values.bytes("KEY", key);
+    if (key.isEmpty()) {
+      throw UsageException.invalid("the key is empty");
+    }
+    return range(KeyRange.key(bytes)).start();
+  }
+
+  /**
+   * Returns keys of the namespace as they are stored, or throws a {@link UsageException}. With this
+   * option, no range includes keys of another namespace.
+   */
+  KeyRange range(KeyRange given) {
+    if (name == null) {
+      return given;
+    }
+    if (get().isDefault()) {
+      KeyRange others = KeyRange.prefix(Namespace.DIRECTORY);
+      if (given.contains(others.start()) || others.contains(given.start())) {
+        throw UsageException.invalid(
+            "namespace", name, "the keys below " + Namespace.DIRECTORY + " belong to the others");
+      }
+      return given;
+    }
+    Bytes root = Bytes.of(get().root());
+    KeyRange whole = KeyRange.prefix(root.concat(SLASH));
+    if (given.equals(KeyRange.all())) {
+      return whole;
+    }
+    if (!given.start().startsWith(SLASH)) {
+      throw UsageException.invalid(
+          "KEY", given.start().toString(), "must begin with a slash in a namespace");
+    }
+    Bytes start = root.concat(given.start());
+    if (given.end().size() == 0) {
+      return KeyRange.key(start);
+    }
+    // Any other end lies after all keys that begin with a slash.
+    return KeyRange.between(
+        start, given.end().startsWith(SLASH) ? root.concat(given.end()) : whole.end());
   }
 }

@@ -7,7 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.MissingParameterException;
@@ -132,7 +132,8 @@ public final class Parser {
     for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
       String word = rest.next();
       String[] parts = word.split("=", 2);
-      OptionSpec option = find(spec, parts[0]);
+      String name = withUsualDashes(parts[0]);
+      OptionSpec option = spec.optionsMap().get(name);
       if (word.equals(END_OF_OPTIONS)) {
         spelled.add(DELIMITER);
         rest.forEachRemaining(spelled::add);
@@ -140,22 +141,23 @@ public final class Parser {
         spelled.add(word);
       } else if (option.typeInfo().isBoolean()) {
         boolean on = parts.length == 1 || Values.isOn(bare(parts[0]), parts[1]);
-        spelled.add(option.longestName() + "=" + on);
+        spelled.add(name + "=" + on);
       } else if (parts.length == 2 || rest.hasNext()) {
-        spelled.add(option.longestName() + "=" + (parts.length == 2 ? parts[1] : rest.next()));
+        spelled.add(name + "=" + (parts.length == 2 ? parts[1] : rest.next()));
       } else {
-        throw refusal(spec.commandLine(), "flag " + option.longestName() + " needs a value");
+        throw refusal(spec.commandLine(), "flag " + name + " needs a value");
       }
     }
     return spelled;
   }
 
-  private static @Nullable OptionSpec find(CommandSpec spec, String word) {
+  /** Returns an option with one dash before a letter, and two before a word. */
+  private static String withUsualDashes(String word) {
     if (!word.startsWith("-")) {
-      return null;
+      return word;
     }
     String name = bare(word);
-    return spec.optionsMap().get((name.length() == 1 ? "-" : "--") + name);
+    return (name.length() == 1 ? "-" : "--") + name;
   }
 
   private static String bare(String option) {
@@ -184,10 +186,15 @@ public final class Parser {
     if (!word.startsWith("-")) {
       return "unexpected argument " + ConfigException.quote(word);
     }
-    String name = "--" + bare(word.split("=", 2)[0]); // the value may be a password
+    String typed = word.split("=", 2)[0]; // the value may be a password
     List<String> known =
-        spec.options().stream().filter(it -> !it.hidden()).map(OptionSpec::longestName).toList();
-    return "unknown flag " + name + Nearest.hint(name, known, "");
+        spec.options().stream()
+            .filter(option -> !option.hidden())
+            .flatMap(option -> Stream.of(option.names()))
+            .filter(name -> name.startsWith("--"))
+            .map(Parser::bare)
+            .toList();
+    return "unknown flag " + typed + Nearest.flagHint(bare(typed), known, "--");
   }
 
   /** Returns the words that name a command, such as {@code snapshot save}. */

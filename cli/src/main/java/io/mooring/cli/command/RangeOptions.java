@@ -1,7 +1,11 @@
 package io.mooring.cli.command;
 
+import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
+import io.mooring.client.Get;
 import io.mooring.client.KeyRange;
+import io.mooring.client.MooringException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,9 +26,47 @@ public final class RangeOptions {
 
   @Mixin private Flags flags = new Flags();
 
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
   /** Returns the keys, or throws a {@link UsageException}. */
   public KeyRange range() {
-    return flags.range(key, end);
+    return namespace.range(flags.range(key, end));
+  }
+
+  /** Whether the arguments name one key, and no range. */
+  public boolean isSingleKey() {
+    return range().end().size() == 0;
+  }
+
+  /**
+   * Suggests {@code --prefix} if a single key, which was not found, has keys below it. Those of
+   * {@code /config/shop} begin with {@code /config/shop/}, so that a delete that follows the hint
+   * spares {@code /config/shop2}.
+   *
+   * @param read reads a range as the command does, such as at its revision
+   */
+  public void suggestPrefix(
+      BlockingClient client, Function<KeyRange, Get> read, Invocation invocation) {
+    if (!isSingleKey()) {
+      return;
+    }
+    String slash = key.endsWith("/") ? "" : "/";
+    KeyRange below = KeyRange.prefix(range().start().concat(Bytes.of(slash)));
+    long count;
+    try {
+      count = client.execute(read.apply(below).countOnly()).count();
+    } catch (MooringException e) {
+      return; // the command has its result, and the user may not be allowed to read the range
+    }
+    if (count > 0) {
+      invocation
+          .err()
+          .printf(
+              "mooring: %s below that name; to include %s, write: --prefix %s%n",
+              count == 1 ? "1 key is" : count + " keys are",
+              count == 1 ? "it" : "them",
+              Hints.quote(key + slash));
+    }
   }
 
   /** Whether the prefix is empty, and so stands for all keys. */

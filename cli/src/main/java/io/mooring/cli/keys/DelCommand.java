@@ -7,6 +7,7 @@ import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.client.Delete;
 import io.mooring.client.DeleteResult;
+import io.mooring.client.Get;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintStream;
@@ -34,7 +35,7 @@ public final class DelCommand extends ClientCommand {
     // This is what a script makes of an unset variable.
     if (keys.isEmptyPrefix()) {
       throw UsageException.invalid(
-          "del: the prefix is empty; to delete every key, say: mooring del '' --from-key");
+          "del: the prefix is empty; to delete every key, say '' --from-key in its place");
     }
     Delete delete = Delete.of(keys.range());
     DeleteResult result =
@@ -50,6 +51,9 @@ public final class DelCommand extends ClientCommand {
     } else {
       out.println(result.deleted());
       result.previous().forEach(old -> KeyPrinter.lines(old, out));
+    }
+    if (result.deleted() == 0) {
+      keys.suggestPrefix(cluster.client().blocking(), Get::of, invocation);
     }
     return 0;
   }

@@ -97,7 +97,7 @@ public final class GetCommand extends ClientCommand {
     }
     KeyRange range = keys.range();
     Get get = request(range);
-    boolean single = range.end().size() == 0;
+    boolean single = keys.isSingleKey();
     noteIgnored(invocation, single);
     BlockingClient client = cluster.client().blocking();
     if (countOnly) {
@@ -112,6 +112,7 @@ public final class GetCommand extends ClientCommand {
             : client.scan(get).iterator();
     if (single && !found.hasNext()) {
       invocation.err().println("mooring: no such key: " + SafeText.of(range.start().toArray()));
+      keys.suggestPrefix(client, this::request, invocation);
       return NOT_FOUND;
     }
     boolean exact = !invocation.host().writesTerminal();

@@ -2,13 +2,16 @@ package io.mooring.cli.keys;
 
 import io.mooring.base.StartException;
 import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
 import io.mooring.client.Bytes;
 import io.mooring.client.Put;
 import io.mooring.client.PutResult;
+import io.mooring.console.DocumentCheck;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.io.PrintStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,6 +28,8 @@ import picocli.CommandLine.Parameters;
     name = "put",
     description = {
       "Writes a key.",
+      "",
+      "A key that ends in .yml, .yaml or .properties gets a warning if its value does not parse.",
       "",
       "Put -- before a key or value that begins with a dash. The exit code is 4 if the write was"
           + " sent and not answered, so that it may have been applied."
@@ -63,28 +69,62 @@ public final class PutCommand extends ClientCommand {
   @Option(names = "--prev-kv", order = 4, description = "prints what the key held before")
   private boolean previous;
 
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (Stream.of(ttl != null, lease != null, keepLease).filter(on -> on).count() > 1) {
       throw UsageException.syntax("give only one of --ttl, --lease and --ignore-lease");
     }
-    if (key.isEmpty()) {
-      throw UsageException.invalid("the key is empty");
-    }
-    Put put =
-        Put.of(
-            Values.bytes("KEY", key),
-            value == null ? read(invocation) : Values.bytes("VALUE", value));
+    Bytes stored = namespace.key(key);
+    Bytes content = value == null ? read(invocation) : Values.bytes("VALUE", value);
+    Put put = Put.of(stored, content);
     long leaseId = leaseId(cluster);
     put = leaseId == 0 ? put : put.withLease(leaseId);
     put = keepLease ? put.keepLease() : put;
     put = previous ? put.withPrevious() : put;
     print(cluster.client().blocking().execute(put), leaseId, invocation.out());
+    warnOfSlips(stored.toString(), content, invocation);
     return 0;
   }
 
-  private static Bytes read(Invocation invocation) {
+  /** Each of these may be what the user wants, so the value is stored as it is. */
+  private void warnOfSlips(String stored, Bytes content, Invocation invocation) {
+    PrintStream err = invocation.err();
+    if (value == null && content.size() == 0 && !invocation.host().readsTerminal()) {
+      suggestTwoArguments(err);
+    }
+    if (DocumentCheck.isDocument(stored)) {
+      String problem =
+          content.isText() ? DocumentCheck.problem(stored, content.toString()) : "it is not UTF-8";
+      if (!problem.isEmpty()) {
+        err.println(
+            "mooring: the document is stored, but does not parse: " + SafeText.message(problem));
+      }
+    } else if (value == null && content.isText() && isOneLineWithNewline(content.toString())) {
+      err.println(
+          "mooring: the newline at the end of the input is stored, too; to leave it out, give the"
+              + " value as an argument, or use printf in place of echo");
+    }
+  }
+
+  private static boolean isOneLineWithNewline(String text) {
+    return text.endsWith("\n") && text.indexOf('\n') == text.length() - 1;
+  }
+
+  /** For {@code put greeting=hello}. */
+  private void suggestTwoArguments(PrintStream err) {
+    String[] parts = key.split("=", 2);
+    if (parts.length == 2 && !parts[0].isEmpty()) {
+      err.printf(
+          "mooring: all of %s is the key; a key and its value are two arguments: %s%n",
+          SafeText.of(key), Hints.command("put", parts));
+    }
+  }
+
+  private Bytes read(Invocation invocation) {
     if (invocation.host().readsTerminal()) {
+      suggestTwoArguments(invocation.err());
       invocation.err().println("type the value, and end it with Ctrl-D");
     }
     try {

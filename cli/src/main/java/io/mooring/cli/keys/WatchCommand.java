@@ -6,6 +6,7 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Values;
+import io.mooring.client.BlockingClient;
 import io.mooring.client.Get;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringException;
@@ -63,7 +64,10 @@ public final class WatchCommand extends ClientCommand {
         new Printer(invocation.out(), Values.number("max-events", maxEvents, 1, Long.MAX_VALUE));
     KeyRange range = keys.range();
     // A wrong address is an error at once. The watch itself would wait for the cluster.
-    cluster.client().blocking().execute(Get.of(KeyRange.key(range.start())).countOnly());
+    BlockingClient client = cluster.client().blocking();
+    if (client.execute(Get.of(KeyRange.key(range.start())).countOnly()).count() == 0) {
+      keys.suggestPrefix(client, Get::of, invocation);
+    }
     Watch watch = Watch.of(range);
     watch = from == 0 ? watch : watch.fromRevision(from);
     try (Watcher watcher =

@@ -23,10 +23,10 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "revert",
     description = {
-      "Puts keys back to what they were at a revision, or in a backup.",
+      "Puts keys back to what they were before the last change, at a revision, or in a backup.",
       "",
       "Without --apply it only shows what it would do. It writes new revisions, so watchers follow."
           + " Keys with leases or locks, and Mooring's own records, are skipped. The exit code is"
@@ -44,34 +44,35 @@ import picocli.CommandLine.Option;
     })
 public final class RevertCommand extends ClientCommand {
 
-  /** Of a longer value, only so much is shown: from shortly before the first difference. */
-  private static final int EXCERPT_BYTES = 160;
-
-  private static final int CONTEXT_BYTES = 40;
-
   @Mixin private RangeOptions keys = new RangeOptions();
 
   @Option(
-      names = "--to-revision",
+      names = "--previous",
       order = 10,
+      description = "undoes the last change of one key, also its creation or deletion")
+  private boolean previous;
+
+  @Option(
+      names = {"--to-revision", "--rev"},
+      order = 11,
       paramLabel = "N",
       description = "the last revision before the mistake")
   private @Nullable String toRevision;
 
   @Option(
       names = "--from",
-      order = 11,
+      order = 12,
       paramLabel = "FILE",
       description = "a backup, which also reaches past a compaction")
   private @Nullable Path backup;
 
   @Option(
       names = "--delete-newer",
-      order = 12,
+      order = 13,
       description = "deletes keys that did not exist then")
   private boolean deleteNewer;
 
-  @Option(names = "--apply", order = 13, description = "writes the changes")
+  @Option(names = "--apply", order = 14, description = "writes the changes")
   private boolean apply;
 
   private int written;
@@ -79,20 +80,54 @@ public final class RevertCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    if ((toRevision == null) == (backup == null)) {
-      throw UsageException.syntax("revert needs one of --to-revision and --from");
+    if (Stream.of(previous, toRevision != null, backup != null).filter(on -> on).count() != 1) {
+      throw UsageException.syntax("revert needs one of --previous, --to-revision and --from");
     }
     if (keys.isEmptyPrefix()) {
       throw UsageException.invalid("the prefix is empty; for all keys, say '' --from-key");
     }
     KeyRange range = keys.range();
     BlockingClient store = cluster.client().blocking();
+    if (previous) {
+      return undoLastChange(cluster, invocation);
+    }
     State earlier = readEarlier(store, range);
     Iterator<Version> earlierKeys = earlier.scan(range);
     long revision = store.execute(Get.of(range).countOnly()).revision();
+    return revert(store, earlier, earlierKeys, revision, invocation);
+  }
+
+  private int undoLastChange(RemoteCluster cluster, Invocation invocation) {
+    if (!keys.isSingleKey()) {
+      throw UsageException.syntax("--previous takes one KEY; for a range, use --to-revision");
+    }
+    KeyRange range = keys.range();
+    BlockingClient store = cluster.client().blocking();
+    long revision = store.execute(Get.of(range).countOnly()).revision();
+    KeyChanges.Change last =
+        new KeyChanges(cluster, range.start(), invocation.err()).lastUpTo(revision);
+    if (last == null) {
+      invocation.err().println("mooring: " + KeyChanges.noneKept(range.start()));
+      return NOT_FOUND;
+    }
+    toRevision = Long.toString(last.revision() - 1);
+    deleteNewer = true; // the last change may be the one that created the key
+    State earlier = readEarlier(store, range);
+    Iterator<Version> earlierKeys = earlier.scan(range);
+    invocation.err().println("mooring: the last change of the key is revision " + last.revision());
+    return revert(store, earlier, earlierKeys, revision, invocation);
+  }
+
+  /** Shows or writes what differs between an earlier state and that at a revision. */
+  private int revert(
+      BlockingClient store,
+      State earlier,
+      Iterator<Version> earlierKeys,
+      long revision,
+      Invocation invocation) {
     State current = stateAt(store, revision);
     List<Difference> differences =
-        Difference.between(current.scan(range), earlierKeys, deleteNewer).stream()
+        Difference.between(current.scan(keys.range()), earlierKeys, deleteNewer).stream()
             .map(new ProtectedKeys(current, earlier)::protect)
             .toList();
     List<Difference> changes = differences.stream().filter(it -> it.action().writes()).toList();
@@ -102,6 +137,9 @@ public final class RevertCommand extends ClientCommand {
     noteUntouched(differences, invocation.err());
     if (changes.isEmpty()) {
       invocation.err().println("mooring: there is nothing to write");
+      if (differences.isEmpty()) {
+        keys.suggestPrefix(store, Get::of, invocation);
+      }
     } else if (apply) {
       write(store, changes, revision, invocation);
     } else {
@@ -159,9 +197,14 @@ public final class RevertCommand extends ClientCommand {
     try {
       writer.write(changes);
     } catch (MooringException e) {
+      // If the write was applied after all, a second --previous would undo it.
+      String how =
+          previous
+              ? " with --to-revision " + toRevision + " --delete-newer in place of --previous"
+              : "";
       err.printf(
-          "mooring: stopped after %d of %s; the command may be run again%n",
-          written, count(changes.size()));
+          "mooring: stopped after %d of %s; the command may be run again%s%n",
+          written, count(changes.size()), how);
       throw e;
     }
     err.printf(
@@ -200,51 +243,26 @@ public final class RevertCommand extends ClientCommand {
 
   private void show(Invocation invocation, Difference difference, String word) {
     JsonObject object = SafeText.put(JsonObject.of("action", word), "key", difference.key());
-    StringBuilder text = new StringBuilder(word + " " + SafeText.of(difference.key().toArray()));
-    boolean withValues = difference.action().writes() && !word.equals("conflict");
-    Bytes current = difference.current();
-    Bytes earlier = difference.earlier();
-    int differsAt =
-        current == null || earlier == null
-            ? 0
-            : Arrays.mismatch(current.toArray(), earlier.toArray());
-    if (withValues && current != null) {
-      SafeText.put(object, "current", current);
-      text.append("\n  - ").append(excerpt(current.toArray(), differsAt));
+    String text = word + " " + SafeText.of(difference.key().toArray());
+    if (difference.action().writes() && !word.equals("conflict")) {
+      Bytes current = difference.current();
+      Bytes earlier = difference.earlier();
+      if (current != null) {
+        SafeText.put(object, "current", current);
+      }
+      if (earlier != null) {
+        SafeText.put(object, "value", earlier);
+      }
+      text += ValueDiff.lines(current, earlier);
     }
-    if (withValues && earlier != null) {
-      SafeText.put(object, "value", earlier);
-      text.append("\n  + ").append(excerpt(earlier.toArray(), differsAt));
-    }
-    print(invocation, text.toString(), object);
-  }
-
-  private static String excerpt(byte[] value, int differsAt) {
-    if (value.length <= EXCERPT_BYTES) {
-      return SafeText.of(value);
-    }
-    int from = characterStart(value, Math.max(0, differsAt - CONTEXT_BYTES));
-    int to = characterStart(value, Math.min(value.length, from + EXCERPT_BYTES));
-    return "%s  (bytes %d to %d of %d)"
-        .formatted(SafeText.of(Arrays.copyOfRange(value, from, to)), from, to, value.length);
-  }
-
-  /** Steps back over the continuation bytes of UTF-8, of which a character has up to three. */
-  private static int characterStart(byte[] value, int offset) {
-    int start = offset;
-    while (start > Math.max(0, offset - 3)
-        && start < value.length
-        && (value[start] & 0xc0) == 0x80) {
-      start--;
-    }
-    return start;
+    print(invocation, text, object);
   }
 
   @Override
   protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
     return switch (refusal) {
       case COMPACTED ->
-          backup == null
+          backup == null && toRevision != null
               ? "revision " + toRevision + " has been compacted; use a backup: --from FILE"
               : "a compaction has interrupted the reading; run the command again";
       case FUTURE_REVISION ->

@@ -37,6 +37,7 @@ class ClusterOptionsTest {
   @Test
   void theDefaultIsThreeMembersOnTheDefaultEngine() {
     assertThat(parse().engines()).containsExactly("lmdb", "lmdb", "lmdb");
+    assertThat(parse("--members", "2").engines()).containsExactly("lmdb", "lmdb");
     assertThat(parse("--nodes", "1").engines()).containsExactly("lmdb");
     assertThat(parse("--storage-engine=memory", "--nodes=2").engines())
         .containsExactly("memory", "memory");
@@ -46,7 +47,7 @@ class ClusterOptionsTest {
 
   @Test
   void invalidArgumentsAreReported() {
-    assertRefused("nodes: \"x\"", "--nodes", "x");
+    assertRefused("members: \"x\"", "--nodes", "x");
     assertRefused("storage-engine: \"lmbd\"", "--storage-engine", "lmdb,lmbd");
     assertRefused("2 engines for 3 members", "--storage-engine=lmdb,lmdb", "--nodes=3");
     assertRefused("port-offset: \"3001\": must be a number from 0 to 3000", "--port-offset=3001");

@@ -27,6 +27,11 @@ public final class Internals {
     return (Settings) SETTINGS.get(builder);
   }
 
+  /** Returns whether a server of this version reports a watch's progress only after its events. */
+  public static boolean ordersProgress(String version) {
+    return WatchStream.ordersProgress(version);
+  }
+
   private static VarHandle field(Class<?> owner, String name, Class<?> type) {
     try {
       return MethodHandles.privateLookupIn(owner, MethodHandles.lookup())

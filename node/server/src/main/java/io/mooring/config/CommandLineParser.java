@@ -67,7 +67,8 @@ public final class CommandLineParser {
       throw ConfigException.of(
           "unexpected argument " + ConfigException.quote(word) + "; see mooring --help");
     }
-    String body = word.substring(word.startsWith("--") ? 2 : 1);
+    String dashes = word.startsWith("--") ? "--" : "-";
+    String body = word.substring(dashes.length());
     int equals = body.indexOf('=');
     String name = equals < 0 ? body : body.substring(0, equals);
     Flag flag = FlagCatalogue.instance().find(name);
@@ -83,7 +84,7 @@ public final class CommandLineParser {
             equals >= 0 && Boolean.FALSE.equals(Spellings.bool(body.substring(equals + 1)));
         action = off || action == Action.HELP ? action : Action.VERSION;
       }
-      default -> unknown(name, equals < 0);
+      default -> unknown(dashes, name, equals < 0);
     }
   }
 
@@ -107,11 +108,14 @@ public final class CommandLineParser {
     return words.get(next++);
   }
 
-  private void unknown(String name, boolean mayTakeNext) {
+  private void unknown(String dashes, String name, boolean mayTakeNext) {
     if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
-      String hint = Nearest.hint(name, FlagCatalogue.instance().names(), "--");
+      String hint = Nearest.flagHint(name, FlagCatalogue.instance().names(), "--");
       throw ConfigException.usage(
-          "unknown flag " + ConfigException.quote("--" + name) + hint + " (see mooring --help)");
+          "unknown flag "
+              + ConfigException.quote(dashes + name)
+              + hint
+              + " (see mooring help start)");
     }
     notes.add(name + " is accepted and has no effect: not applicable to Mooring");
     if (mayTakeNext && nextIsValue()) {

@@ -138,7 +138,7 @@ final class ConfigFile {
     } else if (name.equals("config-file")) {
       warn("config-file is ignored: it cannot be set in a file");
     } else if (flag == null) {
-      String hint = Nearest.hint(name, FlagCatalogue.instance().names(), "");
+      String hint = Nearest.flagHint(name, FlagCatalogue.instance().names(), "");
       warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
     } else {
       String text = flag.kind() == Flag.Kind.PAIRS ? pairs(key, value) : text(key, value, ",");

@@ -88,7 +88,7 @@ public final class EmbeddedSettings {
    */
   public static void checkName(String flag) {
     if (FlagCatalogue.instance().find(flag) == null) {
-      String hint = Nearest.hint(flag, FlagCatalogue.instance().names(), "");
+      String hint = Nearest.flagHint(flag, FlagCatalogue.instance().names(), "");
       throw ConfigException.of("unknown setting " + ConfigException.quote(flag) + hint);
     }
   }

@@ -1,17 +1,33 @@
 package io.mooring.config;
 
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Suggests a known word for one with a typing error. */
+/** Suggests a known word for one that is mistyped. */
 public final class Nearest {
+
+  /** Flags that users know from other programs, each with those that do the job here. */
+  private static final Map<String, List<String>> OTHER_FLAGS =
+      Map.of(
+          "engine", List.of("storage-engine", "engines"),
+          "port", List.of("listen-client-urls", "port-offset", "endpoints"),
+          "host", List.of("listen-client-urls", "endpoints"),
+          "config", List.of("config-file"),
+          "f", List.of("config-file"),
+          "dir", List.of("data-dir"),
+          "recursive", List.of("prefix"),
+          "r", List.of("prefix"),
+          "revision", List.of("rev"));
 
   private Nearest() {}
 
   /** Returns the known word with the fewest differences; null when none is similar. */
   static @Nullable String of(String word, Collection<String> known) {
     String best = null;
-    int bestDistance = Math.max(2, word.length() / 3) + 1;
+    // Two differences would make a short word into any other, such as port into cors.
+    int bestDistance = (word.length() <= 4 ? 1 : Math.max(2, word.length() / 3)) + 1;
     for (String candidate : known) {
       // Cheap where the lengths differ too much, so that a word may have any length.
       boolean hopeless = Math.abs(word.length() - candidate.length()) >= bestDistance;
@@ -27,7 +43,24 @@ public final class Nearest {
   /** Returns the end of an error message with the suggestion; empty when there is none. */
   public static String hint(String word, Collection<String> known, String prefix) {
     String nearest = of(word, known);
-    return nearest == null ? "" : "; did you mean " + prefix + nearest + "?";
+    return nearest == null ? "" : suggest(prefix + nearest);
+  }
+
+  /**
+   * Returns the {@link #hint} for an unknown flag, which may also be another program's name for a
+   * known one. All names are without dashes.
+   */
+  public static String flagHint(String name, Collection<String> known, String prefix) {
+    return OTHER_FLAGS.getOrDefault(name, List.of()).stream()
+        .filter(known::contains)
+        .findFirst()
+        .map(meant -> suggest(prefix + meant))
+        .orElseGet(() -> hint(name, known, prefix));
+  }
+
+  /** Returns the end of an error message that suggests a text. */
+  public static String suggest(String meant) {
+    return "; did you mean " + meant + "?";
   }
 
   /** Returns how many letters must be inserted, removed, replaced or swapped with the next one. */

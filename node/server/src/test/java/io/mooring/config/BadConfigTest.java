@@ -35,8 +35,11 @@ class BadConfigTest {
   @Covers("B63")
   void unknownFlagsAreRefusedWithASuggestion() {
     assertRefused("--data-dri /tmp/x", "unknown flag \"--data-dri\"", "did you mean --data-dir?");
-    assertRefused("-nmae=x", "\"--nmae\"", "--name?");
+    assertRefused("-nmae=x", "\"-nmae\"", "--name?");
     assertRefused("--qqqqqqqqqqqqqqq", "unknown flag");
+    assertRefused("--engine rocksdb", "did you mean --storage-engine?");
+    assertRefused("--port 2379", "did you mean --listen-client-urls?");
+    assertRefused("-f a.yml", "unknown flag \"-f\"", "did you mean --config-file?");
     assertRefused("--enable-v2", "unknown flag");
     assertRefused("stray", "unexpected argument \"stray\"");
     assertRefused("--name", "name");

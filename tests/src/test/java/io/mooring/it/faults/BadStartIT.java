@@ -190,7 +190,12 @@ class BadStartIT {
       try (ServerProcess server = ServerProcess.bare(Map.of(), List.of(flag))) {
         assertThat(server.awaitEnd()).isZero();
         assertThat(server.output()).contains(flag.equals("--version") ? "3.7" : "--data-dir");
+        assertThat(server.output().lines()).hasSizeLessThanOrEqualTo(48);
       }
+    }
+    try (ServerProcess server = ServerProcess.bare(Map.of(), List.of("start", "--help"))) {
+      assertThat(server.awaitEnd()).isZero();
+      assertThat(server.output()).contains("--max-txn-ops");
     }
     assertThat(files()).isEmpty();
   }

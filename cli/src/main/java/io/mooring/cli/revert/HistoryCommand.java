@@ -1,0 +1,101 @@
+package io.mooring.cli.revert;
+
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Values;
+import io.mooring.cli.revert.KeyChanges.Change;
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code mooring history}. It works with etcd, too. */
+@CommandLine.Command(
+    name = "history",
+    description = {
+      "Lists the versions of a key that are kept, newest first, and what each changed.",
+      "",
+      "It includes deletions, and reaches back to the last compaction. get --rev prints a whole"
+          + " version, and revert brings one back. The exit code is 3 if none is kept."
+    })
+public final class HistoryCommand extends ClientCommand {
+
+  @Parameters(index = "0", paramLabel = "KEY", description = "one key, which may be deleted")
+  private String name = "";
+
+  @Option(
+      names = "--limit",
+      order = 1,
+      paramLabel = "N",
+      description = "at most so many changes; 0 for all [20]")
+  private String limit = "20";
+
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    long most = Values.number("limit", limit, 0, Long.MAX_VALUE);
+    Bytes key = namespace.key(name);
+    KeyChanges changes = new KeyChanges(cluster, key, invocation.err());
+    Get count = Get.of(KeyRange.key(key)).countOnly();
+    Change change = changes.lastUpTo(cluster.client().blocking().execute(count).revision());
+    if (change == null) {
+      invocation.err().println("mooring: " + KeyChanges.noneKept(key));
+      return NOT_FOUND;
+    }
+    for (long shown = 0; change != null; shown++) {
+      if (most > 0 && shown == most) {
+        invocation.err().println("mooring: there are older changes; --limit 0 lists all");
+        break;
+      }
+      KeyValue before;
+      try {
+        before = changes.at(change.revision() - 1);
+      } catch (MooringException e) {
+        if (e.reason() != MooringException.Reason.COMPACTED) {
+          throw e;
+        }
+        show(invocation, key, change, null);
+        invocation.err().println("mooring: earlier revisions have been compacted");
+        break;
+      }
+      show(invocation, key, change, before);
+      change =
+          before == null
+              ? changes.lastUpTo(change.revision() - 1)
+              : new Change(before.modRevision(), before);
+    }
+    return 0;
+  }
+
+  /** Prints a change. {@code before} is null if the key did not exist, or that is compacted. */
+  private void show(Invocation invocation, Bytes key, Change change, @Nullable KeyValue before) {
+    KeyValue written = change.written();
+    String action = written == null ? "delete" : written.version() == 1 ? "create" : "change";
+    JsonObject object = JsonObject.of("revision", change.revision(), "action", action);
+    SafeText.put(object, "key", key);
+    StringBuilder text = new StringBuilder("revision " + change.revision() + ": " + action);
+    if (written != null) {
+      SafeText.put(object, "value", written.value()).put("version", written.version());
+      text.append(", version ").append(written.version());
+      if (written.lease() != 0) {
+        object.put("lease", Long.toHexString(written.lease()));
+        text.append(", lease ").append(Long.toHexString(written.lease()));
+      }
+    }
+    Bytes from = before == null ? null : before.value();
+    Bytes to = written == null ? null : written.value();
+    text.append(from != null && from.equals(to) ? ", the same value" : ValueDiff.lines(from, to));
+    print(invocation, text.toString(), object);
+  }
+}

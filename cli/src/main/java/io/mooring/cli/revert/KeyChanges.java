@@ -1,0 +1,199 @@
+package io.mooring.cli.revert;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.WatchCreateRequest;
+import io.mooring.api.etcdserverpb.WatchProgressRequest;
+import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.etcdserverpb.WatchResponse;
+import io.mooring.base.StartException;
+import io.mooring.cli.command.SafeText;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
+import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
+import io.mooring.client.KeyValue;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Internals;
+import io.mooring.client.internal.Rpc;
+import io.mooring.client.internal.Stream;
+import io.mooring.member.bootstrap.RemoteCluster;
+import java.io.PrintStream;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the changes of one key, from the newest back, with etcd's API alone. A read tells when a
+ * key was last written, but not when an absent one was deleted. For that, a watch replays the
+ * deletions of the key, once. Used by one thread, which waits.
+ */
+final class KeyChanges {
+
+  /**
+   * A put or a delete.
+   *
+   * @param written null for a delete
+   */
+  record Change(long revision, @Nullable KeyValue written) {}
+
+  /** etcd drops a progress request while a watch is catching up, so it is repeated. */
+  private static final long PROGRESS_INTERVAL_MS = 20;
+
+  /** The id in the answer to a progress request. */
+  private static final long ALL_WATCHES = -1;
+
+  private static final WatchRequest PROGRESS =
+      WatchRequest.newBuilder()
+          .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+          .build();
+
+  private final RemoteCluster cluster;
+  private final Bytes key;
+  private final PrintStream err;
+  private @Nullable NavigableSet<Long> deletions;
+
+  KeyChanges(RemoteCluster cluster, Bytes key, PrintStream err) {
+    this.cluster = cluster;
+    this.key = key;
+    this.err = err;
+  }
+
+  /** Returns the message for a key without any change. */
+  static String noneKept(Bytes key) {
+    return "no such key, and no earlier version of it was found: " + SafeText.of(key.toArray());
+  }
+
+  /**
+   * Returns the last change at or before a revision; null if none is kept.
+   *
+   * @param revision not above that of an earlier call
+   * @throws MooringException {@code COMPACTED} if that revision is
+   */
+  @Nullable Change lastUpTo(long revision) {
+    KeyValue found = at(revision);
+    if (found != null) {
+      return new Change(found.modRevision(), found);
+    }
+    if (deletions == null) {
+      deletions = readDeletions(revision);
+    }
+    Long deleted = deletions.floor(revision);
+    return deleted == null ? null : new Change(deleted, null);
+  }
+
+  /**
+   * Returns the key as it was at a revision; null if it did not exist.
+   *
+   * @throws MooringException {@code COMPACTED} if that revision is
+   */
+  @Nullable KeyValue at(long revision) {
+    Get get = Get.of(KeyRange.key(key)).atRevision(revision);
+    return cluster.client().blocking().execute(get).first().orElse(null);
+  }
+
+  private NavigableSet<Long> readDeletions(long upTo) {
+    if (!tellsWhenAWatchHasCaughtUp()) {
+      err.println(
+          "mooring: deletions, and the versions before them, are left out: finding them needs etcd"
+              + " 3.4.31, 3.5.13 or later");
+      return new TreeSet<>();
+    }
+    long deadlineNs = System.nanoTime() + cluster.transport().timeout().toNanos();
+    long from = 1;
+    while (true) {
+      Replay replay = new Replay(upTo);
+      long compacted = replay.run(from, deadlineNs);
+      if (compacted == 0) {
+        return replay.revisions;
+      }
+      from = Math.max(compacted, from + 1);
+    }
+  }
+
+  private boolean tellsWhenAWatchHasCaughtUp() {
+    try {
+      return Internals.ordersProgress(
+          BlockingClient.await(cluster.client().cluster().status()).version());
+    } catch (MooringException e) {
+      if (e.reason() != MooringException.Reason.PERMISSION_DENIED) {
+        throw e;
+      }
+      return true; // only versions that are new enough ask for a permission here
+    }
+  }
+
+  /**
+   * A watch that ends when it has caught up. The client's own watches ask for their progress only
+   * every few seconds. The observer runs on the event loop.
+   */
+  private final class Replay implements Stream.Observer<WatchResponse> {
+
+    final NavigableSet<Long> revisions = new TreeSet<>();
+    private final CompletableFuture<Long> result = new CompletableFuture<>();
+    private final long upTo;
+    private volatile boolean created;
+
+    Replay(long upTo) {
+      this.upTo = upTo;
+    }
+
+    /** Returns 0 when all deletions are known, or the oldest revision if {@code from} is older. */
+    long run(long from, long deadlineNs) {
+      WatchCreateRequest.Builder create =
+          WatchCreateRequest.newBuilder()
+              .setKey(ByteString.copyFrom(key.toArray()))
+              .setStartRevision(from)
+              .addFilters(WatchCreateRequest.FilterType.NOPUT);
+      var stream = cluster.transport().stream(Rpc.WATCH, null, this);
+      try {
+        stream.send(WatchRequest.newBuilder().setCreateRequest(create).build());
+        while (!result.isDone()) {
+          if (System.nanoTime() - deadlineNs > 0) {
+            throw new StartException(
+                "the search for deletions of the key has timed out; raise --command-timeout");
+          }
+          if (created) {
+            stream.send(PROGRESS);
+          }
+          cluster.pause(PROGRESS_INTERVAL_MS);
+        }
+        return cluster.await(result);
+      } finally {
+        stream.cancel();
+      }
+    }
+
+    @Override
+    public void onMessage(WatchResponse response) {
+      if (result.isDone()) {
+        return;
+      }
+      if (response.getCompactRevision() != 0) {
+        result.complete(response.getCompactRevision());
+      } else if (response.getCanceled()) {
+        fail("the member has cancelled the watch: " + response.getCancelReason());
+      } else if (response.getCreated()) {
+        created = true;
+      } else if (response.getEventsCount() > 0) {
+        response.getEventsList().forEach(event -> revisions.add(event.getKv().getModRevision()));
+      } else if (response.getWatchId() == ALL_WATCHES
+          && response.getHeader().getRevision() >= upTo) {
+        result.complete(0L);
+      }
+    }
+
+    @Override
+    public void onEnd(@Nullable MooringException error) {
+      if (error == null) {
+        fail("the member has closed the watch");
+      } else {
+        result.completeExceptionally(error);
+      }
+    }
+
+    private void fail(String reason) {
+      result.completeExceptionally(new MooringException(MooringException.Reason.REFUSED, reason));
+    }
+  }
+}
