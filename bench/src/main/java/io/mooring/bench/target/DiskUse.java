@@ -34,6 +34,14 @@ public record DiskUse(long totalBytes, long engineBytes, long logBytes) {
         allocatedBytes(find(dataDirectories, LOG)));
   }
 
+  /**
+   * Counts the log among the engine's files, for an engine that writes its store only now and then.
+   * The log has all the rest, and is cut only afterwards.
+   */
+  DiskUse withLogAsStore() {
+    return new DiskUse(totalBytes, engineBytes + logBytes, 0);
+  }
+
   private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {
     List<Path> found = new ArrayList<>();
     for (Path directory : dataDirectories) {

@@ -270,7 +270,10 @@ public final class LocalServers implements Target {
 
   /** Measures the files of the members. */
   public DiskUse diskUse() throws IOException {
-    return DiskUse.of(directory, members.stream().map(member -> member.data).toList());
+    DiskUse files = DiskUse.of(directory, members.stream().map(member -> member.data).toList());
+    boolean isOnHeap =
+        Collections.indexOfSubList(program, List.of("--storage-engine", "memory")) >= 0;
+    return isOnHeap ? files.withLogAsStore() : files;
   }
 
   @Override
