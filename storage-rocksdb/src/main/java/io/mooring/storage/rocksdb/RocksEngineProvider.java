@@ -25,6 +25,9 @@ public final class RocksEngineProvider implements EngineProvider {
    */
   private static final int OVERLAY_HEAP_PART = 8;
 
+  /** A larger overlay costs memory and saves no time, since the memtable sorts rows too. */
+  private static final long OVERLAY_BYTES = 16L << 20;
+
   /**
    * A flush starts when 1/2 of the backlog limit was written, so that commits do not have to wait
    * for it.
@@ -63,7 +66,7 @@ public final class RocksEngineProvider implements EngineProvider {
     OrderedProfile profile =
         OrderedProfile.lazy(
             config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes),
-            Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
+            Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
     RocksTuning tuning =
         RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, (config.cacheBytes() - heapBytes) / 2))
             .with(config);

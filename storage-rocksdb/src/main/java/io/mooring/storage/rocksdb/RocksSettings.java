@@ -16,7 +16,6 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
-import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
@@ -198,6 +197,7 @@ final class RocksSettings implements AutoCloseable {
   }
 
   private ColumnFamilyOptions family(Space space, CompressionType compression) {
+
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockSize(BLOCK_BYTES)
@@ -205,15 +205,12 @@ final class RocksSettings implements AutoCloseable {
             .setBlockRestartInterval(RESTART_ROWS);
     if (space == Space.HISTORY) {
       // Left to the system's page cache: its blocks are seldom read twice, and would evict the
-      // keys. It needs no filter, since the revisions of its files do not overlap.
+      // keys.
       table.setNoBlockCache(true);
     } else {
-      table.setBlockCache(cache).setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
+      table.setBlockCache(cache);
     }
-    if (space == Space.LATEST) {
-      // Each put looks up the version that it replaces.
-      table.setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash);
-    }
+    table.setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
     ColumnFamilyOptions options =
         own(space == Space.HISTORY ? delayingRewrites() : new ColumnFamilyOptions());
     options
@@ -243,7 +240,7 @@ final class RocksSettings implements AutoCloseable {
           .setBottommostCompressionType(compression);
     }
     // These reads follow links, and so find their row.
-    options.setOptimizeFiltersForHits(space == Space.BASE);
+    options.setOptimizeFiltersForHits(space == Space.HISTORY || space == Space.BASE);
     return options;
   }
 
