@@ -5,7 +5,7 @@ info:
   title: Mooring's catalogue of services
   version: v1
   description: >-
-    The JSON API on the client URLs of every member; catalogue.md explains it. Later versions may add fields,
+    The JSON API on the client URLs of every member; reference/catalogue.md explains it. Later versions may add fields,
     parameters and types of changes. An unknown parameter is an error, and a body has at most 8 KiB.
   license: {name: Apache-2.0, identifier: Apache-2.0}
 

@@ -1,5 +1,5 @@
 # Makes each pod run an idle shell in place of its member, so that "kubectl exec" can work on the
-# stopped member's volume. "kubectl rollout undo" takes it back. See docs/kubernetes.md.
+# stopped member's volume. "kubectl rollout undo" takes it back. See docs/operate/kubernetes.md.
 spec:
   template:
     spec:

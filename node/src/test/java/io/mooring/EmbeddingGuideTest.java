@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The snippets of docs/embedding.md. */
+/** The snippets of docs/guides/embedding.md. */
 class EmbeddingGuideTest {
 
   private static final Logger log = LoggerFactory.getLogger(EmbeddingGuideTest.class);

@@ -84,7 +84,7 @@ final class ConfigCommand {
   @CommandLine.Command(
       name = "reference",
       exitCodeOnInvalidInput = 1,
-      description = "Prints the page docs/flags.md.")
+      description = "Prints the page docs/reference/flags.md.")
   static final class Reference implements Command {
     @Override
     public int run(Invocation invocation) {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
       "It simulates clusters of 3 to 7 members on one thread, with the real code of the members and"
           + " simulated clocks, disks, networks and clients. Members crash, lose their power,"
           + " pause, are cut off, and have disks that hang or fail. At the end every answer that a"
-          + " client got is checked against docs/guarantees.md.",
+          + " client got is checked against docs/reference/guarantees.md.",
       "",
       "Everything that happens follows from a number, the seed, so a seed repeats its run exactly."
           + " The command prints one line for each seed. It ends at the first one that breaks a"

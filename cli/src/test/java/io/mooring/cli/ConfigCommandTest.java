@@ -55,8 +55,8 @@ class ConfigCommandTest {
 
   @Test
   void theReferencePageIsUpToDate() throws Exception {
-    assertThat(Files.readString(MODULE.resolveSibling("docs/flags.md")))
-        .as("write it again: ./mooring config reference > docs/flags.md")
+    assertThat(Files.readString(MODULE.resolveSibling("docs/reference/flags.md")))
+        .as("write it again: ./mooring config reference > docs/reference/flags.md")
         .isEqualTo(run(Map.of(), "reference"));
   }
 

@@ -35,17 +35,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes docs/metrics.md from the metrics page of a member, and checks that it is up to date. */
+/**
+ * Writes docs/reference/metrics.md from the metrics page of a member, and checks that it is up to
+ * date.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class) // the page is rewritten before it is read
 class MetricsManualTest {
 
-  private static final Path MANUAL = Sources.root().resolve("docs/metrics.md");
+  private static final Path MANUAL = Sources.root().resolve("docs/reference/metrics.md");
 
   private static final String TEMPLATE =
       """
       # Metrics
 
-      [monitoring.md](monitoring.md) shows how to collect them. Labels stand in braces. A metric
+      [monitoring.md](../operate/monitoring.md) shows how to collect them.
+      Labels stand in braces. A metric
       appears once it has a series: those of peers in a cluster, those of DNS with `--listen-dns`,
       those of the audit log with `--audit-log`.
       The Prometheus library adds `jvm_*` and `process_*`.

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 public final class CrashWriter implements Callable<CrashWriter.Report> {
 
   /**
-   * Status codes that do not tell whether a request was applied (rule P7 in docs/guarantees.md).
+   * Status codes that do not tell whether a request was applied (rule P7 in
+   * docs/reference/guarantees.md).
    */
   private static final Set<io.grpc.Status.Code> OPEN =
       Set.of(

@@ -17,7 +17,7 @@ class InvariantsTest {
 
   private static final List<Path> PAGES =
       List.of(
-          Sources.root().resolve("docs/guarantees.md"),
+          Sources.root().resolve("docs/reference/guarantees.md"),
           Sources.root().resolve("docs/internals/invariants.md"));
 
   private static final Map<String, TreeSet<String>> PROOFS = Invariants.proofs();

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/limits.md says the same as {@link Limits}: it has each constant with its value, and the
- * flags, metrics and errors that it names exist. A row names its constant in a hidden comment.
+ * docs/reference/limits.md says the same as {@link Limits}: it has each constant with its value,
+ * and the flags, metrics and errors that it names exist. A row names its constant in a hidden
+ * comment.
  *
  * <pre>
  *   WATCH_RESPONSE_BYTES = 8L << 20     | size<!--WATCH_RESPONSE_BYTES--> | 8 MiB, 1/8 of the heap
@@ -46,7 +47,7 @@ class LimitsTest {
 
   private static Map<String, Row> rows() {
     Map<String, Row> rows = new TreeMap<>();
-    String page = Sources.read(Sources.root().resolve("docs/limits.md"));
+    String page = Sources.read(Sources.root().resolve("docs/reference/limits.md"));
     for (String line : page.lines().toList()) {
       Matcher key = KEY.matcher(line);
       if (key.find()) {
@@ -99,7 +100,7 @@ class LimitsTest {
 
   @Test
   void thePageHasEachAccountOfMemory() {
-    String page = Sources.read(Sources.root().resolve("docs/limits.md"));
+    String page = Sources.read(Sources.root().resolve("docs/reference/limits.md"));
     for (MemoryUse use : MemoryUse.values()) {
       String kind = use.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
       assertThat(page)
@@ -113,7 +114,7 @@ class LimitsTest {
   void theSizesOfTheManualFollowFromTheLedger() {
     List<MemoryLedger> ledgers =
         Stream.of(256L << 20, 1L << 30, 4L << 30).map(MemoryLedger::new).toList();
-    assertThat(Sources.read(Sources.root().resolve("docs/sizing.md")))
+    assertThat(Sources.read(Sources.root().resolve("docs/reference/sizing.md")))
         .contains(
             cells("the pool", ledgers, MemoryLedger::poolBytes),
             cells(

@@ -58,7 +58,7 @@ class SnippetsTest {
     String files =
         essence(Sources.read(greeter.resolve("pom.xml")))
             + essence(Sources.read(greeter.resolve("src/main/resources/application.properties")));
-    String page = Sources.read(Sources.root().resolve("docs/getting-started.md"));
+    String page = Sources.read(Sources.root().resolve("docs/start/registry.md"));
 
     assertThat(SETTINGS_BLOCK.matcher(page).results())
         .isNotEmpty()

@@ -48,8 +48,8 @@ import picocli.CommandLine.Option;
 
         To switch, stop the clients of the source, and press Ctrl-C or send SIGTERM. When both \
         stores are proved to be equal, the command says so and ends with exit code 0. Then start \
-        the clients with the new address. A second Ctrl-C gives up. docs/moving.md has more, and \
-        the way back.
+        the clients with the new address. A second Ctrl-C gives up. \
+        docs/guides/moving-from-etcd.md has more, and the way back.
 
         With several URLs the command goes on with the next when one fails. It tries again for as \
         long as a store does not answer. Changes of users, roles and members are not repeated. \

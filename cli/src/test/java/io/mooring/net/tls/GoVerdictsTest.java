@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class GoVerdictsTest {
 
-  /** What Go accepts and Mooring refuses, as docs/differences.md lists it. */
+  /** What Go accepts and Mooring refuses, as docs/reference/differences.md lists it. */
   private static final List<String> STRICTER =
       List.of(
           "root excludes IP '10.0.0.0/255.0.0.0': '::ffff:a01:203'",

@@ -6,8 +6,8 @@ package io.mooring.base;
  * MemoryUse}. Each constant ends with its unit. {@code HEAP_PART} is a divisor of the heap; where a
  * limit has both a size and a part, the smaller one holds.
  *
- * <p>docs/limits.md shows the same table to operators, with flags and metrics. A test compares the
- * two.
+ * <p>docs/reference/limits.md shows the same table to operators, with flags and metrics. A test
+ * compares the two.
  */
 public final class Limits {
 

@@ -299,7 +299,7 @@ class DecodersTest {
 
   @Test
   void theManualNamesEveryLayoutAndDefaultPrefix() {
-    String page = Sources.read(Sources.root().resolve("docs/catalogue.md"));
+    String page = Sources.read(Sources.root().resolve("docs/reference/catalogue.md"));
     assertThat(Layout.values()).allMatch(layout -> page.contains("`" + layout.text() + "`"));
     assertThat(Source.DEFAULTS).allMatch(source -> page.contains("`" + source.prefix()));
   }

@@ -56,7 +56,7 @@ class EtcdVerdictsTest {
 
   @Test
   void whereOnlyEtcdStartsTheManualSaysWhy() throws IOException {
-    String manual = Files.readString(Sources.root().resolve("docs/differences.md"));
+    String manual = Files.readString(Sources.root().resolve("docs/reference/differences.md"));
     for (Row row : rows()) {
       if (row.etcd.equals("starts") && row.mooring.equals("refuses")) {
         assertThat(row.remark).as(row.input).startsWith(SEE);

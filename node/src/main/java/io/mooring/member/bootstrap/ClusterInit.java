@@ -99,7 +99,7 @@ public final class ClusterInit {
         fail(
             "refused: the member at %s %s cluster %x already, and empty members join that by"
                     .formatted(answer.getKey(), ownId != 0 ? "belongs to" : "has met", knownId)
-                + " themselves; see docs/cluster.md");
+                + " themselves; see docs/operate/cluster.md");
         return;
       }
     }

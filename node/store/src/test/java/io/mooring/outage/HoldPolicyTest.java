@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The table of docs/outages.md. The TTL is 10 s: a heartbeat came at 0, and now it is 10. */
+/**
+ * The table of docs/reference/outages.md. The TTL is 10 s: a heartbeat came at 0, and now it is 10.
+ */
 class HoldPolicyTest {
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);

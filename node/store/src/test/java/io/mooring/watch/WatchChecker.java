@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the responses to one watcher with the history that was written, in the order in which
- * the client reads them: promises P9 to P16 of docs/guarantees.md.
+ * the client reads them: promises P9 to P16 of docs/reference/guarantees.md.
  */
 final class WatchChecker {
 

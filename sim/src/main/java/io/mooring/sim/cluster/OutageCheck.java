@@ -22,7 +22,7 @@ import java.util.List;
  */
 final class OutageCheck {
 
-  /** The bound of the guard, as docs/outages.md states it. */
+  /** The bound of the guard, as docs/reference/outages.md states it. */
   private static final long HOLD_NS = 5 * TTL_NS;
 
   /** The bound of a grace, and a tenth more for a slow clock. */

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The snippets of docs/client.md. */
+/** The snippets of docs/guides/client.md. */
 @Execution(ExecutionMode.SAME_THREAD)
 class ClientManualIT {
 

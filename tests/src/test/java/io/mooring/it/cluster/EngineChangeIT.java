@@ -59,7 +59,7 @@ class EngineChangeIT {
     assertThat(cluster.dataDir(member).resolve("FORMAT")).content().contains("engine=rocksdb");
   }
 
-  /** Replaces a member in the way that docs/cluster.md describes. */
+  /** Replaces a member in the way that docs/operate/cluster.md describes. */
   private static void replace(ServerCluster cluster, int member) {
     long id = cluster.memberId(member);
     int through = (member + 1) % MEMBERS;

@@ -9,9 +9,9 @@ final class Outcomes {
   private Outcomes() {}
 
   /**
-   * Returns the outcome that a status stands for (rule P7 in docs/guarantees.md). For the codes
-   * listed as unknown, the call may or may not have been applied. The only exception is one text
-   * that the server sends before it has done anything. All other errors mean "not applied".
+   * Returns the outcome that a status stands for (rule P7 in docs/reference/guarantees.md). For the
+   * codes listed as unknown, the call may or may not have been applied. The only exception is one
+   * text that the server sends before it has done anything. All other errors mean "not applied".
    */
   static Outcome of(Status status) {
     return switch (status.getCode()) {

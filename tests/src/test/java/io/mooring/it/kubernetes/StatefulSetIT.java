@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/kubernetes.md says, with the manifests, a real API server and its controllers. */
+/**
+ * What docs/operate/kubernetes.md says, with the manifests, a real API server and its controllers.
+ */
 @Tag("long")
 @SuppressWarnings("NullAway.Init") // set before the test
 class StatefulSetIT {
@@ -152,7 +154,7 @@ class StatefulSetIT {
 
   /** Runs the commands of a section of the page, as they stand there. */
   private void follow(String heading) {
-    String page = Sources.read(Sources.root().resolve("docs/kubernetes.md"));
+    String page = Sources.read(Sources.root().resolve("docs/operate/kubernetes.md"));
     String section = page.split("(?m)^## " + heading + "\n", -1)[1].split("(?m)^## ", -1)[0];
     List<String> commands = section.lines().filter(line -> line.startsWith("    ")).toList();
     assertThat(commands).isNotEmpty();

@@ -190,7 +190,7 @@ class DnsIT {
 
   /** Returns a block of settings of the manual, with this test's member as the server. */
   private static String fromManual(String start, int dnsPort) {
-    String page = Sources.read(Sources.root().resolve("docs/dns.md"));
+    String page = Sources.read(Sources.root().resolve("docs/guides/dns.md"));
     int from = page.indexOf("```\n" + start) + "```\n".length();
     return page.substring(from, page.indexOf("```", from))
         .replace("10.0.0.1", HOST)

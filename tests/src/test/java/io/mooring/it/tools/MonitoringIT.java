@@ -184,7 +184,7 @@ class MonitoringIT {
               "{'service':'pay','endpoints':['http://"
                   + address
                   + "'],'metadata':{'zone':'eu-1'}}");
-      String page = Files.readString(FILES.resolve("../../docs/monitoring.md"));
+      String page = Files.readString(FILES.resolve("../../docs/operate/monitoring.md"));
       int start = page.indexOf("```yaml\nscrape_configs:") + "```yaml\n".length();
       String job =
           page.substring(start, page.indexOf("```", start)).replace("localhost:2379", address);

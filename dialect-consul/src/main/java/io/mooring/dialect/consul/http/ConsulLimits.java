@@ -1,6 +1,9 @@
 package io.mooring.dialect.consul.http;
 
-/** The limits of Consul's API. Each has a row in docs/limits.md, which a test compares with it. */
+/**
+ * The limits of Consul's API. Each has a row in docs/reference/limits.md, which a test compares
+ * with it.
+ */
 public final class ConsulLimits {
 
   /** A value of the KV. */

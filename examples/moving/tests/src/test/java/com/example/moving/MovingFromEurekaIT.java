@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/moving-from-eureka.md with its own commands and settings: half of the move, the way
+ * Follows docs/guides/moving-from-eureka.md with its own commands and settings: half of the move,
+ * the way
  * back, and then the whole move. All the while, no application may lose the instances of a service.
  *
  * <p>Eureka is a single server, which forgets all when it restarts. Two services are Spring
@@ -74,7 +75,7 @@ class MovingFromEurekaIT {
     mooringUrl = "http://" + mooring + "/eureka/";
     clientUrl = "http://127.0.0.1:" + freePort();
     peerUrl = "http://127.0.0.1:" + freePort();
-    guide = Guide.read("moving-from-eureka.md", Map.of("eureka:8761", eureka, "mooring:8761", mooring, "0.0.0.0:8761", mooring));
+    guide = Guide.read("guides/moving-from-eureka.md", Map.of("eureka:8761", eureka, "mooring:8761", mooring, "0.0.0.0:8761", mooring));
     // The test kit carries the program.
     try (InputStream jar = MooringCluster.class.getResourceAsStream("/META-INF/mooring/server.jar")) {
       Files.copy(jar, folder.resolve("mooring.jar"));

@@ -1,6 +1,6 @@
 /**
  * The JSON API of the catalogue of services, below {@code /catalogue/v1/}. Its routes and their
- * JSON are a promise, see docs/catalogue.md.
+ * JSON are a promise, see docs/reference/catalogue.md.
  *
  * <p>Requests are handled on their client loop. Lists are made on a reader thread, since a filter
  * looks at every instance.

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All known differences between Mooring and Consul 1.7.3. Each has its reason, the words that
- * {@code docs/moving-from-consul.md} must contain, and a rule that recognizes it.
+ * {@code docs/guides/moving-from-consul.md} must contain, and a rule that recognizes it.
  *
  * <p>An entry without calls excuses its mismatches wherever they occur. An entry with calls excuses
  * nothing: the random sequences avoid its case, and the last of its calls must show it.

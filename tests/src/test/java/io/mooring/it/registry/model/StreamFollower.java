@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
 
 /**
- * Follows the JSON API's stream of changes, and resumes it as docs/catalogue.md says. It also shows
- * each change to the model, which thus sees a status that has not lasted until a check.
+ * Follows the JSON API's stream of changes, and resumes it as docs/reference/catalogue.md says. It
+ * also shows each change to the model, which thus sees a status that has not lasted until a check.
  */
 final class StreamFollower implements Follower {
 
