@@ -8,11 +8,11 @@ advertise-client-urls: http://localhost:2379
 # leases take 670 MiB, so start with MOORING_JAVA_OPTS=-Xmx1750m ("Memory" in
 # docs/reference/sizing.md). Writes are refused before the heap is full; members need equal heaps.
 storage-engine: memory
+# Keeps instances listed through an outage (docs/reference/outages.md), and removes old drains.
+preset: registry
+# History is on the heap, too, so keep less of it than the preset does.
 auto-compaction-mode: revision
 auto-compaction-retention: "10000"
 watch-progress-notify-interval: 60000000000 # nanoseconds: one minute
 max-concurrent-streams: 50000
-# If more than half of the instances of a service under /services/ miss their renewals together, keep
-# them for up to five times their TTL. Locks are never kept. See docs/reference/outages.md.
-lease-expiry-guard-prefixes: "/services/*=50"
 listen-metrics-urls: http://0.0.0.0:2381

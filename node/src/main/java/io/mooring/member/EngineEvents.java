@@ -50,7 +50,7 @@ final class EngineEvents implements EngineListener {
     } else {
       LOG.info(
           "storage engine {}: the store has changed from format {} to format {}; only a release"
-              + " that knows this format can open it (see docs/operate/engines.md)",
+              + " that knows this format can open it (see docs/reference/engines.md)",
           engine.name(),
           before,
           format);

@@ -77,7 +77,7 @@ final class Exclusion implements DirectoryGuard.Listener {
     stop(
         ("the cluster of %s has another history than this member: one of the two was begun anew on"
                 + " empty data directories. %s is unchanged; see \"A lost disk\" in"
-                + " docs/operate/cluster.md")
+                + " docs/reference/membership.md")
             .formatted(voters, core.config().dataDir()));
   }
 

@@ -18,14 +18,14 @@ public record FatalReason(String text, boolean defect) {
       "this member's disk was set back, as to a snapshot or an old copy, or has lost synced writes:"
           + " it lacks entries that it has acknowledged. Do not start it again with this data;"
           + " empty its data directory, and replace the member. See \"A disk that was set back\" in"
-          + " docs/operate/cluster.md";
+          + " docs/reference/membership.md";
 
   private static final String OTHER_DISK_SET_BACK =
       "the leader lacks committed writes that this member has: the disk of another member was set"
           + " back, as to a snapshot or an old copy, or has lost synced writes. To keep these"
           + " writes and lose the cluster's newer ones, stop all members and run mooring recover on"
           + " this one. To give them up, empty its data directory, and replace the member. See"
-          + " \"A disk that was set back\" in docs/operate/cluster.md";
+          + " \"A disk that was set back\" in docs/reference/membership.md";
 
   /**
    * Returns the reason of a failure.

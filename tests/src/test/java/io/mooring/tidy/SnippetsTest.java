@@ -4,11 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.testing.Sources;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -34,7 +30,7 @@ class SnippetsTest {
   void everySnippetIsInAnExampleOrATest() throws IOException {
     List<String> sources = new ArrayList<>();
     List<Path> pages = new ArrayList<>();
-    for (Path file : projectFiles()) {
+    for (Path file : ProjectFiles.list()) {
       String name = Sources.name(file);
       if (name.matches("README\\.md|docs/.*\\.md")) {
         pages.add(file);
@@ -113,28 +109,5 @@ class SnippetsTest {
         .filter(line -> !line.isEmpty() && !line.startsWith("import "))
         .forEach(line -> essence.append(line).append('\n'));
     return essence.toString();
-  }
-
-  /** Leaves out what builds and tests write, which may change meanwhile. */
-  private static List<Path> projectFiles() throws IOException {
-    List<Path> files = new ArrayList<>();
-    Files.walkFileTree(
-        Sources.root(),
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-            boolean written =
-                Sources.name(directory)
-                    .matches("\\..*|(?!.*/src/)(.*/)?target|.*\\.(mooring|cluster)");
-            return written ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            files.add(file);
-            return FileVisitResult.CONTINUE;
-          }
-        });
-    return files;
   }
 }

@@ -299,7 +299,9 @@ class DecodersTest {
 
   @Test
   void theManualNamesEveryLayoutAndDefaultPrefix() {
-    String page = Sources.read(Sources.root().resolve("docs/reference/catalogue.md"));
+    String page =
+        Sources.read(Sources.root().resolve("docs/reference/catalogue.md"))
+            + Sources.read(Sources.root().resolve("docs/reference/registry-keys.md"));
     assertThat(Layout.values()).allMatch(layout -> page.contains("`" + layout.text() + "`"));
     assertThat(Source.DEFAULTS).allMatch(source -> page.contains("`" + source.prefix()));
   }

@@ -80,7 +80,7 @@ public final class NewcomerDecision {
     if (knownId != 0) {
       return new Wait(
           ("waiting for the members of cluster %x, none of which answers now. If all are lost for"
-                  + " good, see \"A lost disk\" in docs/operate/cluster.md")
+                  + " good, see \"A lost disk\" in docs/reference/membership.md")
               .formatted(knownId));
     }
     return found(self, findings);
@@ -187,7 +187,7 @@ public final class NewcomerDecision {
             .formatted(cluster.getClusterId());
     return missing.isEmpty()
         ? waiting
-        : "%s; missing or empty: %s. If a majority is lost for good, see docs/operate/cluster.md"
+        : "%s; missing or empty: %s. If a majority is lost for good, see docs/operate/recovery.md"
             .formatted(waiting, String.join(", ", missing));
   }
 

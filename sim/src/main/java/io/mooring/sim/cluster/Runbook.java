@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The operator of a {@link MembershipRun}, who follows docs/operate/cluster.md and tidies up
+ * The operator of a {@link MembershipRun}, who follows docs/reference/membership.md and tidies up
  * nothing: a flag that was set stays, and a script repeats {@code mooring init} for ever.
  */
 final class Runbook {

@@ -35,7 +35,7 @@ class RollingUpgradeIT {
 
   @TempDir Path temp;
 
-  /** One member at a time, as docs/operate/production.md describes, and then back. */
+  /** One member at a time, as docs/operate/upgrades.md describes, and then back. */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST_FORMAT")
   void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {

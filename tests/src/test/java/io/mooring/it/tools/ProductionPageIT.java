@@ -35,8 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/operate/production.md: it runs every block of commands and writes every file, in
- * order. The first line of a block says where it runs, or which file it is.
+ * Follows docs/operate/production.md and docs/operate/recovery.md: it runs every block of commands
+ * and writes every file, in order. The first line of a block says where it runs, or which file it
+ * is.
  *
  * <p>A machine is a directory and three ports on the loopback address. The test stands in for what
  * needs root or another host: {@code apt}, {@code scp}, {@code sudo}, {@code chown}, and systemd,
@@ -78,8 +79,10 @@ class ProductionPageIT {
     for (String name : List.of("a", "b", "c")) {
       machines.add(new Machine(name, machines.size() + 1));
     }
-    String page = Sources.read(Sources.root().resolve("docs/operate/production.md"));
-    sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
+    for (String name : List.of("docs/operate/production.md", "docs/operate/recovery.md")) {
+      String page = Sources.read(Sources.root().resolve(name));
+      sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
+    }
   }
 
   @AfterEach

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All known differences between Mooring and Consul 1.7.3. Each has its reason, the words that
- * {@code docs/guides/moving-from-consul.md} must contain, and a rule that recognizes it.
+ * {@code docs/reference/consul.md} must contain, and a rule that recognizes it.
  *
  * <p>An entry without calls excuses its mismatches wherever they occur. An entry with calls excuses
  * nothing: the random sequences avoid its case, and the last of its calls must show it.
@@ -123,19 +123,19 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   NEWER_VERB(
       "Newer servers have get-or-empty, and newer clients use it",
-      "What newer servers take is taken",
+      "Mooring accepts the requests that newer Consul versions accept",
       it -> it.hasStatuses(409, 200),
       put("txn", "[{'KV':{'Verb':'get-or-empty','Key':'a'}}]")),
 
   NEWER_FIELD(
       "Newer clients send fields that 1.7.3 does not know",
-      "What newer servers take is taken",
+      "Mooring accepts the requests that newer Consul versions accept",
       it -> it.hasStatuses(400, 200),
       put("agent/service/register", "{'Name':'pay','Locality':{'Zone':'a'}}")),
 
   NEWER_FILTER(
       "1.7.3 ignores the filter of catalog/services, and newer servers apply it",
-      "What newer servers take is taken",
+      "Mooring accepts the requests that newer Consul versions accept",
       it -> it.at("body/pay") && it.mooring().isAbsent(),
       put("agent/service/register", "{'Name':'pay'}"),
       get("catalog/services?filter=ServicePort%3D%3D1")),

@@ -7,6 +7,6 @@ class ConsulGuideTest {
 
   @Test
   void theGuideMentionsEachDifference() {
-    KnownDifferences.assertInGuide(ConsulDifference.class, "docs/guides/moving-from-consul.md");
+    KnownDifferences.assertInGuide(ConsulDifference.class, "docs/reference/consul.md");
   }
 }

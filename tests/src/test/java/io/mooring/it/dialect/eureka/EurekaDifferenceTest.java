@@ -7,6 +7,6 @@ class EurekaDifferenceTest {
 
   @Test
   void theGuideNamesEachDifference() {
-    KnownDifferences.assertInGuide(EurekaDifference.class, "docs/guides/moving-from-eureka.md");
+    KnownDifferences.assertInGuide(EurekaDifference.class, "docs/reference/eureka.md");
   }
 }

@@ -1,0 +1,147 @@
+package io.mooring.tidy;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.testing.Sources;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Every reference to the manual leads to a file and a heading that exist: the links of all pages,
+ * and the paths in messages, comments, alerts, scripts and the console.
+ */
+class ManualLinksTest {
+
+  private static final Pattern FENCED = Pattern.compile("(?ms)^ *```.*?^ *```");
+  private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
+
+  /** A Markdown link without a scheme: its file, which may be empty, and its anchor. */
+  private static final Pattern LINK = Pattern.compile("]\\((?!\\w+:)([^)#\\s]*)#?([^)\\s]*)\\)");
+
+  /** A path from the root, and its anchor. */
+  private static final Pattern PATH =
+      Pattern.compile("(?<![\\w-]/)\\b(docs/[\\w/-]+\\.(?:md|yml|json|png))#?([\\w-]*)");
+
+  /** A heading in quotes before the path of its page, as messages name it. */
+  private static final Pattern SECTION =
+      Pattern.compile("\"([A-Z][^\"\\\\\\n]*)\\\\?\" in[\\s#*]+(docs/[\\w/-]+\\.md)");
+
+  /** The place at which a long Java string continues on the next line. */
+  private static final Pattern CONTINUATION = Pattern.compile("\"\\s+\\+ \"");
+
+  /** Its examples are wrong on purpose. */
+  private static final String THIS_FILE = "ManualLinksTest.java";
+
+  @Test
+  void everyReferenceLeadsToAFileAndAHeading() throws IOException {
+    List<Path> files = ProjectFiles.list();
+    assertThat(files).contains(Sources.root().resolve(".ci/run"));
+
+    List<String> faults = new ArrayList<>();
+    for (Path file : files) {
+      if (!file.endsWith(THIS_FILE) && Files.isRegularFile(file)) {
+        brokenIn(Sources.root(), file).forEach(it -> faults.add(Sources.name(file) + ": " + it));
+      }
+    }
+    assertThat(faults).isEmpty();
+  }
+
+  @Test
+  void theIndexListsEveryPage() throws IOException {
+    Path docs = Sources.root().resolve("docs");
+    Path index = docs.resolve("README.md");
+    List<Path> listed =
+        matches(LINK, Sources.read(index)).stream().map(it -> docs.resolve(it.group(1))).toList();
+
+    assertThat(ProjectFiles.list())
+        .filteredOn(file -> file.startsWith(docs) && isPage(file) && !file.equals(index))
+        .isNotEmpty()
+        .isSubsetOf(listed);
+  }
+
+  @Test
+  void theCheckFindsEachKindOfFault(@TempDir Path root) throws IOException {
+    Path page = Files.createDirectory(root.resolve("docs")).resolve("a.md");
+    Files.writeString(
+        page,
+        """
+        ## A lost `disk`, again
+        [good](#a-lost-disk-again) [good](a.md) [foreign](https://example.com/docs/x.md)
+        [bad](b.md) [bad](a.md#comment)
+        ```
+        # comment
+        ```
+        """);
+    Path source = root.resolve("A.java");
+    Files.writeString(
+        source,
+        """
+        // See docs/a.md#a-lost-disk-again, docs/a.md#gone and docs/c.md.
+        String text = "see \\"A found disk\\" in"
+            + " docs/a.md";
+        """);
+
+    assertThat(brokenIn(root, page)).containsExactly("b.md", "a.md#comment");
+    assertThat(brokenIn(root, source))
+        .containsExactly("docs/a.md#gone", "docs/c.md", "docs/a.md#a-found-disk");
+  }
+
+  private static List<String> brokenIn(Path root, Path file) throws IOException {
+    // Some files are binary, and every byte is a character of this encoding.
+    String text = CONTINUATION.matcher(Files.readString(file, ISO_8859_1)).replaceAll("");
+    List<String> broken = new ArrayList<>();
+    if (isPage(file)) {
+      for (MatchResult link : matches(LINK, withoutCode(text))) {
+        Path target = link.group(1).isEmpty() ? file : file.resolveSibling(link.group(1));
+        check(target, link.group(1), link.group(2), broken);
+      }
+    }
+    for (MatchResult path : matches(PATH, text)) {
+      check(root.resolve(path.group(1)), path.group(1), path.group(2), broken);
+    }
+    for (MatchResult section : matches(SECTION, text)) {
+      check(root.resolve(section.group(2)), section.group(2), anchorOf(section.group(1)), broken);
+    }
+    return broken;
+  }
+
+  private static void check(Path target, String name, String anchor, List<String> broken) {
+    if (!Files.exists(target)) {
+      broken.add(name);
+    } else if (!anchor.isEmpty() && !anchorsOf(target).contains(anchor)) {
+      broken.add(name + "#" + anchor);
+    }
+  }
+
+  private static List<String> anchorsOf(Path page) {
+    return matches(HEADING, withoutCode(Sources.read(page))).stream()
+        .map(heading -> anchorOf(heading.group(1)))
+        .toList();
+  }
+
+  /** Returns the anchor that GitHub gives a heading. */
+  private static String anchorOf(String heading) {
+    return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
+  }
+
+  private static String withoutCode(String page) {
+    return FENCED.matcher(page).replaceAll("");
+  }
+
+  private static boolean isPage(Path file) {
+    return file.toString().endsWith(".md");
+  }
+
+  private static List<MatchResult> matches(Pattern pattern, String text) {
+    return pattern.matcher(text).results().toList();
+  }
+}
