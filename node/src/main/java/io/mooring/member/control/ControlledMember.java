@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -41,8 +42,10 @@ public final class ControlledMember implements AutoCloseable {
   private final Conditions conditions;
   private final EmbeddedMember member;
 
-  /** Completes when the member stops, with the result of an {@link #advance} in progress. */
-  private final CompletableFuture<Long> stopping = new CompletableFuture<>();
+  /** What a stop runs to complete the calls in progress, such as an {@link #advance}. */
+  private final Set<Runnable> onStop = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean stopping;
 
   /** The event loops wait for it; null unless the member is paused. */
   private volatile @Nullable CompletableFuture<Void> resumed;
@@ -124,7 +127,8 @@ public final class ControlledMember implements AutoCloseable {
   private void release() {
     resume();
     conditions.release();
-    stopping.complete(0L);
+    stopping = true;
+    onStop.forEach(Runnable::run);
   }
 
   /** The URLs on which the member listens for clients, with their real ports. */
@@ -271,8 +275,13 @@ public final class ControlledMember implements AutoCloseable {
       return CompletableFuture.completedFuture(ifStopped);
     }
     CompletableFuture<T> done = new CompletableFuture<>();
+    Runnable abandon = () -> done.complete(ifStopped);
+    onStop.add(abandon);
+    if (stopping) {
+      abandon.run();
+    }
     work.apply(running).onComplete(done::complete, done::completeExceptionally);
-    return done.applyToEither(stopping.thenApply(stopped -> ifStopped), result -> result);
+    return done.whenComplete((result, cause) -> onStop.remove(abandon));
   }
 
   /** Waits until the event loops have run the tasks that they have, unless they are paused. */
