@@ -132,6 +132,9 @@ class OrderedRecoveryTest {
       }
       batch.commit(main, 1, main, -1);
       if (random.nextInt(20) == 0) {
+        if (random.nextBoolean()) {
+          engine.sync(); // or a writer thread that gets no CPU would leave only early states
+        }
         HeapStore.Disk left = new HeapStore.Disk();
         left.durable = disk.durable;
         check(left);
