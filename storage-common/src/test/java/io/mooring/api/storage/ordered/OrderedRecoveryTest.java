@@ -30,6 +30,11 @@ class OrderedRecoveryTest {
   private static final int COMMITS = 400;
   private static final String WHERE = "recovered";
 
+  /** A pass takes many transactions, however fast the machine is, and so leaves checkpoints. */
+  @SuppressWarnings("deprecation") // no factory has limits this small
+  private static final OrderedProfile PROFILE =
+      new OrderedProfile(100, 32 << 10, 30, 8 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
+
   /** Numbers of skipped and of waiting changes, to make sure that the test covers both. */
   private int skipped;
 
@@ -66,17 +71,14 @@ class OrderedRecoveryTest {
 
   /** Only rising keys: a pass that follows them would never end. */
   @Test
-  @SuppressWarnings("deprecation") // no factory has limits this small
   void replayIsLimitedWhenKeysAreWrittenInOrder() {
-    OrderedProfile profile =
-        new OrderedProfile(100, 32 << 10, 30, 8 << 10, 5_000_000, 1_000_000, 32 << 10, 4 << 10, 4);
     Seeds.run(
         4,
         random -> {
           HeapStore.Disk disk = new HeapStore.Disk();
           boolean updates = random.nextBoolean();
           long longest = 0;
-          try (MvccEngine engine = open(disk, profile)) {
+          try (MvccEngine engine = open(disk)) {
             alive.clear();
             for (int n = 1; n <= 5_000; n++) {
               WriteBatch batch = engine.begin();
@@ -94,15 +96,11 @@ class OrderedRecoveryTest {
               }
             }
           }
-          assertThat(longest).isBetween(16L << 10, 5 * profile.overlayBytes());
+          assertThat(longest).isBetween(16L << 10, 5 * PROFILE.overlayBytes());
         });
   }
 
   private static MvccEngine open(HeapStore.Disk disk) {
-    return open(disk, HeapHarness.tiny());
-  }
-
-  private static MvccEngine open(HeapStore.Disk disk, OrderedProfile profile) {
     EngineListener listener =
         new EngineListener() {
           @Override
@@ -114,7 +112,7 @@ class OrderedRecoveryTest {
           }
         };
     EngineConfig config = EngineConfig.of(Path.of(WHERE), listener, new PinRegistry());
-    return OrderedEngine.open("heap", config, profile, new HeapStore(disk, false));
+    return OrderedEngine.open("heap", config, PROFILE, new HeapStore(disk, false));
   }
 
   /** Writes, and now and then checks what a crash would leave. */
