@@ -7,9 +7,11 @@ import io.mooring.cli.Terminal;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testkit.MooringCluster;
+import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -90,11 +92,10 @@ class ClusterPageIT {
             .start()) {
       URI url = cluster.leader().clientUrl();
       JsonClient root = new JsonClient(url).login("root", "root");
-      root.put("/secret/" + MARKUP, "v", 0);
-      // Such a read waits for no leader, so the reading is most of its time.
-      for (int i = 0; i < 10; i++) {
-        root.rpc("kv/range", JsonClient.key("/secret/" + MARKUP).put("serializable", true));
+      for (int i = 0; i < 200; i++) {
+        root.put("/many/" + i, "v" + i, 0);
       }
+      root.put("/secret/" + MARKUP, "v", 0);
       String stopped = cluster.followers().get(0).name();
       cluster.followers().get(0).kill();
 
@@ -109,7 +110,21 @@ class ClusterPageIT {
       browser.open(url.toString(), "cluster");
       browser.logIn("root");
       browser.awaitText(".slow-requests", "PUT", "/secret/" + MARKUP);
-      browser.awaitText(".causes", "The answer was small");
+      // It waits for no leader and sorts many keys, so the reading is most of its time.
+      JsonObject smallRead =
+          JsonClient.key("/many/")
+              .put("range_end", JsonClient.key("/many0").getString("key"))
+              .put("sort_target", "VALUE")
+              .put("limit", 1)
+              .put("serializable", true);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInterval(Duration.ofMillis(500))
+          .untilAsserted(
+              () -> {
+                root.rpc("kv/range", smallRead);
+                assertThat(browser.text(".causes")).contains("The answer was small");
+              });
       assertThat(browser.text(".causes")).doesNotContain("Many or large keys");
       assertThat(browser.script("return document.querySelector('main img')")).isNull();
       browser.checkAccessibility();
