@@ -24,8 +24,12 @@ class ManualLinksTest {
   private static final Pattern FENCED = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
 
-  /** A Markdown link without a scheme: its file, which may be empty, and its anchor. */
-  private static final Pattern LINK = Pattern.compile("]\\((?!\\w+:)([^)#\\s]*)#?([^)\\s]*)\\)");
+  /**
+   * The target of a Markdown link, inline or in a definition, unless it has a scheme: its file,
+   * which may be empty, and its anchor.
+   */
+  private static final Pattern LINK =
+      Pattern.compile("(?m)(?:]\\(|^\\[[^]]+]: +)(?!\\w+:)([^)#\\s]*)#?([^)\\s]*)");
 
   /** A path from the root, and its anchor. */
   private static final Pattern PATH =
@@ -77,6 +81,10 @@ class ManualLinksTest {
         ## A lost `disk`, again
         [good](#a-lost-disk-again) [good](a.md) [foreign](https://example.com/docs/x.md)
         [bad](b.md) [bad](a.md#comment)
+
+        [good]: a.md#a-lost-disk-again
+        [foreign]: https://example.com/
+        [bad]: reports/d.json
         ```
         # comment
         ```
@@ -90,7 +98,7 @@ class ManualLinksTest {
             + " docs/a.md";
         """);
 
-    assertThat(brokenIn(root, page)).containsExactly("b.md", "a.md#comment");
+    assertThat(brokenIn(root, page)).containsExactly("b.md", "a.md#comment", "reports/d.json");
     assertThat(brokenIn(root, source))
         .containsExactly("docs/a.md#gone", "docs/c.md", "docs/a.md#a-found-disk");
   }
