@@ -48,10 +48,9 @@ class MetricsManualTest {
       """
       # Metrics
 
-      [monitoring.md](../operate/monitoring.md) shows how to collect them.
-      Labels stand in braces. A metric
-      appears once it has a series: those of peers in a cluster, those of DNS with `--listen-dns`,
-      those of the audit log with `--audit-log`.
+      [Monitoring](../operate/monitoring.md) shows how to collect them. Labels stand in braces.
+      A metric appears once it has a series: those of peers in a cluster, those of DNS with
+      `--listen-dns`, those of the audit log with `--audit-log`.
       The Prometheus library adds `jvm_*` and `process_*`.
 
       `mvn -Dfast verify -Dtest=MetricsManualTest -Dmetrics.rewrite=true` writes this page.
