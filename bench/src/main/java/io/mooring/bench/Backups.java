@@ -43,7 +43,8 @@ final class Backups implements Function<Path, Dataset> {
       entries = program.readBackup(file);
     } catch (IOException e) {
       throw new IllegalArgumentException(
-          "--from: %s is no whole backup of Mooring or etcd: %s".formatted(file, e.getMessage()),
+          "--from: %s is not a complete backup of Mooring or etcd: %s"
+              .formatted(file, e.getMessage()),
           e);
     }
     if (entries.isEmpty()) {

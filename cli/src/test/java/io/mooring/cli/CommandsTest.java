@@ -55,7 +55,7 @@ class CommandsTest {
           bench --keys                  | 1 | flag --keys needs a value
           bench -keys=many              | 1 | --keys: many is not a whole number
           bench --seconds 500ms         | 1 | --seconds: 500ms is not a time of whole seconds
-          bench --from pom.xml          | 1 | pom.xml is no whole backup of Mooring or etcd
+          bench --from pom.xml          | 1 | pom.xml is not a complete backup of Mooring or etcd
           sim 5                         | 2 | unexpected argument "5"
           sim --seeds 0                 | 2 | --seeds needs a positive number
           sim --seed -1                 | 2 | --seed needs a positive number

@@ -13,8 +13,8 @@ public enum Aspect {
   final double weight;
 
   /**
-   * Smaller values count as this one, in the unit of the metric. Nobody chooses an engine for a few
-   * megabytes, and a small store is mostly its buffers.
+   * Smaller values count as this one, in the unit of the metric. A few megabytes are no reason to
+   * choose an engine, and a small store is mostly its buffers.
    */
   final double floor;
 

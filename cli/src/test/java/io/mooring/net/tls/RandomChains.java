@@ -52,7 +52,7 @@ import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 
 /**
  * Makes chains from a seed, which decides all but their keys and signatures. {@link Chains} tries
- * one rule at a time; these combine the rules, and have damage that nobody has thought of.
+ * one rule at a time; these combine the rules, and have random damage.
  */
 final class RandomChains {
 

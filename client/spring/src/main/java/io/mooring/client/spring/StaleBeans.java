@@ -40,7 +40,7 @@ import org.springframework.util.StringValueResolver;
  */
 final class StaleBeans {
 
-  /** Whoever holds one of these is opaque. */
+  /** A bean that holds one of these is opaque. */
   private static final List<Class<?>> LOOKUPS =
       List.of(
           PropertyResolver.class,

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 /**
  * The routes below {@code session}. A session exists only in its namespace. There a user sees,
  * renews and destroys its own sessions, and root all. A session from before users were turned on
- * belongs to the user that its token named. Without such a name, it is for whoever has its id.
+ * belongs to the user that its token named. Without such a name, any user with its id may use it.
  */
 public final class SessionRoutes {
 

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Follows docs/guides/moving-from-eureka.md with its own commands and settings: half of the move,
- * the way
- * back, and then the whole move. All the while, no application may lose the instances of a service.
+ * the way back, and then the whole move. All the while, no application may lose the instances of a
+ * service.
  *
  * <p>Eureka is a single server, which forgets all when it restarts. Two services are Spring
  * applications. A third registers once and never renews, as those of Stork do.

@@ -18,8 +18,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes control keys, and ends drains. All doors leave an instance out of service, whoever has
- * drained it:
+ * Writes control keys, and ends drains. An instance can be drained in four ways:
  *
  * <pre>
  *   who                       stored in          ended by

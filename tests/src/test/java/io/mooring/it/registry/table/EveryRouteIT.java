@@ -86,7 +86,7 @@ class EveryRouteIT {
       }
       site.closeClients();
       if (answersLost) {
-        site.cluster.advance(Duration.ofHours(3)); // nobody knows what a lost answer has granted
+        site.cluster.advance(Duration.ofHours(3)); // ends the leases whose grants were not answered
       }
       checkNothingIsLeft(site, before);
     } catch (AssertionError | RuntimeException e) {
