@@ -749,9 +749,10 @@
               <goal>run</goal>
             </goals>
             <configuration>
-              <target>
-                <mkdir dir="${project.build.directory}/commit"/>
-                <exec executable="git" dir="${project.basedir}" failifexecutionfails="false"
+              <target xmlns:if="ant:if">
+                <echo file="${project.build.directory}/commit/commit" message=""/>
+                <available file="${project.basedir}/.git" property="has.git"/>
+                <exec if:set="has.git" executable="git" dir="${project.basedir}" failifexecutionfails="false"
                       output="${project.build.directory}/commit/commit" errorproperty="git.error"
                       resultproperty="git.status">
                   <arg line="--git-dir=.git --work-tree=. describe --always --dirty --abbrev=8 --exclude=*"/>
