@@ -93,7 +93,7 @@ final class EngineConversion {
       try (old) {
         ConversionCapacity capacity = capacity(directory);
         capacity.admit(state);
-        begin("copying %d keys".formatted(state.keyCount()));
+        begin(state.keyCount() == 1 ? "copying 1 key" : "copying " + state.keyCount() + " keys");
         newFiles = generations.prepareNext();
         hash = copy(old, newFiles, storeBytes, capacity);
       }

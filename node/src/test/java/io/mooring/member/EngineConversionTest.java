@@ -177,7 +177,7 @@ class EngineConversionTest {
     assertThat(answers)
         .containsExactly(
             "200 ok",
-            "503 [-]storage failed: converting the store from memory to lmdb: copying 1 keys");
+            "503 [-]storage failed: converting the store from memory to lmdb: copying 1 key");
   }
 
   @Test
