@@ -144,7 +144,7 @@ public final class PeerNet implements AutoCloseable {
   }
 
   private Route route(Socket accepted, int to) {
-    int from = SocketOwner.find(accepted.getPort(), pids.get());
+    int from = SocketOwner.find(accepted.getPort(), accepted.getLocalPort(), pids.get());
     return from < 0 ? new Route(outside, outside) : new Route(link(from, to), link(to, from));
   }
 

@@ -12,23 +12,30 @@ import java.util.stream.Stream;
  * protocol, on Linux, for processes of the same user.
  *
  * <pre>
- *   /proc/net/tcp   local address = the caller's port   ->  inode
+ *   /proc/net/tcp   the ports of both ends              ->  inode
  *   /proc/PID/fd/N  -> socket:[inode]                   ->  the process
  * </pre>
  */
 final class SocketOwner {
 
   private static final int LOCAL_ADDRESS = 1;
+  private static final int REMOTE_ADDRESS = 2;
   private static final int INODE = 9;
+
+  /** The kernel lists its sockets in parts, and may skip one while others come and go. */
+  private static final int LISTINGS = 3;
 
   private SocketOwner() {}
 
   /**
-   * Returns the index of the process that has a socket with this local port, or -1 if none of them
-   * has.
+   * Returns the index of the process that has opened a connection, or -1 if none of them has. It
+   * takes both ports, since Linux gives one source port to connections with different targets.
    */
-  static int find(int localPort, List<Long> pids) {
-    String inode = inode(localPort);
+  static int find(int sourcePort, int targetPort, List<Long> pids) {
+    String inode = "";
+    for (int i = 0; i < LISTINGS && inode.isEmpty(); i++) {
+      inode = inode(sourcePort, targetPort);
+    }
     for (int i = 0; i < pids.size() && !inode.isEmpty(); i++) {
       if (owns(pids.get(i), "socket:[" + inode + "]")) {
         return i;
@@ -37,14 +44,16 @@ final class SocketOwner {
     return -1;
   }
 
-  private static String inode(int localPort) {
-    String suffix = ":%04X".formatted(localPort);
+  private static String inode(int sourcePort, int targetPort) {
+    String source = ":%04X".formatted(sourcePort);
+    String target = ":%04X".formatted(targetPort);
     try {
       for (String file : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
         for (String line : Files.readAllLines(Path.of(file))) {
           String[] fields = line.strip().split(" +");
           if (fields.length > INODE
-              && fields[LOCAL_ADDRESS].endsWith(suffix)
+              && fields[LOCAL_ADDRESS].endsWith(source)
+              && fields[REMOTE_ADDRESS].endsWith(target)
               && !fields[INODE].equals("0")) {
             return fields[INODE];
           }

@@ -113,8 +113,17 @@ class TcpProxyTest {
   @Test
   void findsTheProcessThatOwnsASocket() {
     long own = ProcessHandle.current().pid();
-    assertThat(SocketOwner.find(client.getLocalPort(), List.of(0L, own))).isEqualTo(1);
-    assertThat(SocketOwner.find(client.getLocalPort(), List.of(0L))).isEqualTo(-1);
+    int source = client.getLocalPort();
+    assertThat(SocketOwner.find(source, proxy.port(), List.of(0L, own))).isEqualTo(1);
+    assertThat(SocketOwner.find(source, proxy.port(), List.of(0L))).isEqualTo(-1);
+  }
+
+  /** A connection with the wrong owner would pass a cut between members. */
+  @Test
+  void doesNotTakeAnotherSocketWithTheSamePort() {
+    List<Long> own = List.of(ProcessHandle.current().pid());
+    assertThat(SocketOwner.find(client.getLocalPort(), target.getLocalPort(), own)).isEqualTo(-1);
+    assertThat(SocketOwner.find(target.getLocalPort(), proxy.port(), own)).isEqualTo(-1);
   }
 
   private Socket open() throws IOException {
