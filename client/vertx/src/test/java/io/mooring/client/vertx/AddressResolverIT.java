@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
+import io.mooring.client.internal.RegistrationObserver;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringTest;
 import io.vertx.core.Future;
@@ -75,7 +76,8 @@ class AddressResolverIT {
   @Test
   @Tag("long")
   void requestsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
-    register(ServiceInstance.builder("pay", httpServer("a")));
+    Registration a = register(ServiceInstance.builder("pay", httpServer("a")));
+    RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it
     for (int i = 0; i < 20; i++) {
       mooring.blocking().put("history", "v");
     }
