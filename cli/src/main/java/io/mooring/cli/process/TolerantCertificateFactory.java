@@ -12,6 +12,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateFactorySpi;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collection;
@@ -91,11 +92,11 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
   @Override
   public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
     if (!(in instanceof ByteArrayInputStream bytes)) {
-      return strict.generateCertificate(in);
+      return parseStrictly(in);
     }
     bytes.mark(0);
     try {
-      return strict.generateCertificate(bytes);
+      return parseStrictly(bytes);
     } catch (CertificateException refusal) {
       bytes.reset();
       X509Certificate parsed = parseTolerantly(bytes.readAllBytes());
@@ -103,6 +104,15 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
         throw refusal;
       }
       return parsed;
+    }
+  }
+
+  /** The JDK throws unchecked exceptions for some malformed parts, such as an empty key. */
+  private Certificate parseStrictly(InputStream in) throws CertificateException {
+    try {
+      return strict.generateCertificate(in);
+    } catch (RuntimeException malformed) {
+      throw new CertificateParsingException("malformed certificate: " + malformed, malformed);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.net.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
@@ -21,10 +22,16 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.bouncycastle.asn1.ASN1BitString;
 import org.bouncycastle.asn1.ASN1Boolean;
+import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.Certificate;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -190,6 +197,33 @@ class DerFuzzTest {
             }
           }
         });
+  }
+
+  /** The parser of some JDKs fails on it with an index out of bounds. */
+  @Test
+  void aCertificateWithAnEmptyKeyIsRefused(TestReporter reporter) {
+    TolerantCertificateFactory.install();
+    Fuzzer.run(
+        reporter,
+        "empty keys",
+        1,
+        mutator -> {
+          byte[] der = withEmptyEd25519Key(Certificate.getInstance(anyCertificate(mutator)));
+          CertificateFactory factory = CertificateFactory.getInstance("X.509");
+          assertThatThrownBy(() -> factory.generateCertificate(new ByteArrayInputStream(der)))
+              .isInstanceOf(CertificateException.class);
+        });
+  }
+
+  private static byte[] withEmptyEd25519Key(Certificate valid) throws IOException {
+    ASN1Encodable[] fields = ASN1Sequence.getInstance(valid.getTBSCertificate()).toArray();
+    fields[List.of(fields).indexOf(valid.getSubjectPublicKeyInfo().toASN1Primitive())] =
+        new SubjectPublicKeyInfo(
+            new AlgorithmIdentifier(new ASN1ObjectIdentifier("1.3.101.112")), new byte[0]);
+    ASN1Encodable[] parts = {
+      new DERSequence(fields), valid.getSignatureAlgorithm(), valid.getSignature()
+    };
+    return new DERSequence(parts).getEncoded();
   }
 
   /** Puts another leaf into a chain, and returns it as it was parsed; null if it is refused. */
