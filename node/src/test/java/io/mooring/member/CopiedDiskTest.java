@@ -148,9 +148,14 @@ class CopiedDiskTest {
     }
   }
 
-  /** Afterwards no member runs. */
+  /**
+   * Afterwards no member runs. The write has a term that b knows. Otherwise a copy of c could elect
+   * b in that term again, and their entries would look like those that they lack.
+   */
   private void writeWithoutB() {
     serve(c);
+    a.takeLead();
+    b.put("old");
     b.kill();
     a.put("acknowledged");
     a.kill();

@@ -9,6 +9,8 @@ import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberAddResponse;
 import io.mooring.api.etcdserverpb.MemberRemoveRequest;
 import io.mooring.api.etcdserverpb.MemberRemoveResponse;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -178,6 +180,25 @@ final class Machines implements AutoCloseable {
 
     boolean leads() {
       return member.isLeader();
+    }
+
+    /** Has the leader hand over to this member. */
+    void takeLead() {
+      MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(id()).build();
+      until(
+          () -> {
+            all.stream()
+                .filter(other -> other != this && other.member != null && other.leads())
+                .forEach(leader -> leader.tryToHandOver(move));
+            return leads();
+          });
+    }
+
+    private void tryToHandOver(MoveLeaderRequest move) {
+      try (RawClient client = new RawClient(clientPort)) {
+        client.call(
+            "etcdserverpb.Maintenance/MoveLeader", move, MoveLeaderResponse.getDefaultInstance());
+      }
     }
 
     boolean hasEnded() {
