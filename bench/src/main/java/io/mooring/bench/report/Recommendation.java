@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The verdict of a whole run: which engine to take, why, and how.
  *
- * <p>In each metric that counts for an {@link Aspect}, an engine gets its ratio to the best one. It
- * counts as the best if their rounds overlap. Geometric means join the metrics of an aspect, and
- * the aspects by their weights, so that no unit and no single large figure decides.
+ * <p>In each metric that counts for an {@link Aspect}, an engine gets its ratio to the best of
+ * those that are ahead of it in all rounds, or 1 if there is none. Geometric means join the metrics
+ * of an aspect, and the aspects by their weights, so that no unit and no single large figure
+ * decides.
  *
  * @param choice the engine to take
  * @param reasons where it is best, and what speaks for others
@@ -124,10 +125,13 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
 
     private double score(Aspect aspect, Metric metric, Candidate candidate) {
       List<String> names = candidates.stream().map(Candidate::name).toList();
-      String best = metric.ranking().stream().filter(names::contains).findFirst().orElseThrow();
-      if (metric.overlap(best, candidate.name)) {
-        return 1;
-      }
+      // One noisy round of the best engine must not hide the clear lead of another.
+      String best =
+          metric.ranking().stream()
+              .filter(names::contains)
+              .filter(name -> name.equals(candidate.name) || !metric.overlap(name, candidate.name))
+              .findFirst()
+              .orElseThrow();
       double own = Math.max(aspect.floor, metric.median(candidate.name));
       double ofBest = Math.max(aspect.floor, metric.median(best));
       return metric.moreIsBetter() ? ratio(own, ofBest) : ratio(ofBest, own);

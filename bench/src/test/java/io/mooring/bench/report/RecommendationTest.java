@@ -69,6 +69,17 @@ class RecommendationTest {
   }
 
   @Test
+  void aNoisyRoundOfTheFastestEngineDoesNotHideTheLeadOfAnother() {
+    Metric speed = speed(40, 23).add("lmdb", 35).add(ZSTD, 33).add("lmdb", 41).add(ZSTD, 20);
+    speed.add("memory", 29).add("memory", 58).add("memory", 48);
+    List<Candidate> all =
+        List.of(ENGINES.get(0), ENGINES.get(1), new Candidate("memory", "memory", Map.of(), false));
+
+    Metric scores = Objects.requireNonNull(Recommendation.of(sections(speed), all)).scores().get(0);
+    assertThat(all).map(it -> scores.median(it.name())).containsExactly(100.0, 57.0, 100.0);
+  }
+
+  @Test
   void onlyEnginesAndOnlyMetricsThatAllHaveCount() {
     assertThat(verdict(speed(100, 150).add("etcd", 900)).choice().name()).isEqualTo(ZSTD);
     Metric half = new Metric("a", "", Unit.PER_SECOND, true).weighedAs(Aspect.SPEED).add("lmdb", 1);
