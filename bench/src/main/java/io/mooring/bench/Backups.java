@@ -60,7 +60,7 @@ final class Backups implements Function<Path, Dataset> {
     if (neededBytes > heapBytes) {
       throw new IllegalArgumentException(
           ("--from: %s is too large for the load generator's heap of %s;"
-                  + " set MOORING_JAVA_OPTS=-Xmx%dg")
+                  + " set MOORING_JAVA_OPTS=-Xmx%sg")
               .formatted(file, Unit.BYTES.format((double) heapBytes), (neededBytes >> 30) + 2));
     }
   }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -86,8 +87,10 @@ public final class Benchmark {
     @Nullable ObservedMix observed = plan.observed();
     if (observed != null) {
       out.printf(
+          Locale.ROOT,
           "%s has served %,d operations since its start, in this mix:%n",
-          plan.run().like(), observed.operations());
+          plan.run().like(),
+          observed.operations());
       out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITS);
     }
     plan.warnings().forEach(warning -> out.println("! " + warning));

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -148,16 +149,17 @@ final class CatalogueBench implements Workload {
   @Override
   public Section report() {
     String description =
-        ("%,d instances in %,d services on one member. DNS over UDP with %d queries at a time and"
+        String.format(
+            Locale.ROOT,
+            "%,d instances in %,d services on one member. DNS over UDP with %d queries at a time and"
                 + " no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
-                + " time, with no other load.")
-            .formatted(
-                instanceCount,
-                instances().services(),
-                DnsLoad.WINDOW,
-                clients.describe(),
-                store.data().describe(),
-                ChangeProbe.PER_SECOND);
+                + " time, with no other load.",
+            instanceCount,
+            instances().services(),
+            DnsLoad.WINDOW,
+            clients.describe(),
+            store.data().describe(),
+            ChangeProbe.PER_SECOND);
     List<Metric> metrics =
         List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
     List<String> all = new ArrayList<>(warnings);
@@ -238,7 +240,7 @@ final class CatalogueBench implements Workload {
   }
 
   private void step(String what, int round, String target) {
-    progress.step("catalogue: %s %d of %d, %s".formatted(what, round + 1, turns.rounds(), target));
+    progress.step("catalogue: %s %s of %s, %s".formatted(what, round + 1, turns.rounds(), target));
   }
 
   private double perSecond(Subject subject, String operation) throws IOException {
@@ -251,7 +253,9 @@ final class CatalogueBench implements Workload {
   private double perSecond(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {
     DnsLoad.Outcome outcome = dns.run(type, seconds);
     if (outcome.failed() > 0) {
-      warnings.add("%s: %,d DNS queries got no whole answer.".formatted(target, outcome.failed()));
+      warnings.add(
+          String.format(
+              Locale.ROOT, "%s: %,d DNS queries got no whole answer.", target, outcome.failed()));
     }
     return outcome.perSecond();
   }

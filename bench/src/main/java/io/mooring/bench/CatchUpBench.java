@@ -13,6 +13,7 @@ import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -120,8 +121,13 @@ final class CatchUpBench implements Workload {
   @Override
   public Section report() {
     String description =
-        "%s put to %s, and a watcher begins %,d revisions back.%s"
-            .formatted(clients.describe(), store.data().describe(), behind, cluster.describe());
+        String.format(
+            Locale.ROOT,
+            "%s put to %s, and a watcher begins %,d revisions back.%s",
+            clients.describe(),
+            store.data().describe(),
+            behind,
+            cluster.describe());
     List<String> all = new ArrayList<>(warnings);
     all.addAll(warmUp.warnings());
     return Section.of(name(), description, List.of(disturbed, alone, kept, events))

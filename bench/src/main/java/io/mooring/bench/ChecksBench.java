@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -107,7 +108,7 @@ final class ChecksBench implements Workload {
     instances.register(instanceCount);
     Subject.pause(1_000L * warmUpSeconds);
     for (int round = 0; round < turns.rounds(); round++) {
-      progress.step("checks: %d of %d, %s".formatted(round + 1, turns.rounds(), target));
+      progress.step("checks: %s of %s, %s".formatted(round + 1, turns.rounds(), target));
       long cpuMs = ProcessUsage.of(members).cpuMs();
       long count = instances.probes();
       Subject.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
@@ -123,8 +124,11 @@ final class ChecksBench implements Workload {
   @Override
   public Section report() {
     String description =
-        "%,d instances on three members, each with an HTTP check every %d s over a new connection."
-            .formatted(instanceCount, CheckedInstances.INTERVAL_SECONDS);
+        String.format(
+            Locale.ROOT,
+            "%,d instances on three members, each with an HTTP check every %d s over a new connection.",
+            instanceCount,
+            CheckedInstances.INTERVAL_SECONDS);
     return Section.of(name(), description, List.of(probes, cpu, toDns));
   }
 }

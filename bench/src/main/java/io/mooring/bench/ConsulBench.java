@@ -16,6 +16,7 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -53,8 +54,11 @@ final class ConsulBench extends DialectBench {
   private final Metric puts =
       new Metric(
           "KV puts",
-          "of %d bytes to %,d keys, from 64 connections"
-              .formatted(DialectWrites.VALUE_BYTES, DialectWrites.KEYS),
+          String.format(
+              Locale.ROOT,
+              "of %d bytes to %,d keys, from 64 connections",
+              DialectWrites.VALUE_BYTES,
+              DialectWrites.KEYS),
           Unit.PER_SECOND,
           true);
   private final Metric lastLock =
@@ -109,7 +113,8 @@ final class ConsulBench extends DialectBench {
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(() -> calls.expect(CONSUL.register(server.port(), number, TTL_SECONDS)));
       for (int round = -WAKE_WARM_UPS; round < turns.rounds(); round++) {
-        progress.step("consul: %,d blocking queries, %s".formatted(queries, server.name()));
+        progress.step(
+            String.format(Locale.ROOT, "consul: %,d blocking queries, %s", queries, server.name()));
         String index = calls.run(() -> calls.expect(list)).index();
         byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
         for (int i = 0; i < queries; i++) {
@@ -156,7 +161,10 @@ final class ConsulBench extends DialectBench {
   @Override
   public Section report() {
     return report(
-        "A list is one service, and %,d blocking queries wait in the end.".formatted(queries),
+        String.format(
+            Locale.ROOT,
+            "A list is one service, and %,d blocking queries wait in the end.",
+            queries),
         List.of(toQueries, puts, writeCpu, lastLock));
   }
 }

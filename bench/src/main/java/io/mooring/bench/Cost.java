@@ -129,7 +129,7 @@ final class Cost {
     return others <= BUSY_SHARE
         ? List.of()
         : List.of(
-            "Other programs used %d %% of the machine meanwhile. Repeat this when it is quiet."
+            "Other programs used %s %% of the machine meanwhile. Repeat this when it is quiet."
                 .formatted(Math.round(100 * others)));
   }
 
@@ -138,7 +138,7 @@ final class Cost {
     List<String> all = new ArrayList<>(otherWork());
     if (!generatorWasLimit.isEmpty()) {
       all.add(
-          ("The load generator was the limit for %s, which could be faster. --threads %d helps"
+          ("The load generator was the limit for %s, which could be faster. --threads %s helps"
                   + " where cores are free.")
               .formatted(String.join(", ", generatorWasLimit), run.threads() + 1));
     }

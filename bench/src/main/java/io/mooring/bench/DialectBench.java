@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -193,8 +194,12 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   /** Returns the report, with the sentences and the metrics of the protocol. */
   final Section report(String ownDescription, List<Metric> ownMetrics) {
     String description =
-        "%,d instances in services of %d, on one server. %s"
-            .formatted(instances, OtherRegistry.PER_SERVICE, ownDescription);
+        String.format(
+            Locale.ROOT,
+            "%,d instances in services of %d, on one server. %s",
+            instances,
+            OtherRegistry.PER_SERVICE,
+            ownDescription);
     List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
     metrics.addAll(ownMetrics);
     return Section.of(name(), description, Metric.measured(metrics))
@@ -229,7 +234,7 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
       for (int i = 0; i < servers.size(); i++) {
         Server server = servers.get((i + round) % servers.size());
         progress.step(
-            "%s: %d of %d, %s".formatted(protocol.word(), round + 1, turns.rounds(), server.name));
+            "%s: %s of %s, %s".formatted(protocol.word(), round + 1, turns.rounds(), server.name));
         measure.run(server);
       }
     }

@@ -10,6 +10,7 @@ import io.mooring.bench.target.RegistryServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 
 /** Heartbeats, lists and registrations in Eureka's protocol. */
@@ -69,7 +70,7 @@ final class EurekaBench extends DialectBench {
     if (has(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
         for (int round = 1; round <= turns.rounds(); round++) {
-          progress.step("eureka: new servers, %d of %d".formatted(round, turns.rounds()));
+          progress.step("eureka: new servers, %s of %s".formatted(round, turns.rounds()));
           measureNewServers(calls, subjects.get(0));
         }
       }
@@ -136,8 +137,10 @@ final class EurekaBench extends DialectBench {
   @Override
   public Section report() {
     return report(
-        "A list is the whole registry. Registrations come in batches of %,d."
-            .formatted(batchSize()),
+        String.format(
+            Locale.ROOT,
+            "A list is the whole registry. Registrations come in batches of %,d.",
+            batchSize()),
         List.of(firstRegistrations, registrations, writeCpu));
   }
 }

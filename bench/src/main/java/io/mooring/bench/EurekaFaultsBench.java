@@ -13,6 +13,7 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
@@ -97,8 +98,10 @@ final class EurekaFaultsBench implements Workload {
   @Override
   public Section report() {
     String description =
-        "%,d Eureka instances on three members renew every 30 s, while the leader is killed."
-            .formatted(instances);
+        String.format(
+            Locale.ROOT,
+            "%,d Eureka instances on three members renew every 30 s, while the leader is killed.",
+            instances);
     return Section.of(name(), description, List.of(registration, refused, missing, memory));
   }
 

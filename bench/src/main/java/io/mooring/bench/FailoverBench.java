@@ -93,7 +93,7 @@ final class FailoverBench implements Workload {
   @Override
   public Section report() {
     String description =
-        ("The leader is killed after %d s of puts from %s, to %s.%s The new leader has one"
+        ("The leader is killed after %s s of puts from %s, to %s.%s The new leader has one"
                 + " follower less to share the machine with.")
             .formatted(
                 warmUpSeconds, clients.describe(), store.data().describe(), cluster.describe());

@@ -9,6 +9,7 @@ import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -82,9 +83,14 @@ final class FillBench implements Workload {
   @Override
   public Section report() {
     String description =
-        ("%s are put in %s order, by transactions of up to 100 puts, 16 at a time."
-                + " %,d clients are connected.%s")
-            .formatted(store.data().describe(), store.order(), clients.count(), cluster.describe());
+        String.format(
+            Locale.ROOT,
+            "%s are put in %s order, by transactions of up to 100 puts, 16 at a time."
+                + " %,d clients are connected.%s",
+            store.data().describe(),
+            store.order(),
+            clients.count(),
+            cluster.describe());
     return Section.of(name(), description, List.of(rate));
   }
 }

@@ -93,7 +93,7 @@ final class Progress {
   }
 
   private String percent() {
-    return "%3d %%  ".formatted(Math.round(Math.min(99, 100 * done / expectedSeconds)));
+    return "%3s %%  ".formatted(Math.round(Math.min(99, 100 * done / expectedSeconds)));
   }
 
   /** Removes the changing line; nothing more is shown. */

@@ -19,6 +19,7 @@ import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -142,10 +143,14 @@ final class PurgeBench implements Workload {
   @Override
   public Section report() {
     String description =
-        ("One request deletes %s, and another compacts the store. Meanwhile %s send %,d puts a"
-                + " second to the same keys.%s")
-            .formatted(
-                store.data().describe(), clients.describe(), putsPerSecond(), cluster.describe());
+        String.format(
+            Locale.ROOT,
+            "One request deletes %s, and another compacts the store. Meanwhile %s send %,d puts a"
+                + " second to the same keys.%s",
+            store.data().describe(),
+            clients.describe(),
+            putsPerSecond(),
+            cluster.describe());
     List<Metric> metrics =
         List.of(
             delete.slowestPut,

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
@@ -242,29 +243,30 @@ sealed class QuietBench implements Workload {
   private String describe() {
     RegistryShape shape = shape();
     Schedule schedule = Schedule.of(seconds);
-    return ("New members idle for %d s. Then %,d clients like %s register %,d instances of %,d"
+    return String.format(
+        Locale.ROOT,
+        "New members idle for %d s. Then %,d clients like %s register %,d instances of %,d"
             + " services with leases of %d s, and start %,d watchers of one service each. For %d s"
             + " they renew, and %,d instances a second register anew.%s \"Early\" is %d to %d s"
-            + " into that time, and \"late\" its last %d s.")
-        .formatted(
-            idleSeconds,
-            shape.clients(),
-            shape.style() == RegistryShape.Style.GO
-                ? "etcd's Go client, with connections to all members,"
-                : "Mooring's Java client, with one connection each,",
-            shape.instances(),
-            shape.services(),
-            shape.ttlSeconds(),
-            shape.watchers(),
-            schedule.seconds(),
-            restartsPerSecond(),
-            hasFaults()
-                ? " After a third of it the leader is killed and started again; after two thirds"
-                    + " all clients connect again at once."
-                : "",
-            (schedule.earlyEnd - schedule.windowSteps) * schedule.stepSeconds,
-            schedule.earlyEnd * schedule.stepSeconds,
-            schedule.windowSteps * schedule.stepSeconds);
+            + " into that time, and \"late\" its last %d s.",
+        idleSeconds,
+        shape.clients(),
+        shape.style() == RegistryShape.Style.GO
+            ? "etcd's Go client, with connections to all members,"
+            : "Mooring's Java client, with one connection each,",
+        shape.instances(),
+        shape.services(),
+        shape.ttlSeconds(),
+        shape.watchers(),
+        schedule.seconds(),
+        restartsPerSecond(),
+        hasFaults()
+            ? " After a third of it the leader is killed and started again; after two thirds"
+                + " all clients connect again at once."
+            : "",
+        (schedule.earlyEnd - schedule.windowSteps) * schedule.stepSeconds,
+        schedule.earlyEnd * schedule.stepSeconds,
+        schedule.windowSteps * schedule.stepSeconds);
   }
 
   private void round(Subject subject, List<Subject> all) throws IOException {
@@ -449,8 +451,11 @@ sealed class QuietBench implements Workload {
       UsageMeter.Reading used = idle.get(i);
       String when = i == 0 ? "at first" : "at last";
       String explanation =
-          "of all members, in the %s %.0f s without clients"
-              .formatted(i == 0 ? "first" : "last", used.seconds());
+          String.format(
+              Locale.ROOT,
+              "of all members, in the %s %.0f s without clients",
+              i == 0 ? "first" : "last",
+              used.seconds());
       metric(metrics, "Idle CPU time " + when, explanation, Unit.PERCENT)
           .add(target, totalMs(used) / used.seconds() / 10);
       metric(details, "Idle compilers " + when, explanation, Unit.PERCENT)

@@ -10,6 +10,7 @@ import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -101,9 +102,14 @@ final class RegisterBench implements Workload {
   @Override
   public Section report() {
     String description =
-        ("On new members, %,d instances of %d services register with a lease and a key each, beside"
-                + " %,d watchers of one service each. Then there are %d changes a second.")
-            .formatted(instances, shape().services(), watchers, CHANGES_PER_SECOND);
+        String.format(
+            Locale.ROOT,
+            "On new members, %,d instances of %d services register with a lease and a key each, beside"
+                + " %,d watchers of one service each. Then there are %d changes a second.",
+            instances,
+            shape().services(),
+            watchers,
+            CHANGES_PER_SECOND);
     return Section.of(name(), description, List.of(register, change)).withLatencies(latencies);
   }
 
@@ -128,7 +134,8 @@ final class RegisterBench implements Workload {
     Registry.Outcome outcome =
         RegistryBench.await(registry.outcome(PATIENCE_SECONDS), 2 * PATIENCE_SECONDS);
     if (outcome.missed() > 0) {
-      throw new IOException("watchers missed %,d events".formatted(outcome.missed()));
+      throw new IOException(
+          String.format(Locale.ROOT, "watchers missed %,d events", outcome.missed()));
     }
     return outcome.latencies();
   }

@@ -16,6 +16,7 @@ import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -125,19 +126,20 @@ final class RegistryBench implements Workload {
     List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
     metrics.addAll(Metric.measured(List.of(late, cpu)));
     String description =
-        ("%,d instances with leases of %d s, %,d watchers that each see all of them,"
+        String.format(
+            Locale.ROOT,
+            "%,d instances with leases of %d s, %,d watchers that each see all of them,"
                 + " %d changes a second and a release that changes %,d at once%s."
-                + " In the end %,d die. The store also has %s.%s")
-            .formatted(
-                instances,
-                ttlSeconds(),
-                watchers,
-                CHANGES_PER_SECOND,
-                released(),
-                members.count() > 2 ? ". The leader is killed in the middle" : "",
-                dying(),
-                store.data().describe(),
-                Recipients.ALL.describe(cluster.size()));
+                + " In the end %,d die. The store also has %s.%s",
+            instances,
+            ttlSeconds(),
+            watchers,
+            CHANGES_PER_SECOND,
+            released(),
+            members.count() > 2 ? ". The leader is killed in the middle" : "",
+            dying(),
+            store.data().describe(),
+            Recipients.ALL.describe(cluster.size()));
     return Section.of(name(), description, metrics)
         .withDetails(List.of(missed, expired))
         .withLatencies(latencies)
@@ -220,8 +222,12 @@ final class RegistryBench implements Workload {
     return outcome.missed() + outcome.expired() == 0
         ? List.of()
         : List.of(
-            "%s: watchers missed %,d events, and %,d instances vanished although they were renewed."
-                .formatted(target, outcome.missed(), outcome.expired()));
+            String.format(
+                Locale.ROOT,
+                "%s: watchers missed %,d events, and %,d instances vanished although they were renewed.",
+                target,
+                outcome.missed(),
+                outcome.expired()));
   }
 
   static <T> T await(CompletableFuture<T> future, int seconds) throws IOException {

@@ -89,7 +89,7 @@ final class RestartBench implements Workload {
   @Override
   public Section report() {
     String description =
-        "Every member was killed right after %d s of puts from %s. The store has %s.%s"
+        "Every member was killed right after %s s of puts from %s. The store has %s.%s"
             .formatted(seconds, clients.describe(), store.data().describe(), cluster.describe());
     return Section.of(name(), description, List.of(killed, rested));
   }

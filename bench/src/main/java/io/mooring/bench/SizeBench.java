@@ -12,6 +12,7 @@ import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -100,12 +101,13 @@ final class SizeBench implements Workload {
   @Override
   public Section report() {
     String description =
-        "%s, and %,d leases, %d s after the last write.%s"
-            .formatted(
-                store.data().describe(),
-                store.leases(clients.count()),
-                SETTLE_MS / 1_000,
-                members.count() > 1 ? " The figures are those of all members together." : "");
+        String.format(
+            Locale.ROOT,
+            "%s, and %,d leases, %d s after the last write.%s",
+            store.data().describe(),
+            store.leases(clients.count()),
+            SETTLE_MS / 1_000,
+            members.count() > 1 ? " The figures are those of all members together." : "");
     return Section.of(name(), description, List.of(resident, own, disk, perKey, engine, log));
   }
 }

@@ -18,6 +18,7 @@ import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -165,8 +166,12 @@ final class Subject implements AutoCloseable {
     return phase.failures().entrySet().stream()
         .map(
             one ->
-                "%s: %,d requests failed: %s"
-                    .formatted(target.name(), one.getValue(), one.getKey()))
+                String.format(
+                    Locale.ROOT,
+                    "%s: %,d requests failed: %s",
+                    target.name(),
+                    one.getValue(),
+                    one.getKey()))
         .toList();
   }
 
@@ -268,7 +273,7 @@ final class Subject implements AutoCloseable {
       checkAlive(target);
       if (System.nanoTime() - deadlineNs >= 0) {
         throw new IOException(
-            "%s does not serve at %s after %d s".formatted(target.name(), next, seconds));
+            "%s does not serve at %s after %s s".formatted(target.name(), next, seconds));
       }
       pause(50);
     }

@@ -123,7 +123,7 @@ final class Targets implements AutoCloseable {
       throw new IOException(tooLargeForDisk());
     }
     long pid = ProcessHandle.current().pid();
-    Path directory = dataDirectory.resolve("mooring-bench-%d-%d".formatted(pid, ++startedCount));
+    Path directory = dataDirectory.resolve("mooring-bench-%s-%s".formatted(pid, ++startedCount));
     // What a killed benchmark with the same process id has left.
     LocalServers.deleteAll(directory);
     LocalServers servers = new LocalServers(name, withRequestLimit(command), directory);

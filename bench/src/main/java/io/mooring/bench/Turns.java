@@ -51,7 +51,7 @@ final class Turns {
         Subject subject = subjects.get((i + round) % subjects.size());
         if (subject.failure() == null) {
           progress.step(
-              "%s %d of %d, %s".formatted(name, round + 1, rounds, subject.target.name()));
+              "%s %s of %s, %s".formatted(name, round + 1, rounds, subject.target.name()));
           run(subject, subjects, turn);
         }
       }

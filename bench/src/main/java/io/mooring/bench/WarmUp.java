@@ -112,7 +112,7 @@ final class WarmUp {
     return stillRising.isEmpty()
         ? List.of()
         : List.of(
-            ("Still getting faster after %d s of warm-up: %s. --warm-up %d shows more of their"
+            ("Still getting faster after %s s of warm-up: %s. --warm-up %s shows more of their"
                     + " speed.")
                 .formatted(mostSeconds, String.join(", ", stillRising), mostSeconds * 4));
   }

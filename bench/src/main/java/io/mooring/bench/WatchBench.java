@@ -12,6 +12,7 @@ import io.mooring.bench.report.Unit;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -152,16 +153,17 @@ final class WatchBench implements Workload {
   }
 
   private String describe() {
-    return ("%,d watchers on %,d connections each see every change of %s. Under full load %d"
+    return String.format(
+        Locale.ROOT,
+        "%,d watchers on %,d connections each see every change of %s. Under full load %d"
             + " changes are under way, and the next one starts when all watchers have one of them."
-            + " Latencies are taken at %s changes a second for all.%s")
-        .formatted(
-            watchers,
-            FanOut.connections(watchers),
-            store.data().describe(),
-            FanOut.WINDOW,
-            Unit.COUNT.format(fixedRate()),
-            cluster.describe());
+            + " Latencies are taken at %s changes a second for all.%s",
+        watchers,
+        FanOut.connections(watchers),
+        store.data().describe(),
+        FanOut.WINDOW,
+        Unit.COUNT.format(fixedRate()),
+        cluster.describe());
   }
 
   private long fullLoad(String target, FanOut fanOut) throws IOException {
@@ -187,8 +189,11 @@ final class WatchBench implements Workload {
   private void note(String target, FanOut.Outcome outcome) {
     if (outcome.missed() > 0) {
       warnings.add(
-          "%s: watchers still missed %,d events after ten seconds."
-              .formatted(target, outcome.missed()));
+          String.format(
+              Locale.ROOT,
+              "%s: watchers still missed %,d events after ten seconds.",
+              target,
+              outcome.missed()));
     }
     if (!outcome.failure().isEmpty()) {
       warnings.add("%s: puts failed and were repeated: %s".formatted(target, outcome.failure()));

@@ -104,8 +104,8 @@ final class ConversionCapacity {
       neededBytes += HEAP_STEP_BYTES;
     }
     return new IOException(
-        ("the store needs about %d MiB of heap, and %s may use %d MiB of this member's %d MiB;"
-                + " give the member at least %d MiB (-Xmx), or compact the history first")
+        ("the store needs about %s MiB of heap, and %s may use %s MiB of this member's %s MiB;"
+                + " give the member at least %s MiB (-Xmx), or compact the history first")
             .formatted(
                 mebibytes(storeHeapBytes),
                 target.name(),
@@ -118,8 +118,8 @@ final class ConversionCapacity {
     long freeBytes = space.disk().freeBytes() + writtenBytes;
     long usableBytes = space.usableBytes() + writtenBytes;
     return new IOException(
-        ("the new store needs about %d MiB of disk beside the old one, and %d MiB of the %d MiB"
-                + " that are free can be used; free %d MiB more, or compact the history first")
+        ("the new store needs about %s MiB of disk beside the old one, and %s MiB of the %s MiB"
+                + " that are free can be used; free %s MiB more, or compact the history first")
             .formatted(
                 mebibytes(storeBytes),
                 Math.max(0, usableBytes) / MEBIBYTE,

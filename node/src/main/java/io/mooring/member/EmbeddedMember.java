@@ -187,7 +187,7 @@ public final class EmbeddedMember {
     long heapBytes = Resources.PROCESS.heapBytes();
     if (memoryBytes < MIN_MEMORY_BYTES || memoryBytes > heapBytes) {
       throw new IllegalArgumentException(
-          "memory budget: %d bytes: must be at least %d (32 MiB), and at most the heap of %d (-Xmx)"
+          "memory budget: %s bytes: must be at least %s (32 MiB), and at most the heap of %s (-Xmx)"
               .formatted(memoryBytes, MIN_MEMORY_BYTES, heapBytes));
     }
     if (eventLoops < 1 || eventLoops > MAX_EVENT_LOOPS) {

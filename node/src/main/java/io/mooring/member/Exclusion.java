@@ -10,6 +10,7 @@ import io.mooring.membership.CopyDecision.Location;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.InitialEntries;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,10 +58,14 @@ final class Exclusion implements DirectoryGuard.Listener {
   @Override
   public void dataLost(long witnessId) {
     String reason =
-        ("initial-cluster: member %x has already been bootstrapped, with another data directory"
+        String.format(
+            Locale.ROOT,
+            "initial-cluster: member %x has already been bootstrapped, with another data directory"
                 + " than %s, as member %s knows: restore that one; or remove the member, add"
-                + " it anew, and start it with initial-cluster-state existing")
-            .formatted(core.info().memberId(), core.config().dataDir(), core.names().of(witnessId));
+                + " it anew, and start it with initial-cluster-state existing",
+            core.info().memberId(),
+            core.config().dataDir(),
+            core.names().of(witnessId));
     if (hasReceivedNothing()) {
       refuseStart(reason);
     } else {
@@ -88,8 +93,11 @@ final class Exclusion implements DirectoryGuard.Listener {
     }
     long memberId = core.info().memberId();
     String finding =
-        "member %s is connected to another process with the id of this member, %x: "
-            .formatted(core.names().of(witnessId), memberId);
+        String.format(
+            Locale.ROOT,
+            "member %s is connected to another process with the id of this member, %x: ",
+            core.names().of(witnessId),
+            memberId);
     Member listed = core.apply().view().members().get(memberId);
     Location now = CopyCheck.location(core.config());
     if (listed == null
@@ -114,9 +122,11 @@ final class Exclusion implements DirectoryGuard.Listener {
       refuseStart(dropped(core.info().memberId()));
     } else if (hasReceivedNothing()) {
       refuseStart(
-          ("initial-cluster-state: member %x has been permanently removed from the cluster; add it"
-                  + " anew (member add), and start it with initial-cluster-state existing")
-              .formatted(core.info().memberId()));
+          String.format(
+              Locale.ROOT,
+              "initial-cluster-state: member %x has been permanently removed from the cluster; add it"
+                  + " anew (member add), and start it with initial-cluster-state existing",
+              core.info().memberId()));
     } else if (ended.compareAndSet(false, true)) {
       reportRemoval.run();
     }
@@ -139,8 +149,10 @@ final class Exclusion implements DirectoryGuard.Listener {
 
   /** Returns the last words of a newcomer whose directory is emptied after its removal. */
   static String dropped(long memberId) {
-    return "the cluster has removed member %x before it took part; its next start joins anew"
-        .formatted(memberId);
+    return String.format(
+        Locale.ROOT,
+        "the cluster has removed member %x before it took part; its next start joins anew",
+        memberId);
   }
 
   /**

@@ -92,8 +92,8 @@ class ConsoleAccessTest {
     Map.of(2, "azI=", 9, "ejk=")
         .forEach(
             (lease, key) -> {
-              http.rpc("lease/grant", "{'TTL': 600, 'ID': %d}".formatted(lease));
-              http.rpc("kv/put", "{'key': '%s', 'lease': %d}".formatted(key, lease));
+              http.rpc("lease/grant", "{'TTL': 600, 'ID': %s}".formatted(lease));
+              http.rpc("kv/put", "{'key': '%s', 'lease': %s}".formatted(key, lease));
             });
     for (String name : List.of("root", "ann", "bob")) {
       http.rpc("auth/user/add", "{'name': '%s', 'password': 'p'}".formatted(name));

@@ -217,7 +217,7 @@ class ProberTest {
         TestNode.start(
             directory, "memory", "--auto-tls", "--listen-client-urls=https://127.0.0.1:0")) {
       Probe.Options trusting = new Probe.Options("GET", Map.of(), "", true, false, "");
-      for (String url : List.of("https://127.0.0.1:%d/version", "grpcs://127.0.0.1:%d")) {
+      for (String url : List.of("https://127.0.0.1:%s/version", "grpcs://127.0.0.1:%s")) {
         assertThat(probe(url.formatted(tls.clientPort()), 30_000, trusting)).isEqualTo("passing");
         assertThat(probe(url.formatted(tls.clientPort()), 30_000, Probe.Options.DEFAULT))
             .isEqualTo("critical the TLS handshake failed");

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -87,9 +88,9 @@ public class HashKvTest {
       }
       long newest = history.revision();
       long older = newest - 10;
-      lines.add("seed %d at %d: %s".formatted(seed, newest, hash(client, 0)));
+      lines.add("seed %s at %s: %s".formatted(seed, newest, hash(client, 0)));
       if (history.compacted().isEmpty() || history.compacted().last() < older) {
-        lines.add("seed %d at %d: %s".formatted(seed, older, hash(client, older)));
+        lines.add("seed %s at %s: %s".formatted(seed, older, hash(client, older)));
       }
     }
     return lines;
@@ -103,8 +104,11 @@ public class HashKvTest {
             HashKVRequest.newBuilder().setRevision(revision).build(),
             HashKVResponse.getDefaultInstance());
     return reply.ok()
-        ? "%08x compacted at %d"
-            .formatted(reply.value().getHash(), reply.value().getCompactRevision())
+        ? String.format(
+            Locale.ROOT,
+            "%08x compacted at %d",
+            reply.value().getHash(),
+            reply.value().getCompactRevision())
         : reply.status().getCode() + " " + reply.status().getDescription();
   }
 }

@@ -47,7 +47,7 @@ class SharedPortTest {
         TestNode.start(
             directory.resolve("data"),
             "memory",
-            "--listen-client-urls=http://127.0.0.1:%d,https://127.0.0.1:%d,http://127.0.0.1:0"
+            "--listen-client-urls=http://127.0.0.1:%s,https://127.0.0.1:%s,http://127.0.0.1:0"
                 .formatted(port, port),
             "--host-whitelist=127.0.0.1",
             "--bcrypt-cost=4",

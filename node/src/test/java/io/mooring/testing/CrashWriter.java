@@ -18,6 +18,7 @@ import io.mooring.testing.RawClient.Reply;
 import io.mooring.testing.Write.Change;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -111,7 +112,7 @@ public final class CrashWriter implements Callable<CrashWriter.Report> {
 
   /** Returns the common prefix of all keys that a round's writers put exactly once. */
   public static String prefix(int round) {
-    return "once/%05d/".formatted(round);
+    return String.format(Locale.ROOT, "once/%05d/", round);
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
+import java.util.Locale;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -158,7 +159,7 @@ public final class RandomHistory {
   }
 
   private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("/registry/pods/%04d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "/registry/pods/%04d", number));
   }
 
   private static ByteString zero() {

@@ -2,6 +2,7 @@ package io.mooring.check;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public final class Report {
   @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are no dependency
   public void problem(String format, Object... args) {
     if (problems.size() < MAX_PROBLEMS) {
-      problems.add(format.formatted(args));
+      problems.add(String.format(Locale.ROOT, format, args));
     }
   }
 

@@ -35,7 +35,7 @@ public final class WatchCheck {
             change.revision() > progress, "P14 %s: %s after its progress", tape.name(), change);
         report.check(
             change.revision() <= response.headerRevision(),
-            "P9 %s: header %d before %s",
+            "P9 %s: header %s before %s",
             tape.name(),
             response.headerRevision(),
             change);
@@ -45,7 +45,7 @@ public final class WatchCheck {
         progress = Math.max(progress, response.headerRevision());
         report.check(
             position == expected.size() || expected.get(position).revision() > progress,
-            "P14 %s: progress %d before its events",
+            "P14 %s: progress %s before its events",
             tape.name(),
             progress);
       } else {
@@ -55,7 +55,7 @@ public final class WatchCheck {
     report.judged("watch events", position);
     report.check(
         position == expected.size() || expected.get(position).revision() > through,
-        "P11 %s: nothing from revision %d on, the log goes to %d",
+        "P11 %s: nothing from revision %s on, the log goes to %s",
         tape.name(),
         position < expected.size() ? expected.get(position).revision() : 0,
         through);
@@ -68,7 +68,7 @@ public final class WatchCheck {
             && expected.get(position).revision() == expected.get(position - 1).revision();
     report.check(
         !split,
-        "P12 %s: revision %d was split",
+        "P12 %s: revision %s was split",
         tape.name(),
         expected.get(position - 1).revision());
   }
@@ -81,7 +81,7 @@ public final class WatchCheck {
         at < 0
             ? "P15 not in the log"
             : at > position ? "P11 skips events" : "P9 P10 again or going back";
-    return "%s, %s: event %d is %s, the log has %s"
+    return "%s, %s: event %s is %s, the log has %s"
         .formatted(broken, tape.name(), position, got, want);
   }
 }

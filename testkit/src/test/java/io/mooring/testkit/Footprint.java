@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
@@ -62,7 +63,13 @@ record Footprint(List<String> threads, long descriptors, long files, long heap, 
 
   @Override
   public String toString() {
-    return "threads %s, %d descriptors, %d files, %.1f MB of heap, %.1f MB of direct memory"
-        .formatted(threads, descriptors, files, heap / 1e6, direct / 1e6);
+    return String.format(
+        Locale.ROOT,
+        "threads %s, %d descriptors, %d files, %.1f MB of heap, %.1f MB of direct memory",
+        threads,
+        descriptors,
+        files,
+        heap / 1e6,
+        direct / 1e6);
   }
 }

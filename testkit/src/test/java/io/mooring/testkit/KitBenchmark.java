@@ -2,6 +2,7 @@ package io.mooring.testkit;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Locale;
 
 /**
  * Measures what the kit costs a test, and what stays behind after many clusters. It must be the
@@ -42,8 +43,8 @@ public final class KitBenchmark {
     }
     print("start(3)", starts);
     print("close()", closes);
-    System.out.printf("after %d clusters: %s%n", Math.min(WARM_UP, clusters), warm);
-    System.out.printf("after %d clusters: %s%n", clusters, Footprint.whenIdle());
+    System.out.printf("after %s clusters: %s%n", Math.min(WARM_UP, clusters), warm);
+    System.out.printf("after %s clusters: %s%n", clusters, Footprint.whenIdle());
     resets();
   }
 
@@ -53,8 +54,10 @@ public final class KitBenchmark {
       long startNs = System.nanoTime() - beginNs;
       Gateway.put(cluster.clientUrls().get(0), "key", "value");
       System.out.printf(
+          Locale.ROOT,
           "first member: %.0f ms; with its first put %.0f ms%n",
-          startNs / 1e6, (System.nanoTime() - beginNs) / 1e6);
+          startNs / 1e6,
+          (System.nanoTime() - beginNs) / 1e6);
     }
   }
 
@@ -72,8 +75,11 @@ public final class KitBenchmark {
       print("reset() of " + KEYS + " keys", resets);
       Footprint running = Footprint.now();
       System.out.printf(
+          Locale.ROOT,
           "three members: %.1f MB of heap, %.1f MB of direct memory, %d threads%n",
-          running.heap() / 1e6, running.direct() / 1e6, running.threads().size());
+          running.heap() / 1e6,
+          running.direct() / 1e6,
+          running.threads().size());
     }
   }
 
@@ -81,6 +87,7 @@ public final class KitBenchmark {
     long[] sorted = timesNs.clone();
     Arrays.sort(sorted);
     System.out.printf(
+        Locale.ROOT,
         "%s: first %.1f ms, median %.1f ms, 99th percentile %.1f ms, longest %.1f ms%n",
         what,
         timesNs[0] / 1e6,

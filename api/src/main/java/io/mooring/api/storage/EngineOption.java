@@ -121,7 +121,7 @@ public final class EngineOption<T> {
     int power = bytes == 0 ? 0 : Math.min(UNITS.length(), Long.numberOfTrailingZeros(bytes) / 10);
     return power == 0
         ? Long.toString(bytes)
-        : "%d%ciB".formatted(bytes >> (10 * power), UNITS.charAt(power - 1));
+        : "%s%ciB".formatted(bytes >> (10 * power), UNITS.charAt(power - 1));
   }
 
   /** The name before the equals sign. */

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.Locale;
 
 /**
  * The keys and values of a backup. A put writes the value that its key has there, so every reply
@@ -71,8 +72,11 @@ public final class BackupData implements Dataset {
 
   @Override
   public String describe() {
-    return "%,d keys of a backup, each with %,d bytes of key and value on average"
-        .formatted(count(), totalBytes / count());
+    return String.format(
+        Locale.ROOT,
+        "%,d keys of a backup, each with %,d bytes of key and value on average",
+        count(),
+        totalBytes / count());
   }
 
   /** Further lines come from a server's log, which may quote keys and values in any encoding. */

@@ -110,7 +110,7 @@ public final class ChangeProbe implements AutoCloseable {
         Line line = lines.poll(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (line == null) {
           throw new IOException(
-              "the stream of changes lacks %s after %d s".formatted(text, PATIENCE_SECONDS));
+              "the stream of changes lacks %s after %s s".formatted(text, PATIENCE_SECONDS));
         }
         if (line.text().contains(text)) {
           return line.arrivalNs();

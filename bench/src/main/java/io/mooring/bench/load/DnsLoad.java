@@ -79,7 +79,7 @@ public final class DnsLoad implements AutoCloseable {
         do {
           if (System.nanoTime() - deadlineNs > 0) {
             throw new IOException(
-                "DNS lacks instances of %s after %d s"
+                "DNS lacks instances of %s after %s s"
                     .formatted(instances.nameOf(service), seconds));
           }
           send(service, type);

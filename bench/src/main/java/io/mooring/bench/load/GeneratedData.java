@@ -3,6 +3,7 @@ package io.mooring.bench.load;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
@@ -86,8 +87,12 @@ public final class GeneratedData implements Dataset {
 
   @Override
   public String describe() {
-    return "%,d keys with %s of %,d bytes"
-        .formatted(count, values == Values.RECORDS ? "records" : "random values", valueBytes);
+    return String.format(
+        Locale.ROOT,
+        "%,d keys with %s of %,d bytes",
+        count,
+        values == Values.RECORDS ? "records" : "random values",
+        valueBytes);
   }
 
   @Override

@@ -52,7 +52,7 @@ public enum OtherRegistry {
 
     @Override
     public Call heartbeat(int port, int number) {
-      String path = "/eureka/apps/%s/i%d?status=UP&lastDirtyTimestamp=1";
+      String path = "/eureka/apps/%s/i%s?status=UP&lastDirtyTimestamp=1";
       return new Call(HttpMethod.PUT, port, path.formatted(serviceOf(number), number), "");
     }
 
@@ -110,7 +110,7 @@ public enum OtherRegistry {
 
   /** An address that is only stored and listed. */
   static String hostOf(int number) {
-    return "10.%d.%d.%d".formatted(number >> 16 & 255, number >> 8 & 255, number & 255);
+    return "10.%s.%s.%s".formatted(number >> 16 & 255, number >> 8 & 255, number & 255);
   }
 
   /** Returns the name of its load, and of its flag. */

@@ -28,7 +28,7 @@ final class Reads {
     Range(KeySpace space, int keys, boolean serializable) {
       if (keys > space.count()) {
         throw new IllegalArgumentException(
-            "a range of %d keys needs at least as many: %s"
+            "a range of %s keys needs at least as many: %s"
                 .formatted(
                     keys,
                     space.data() instanceof BackupData

@@ -44,7 +44,9 @@ final class Records {
         "10." + (40 + random.nextInt(4)) + "." + random.nextInt(256) + "." + random.nextInt(256);
     int port = 8080 + random.nextInt(4);
     String version = "2." + random.nextInt(20) + "." + random.nextInt(4);
-    return """
+    return String.format(
+        Locale.ROOT,
+        """
     {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
     "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\
     "Addr":"%3$s:%4$s","since":%10$s,"via":"eureka",\
@@ -54,18 +56,17 @@ final class Records {
     "name":"MyOwn"},"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},\
     "homePageUrl":"http://%3$s:%4$s/","statusPageUrl":"http://%3$s:%4$s/actuator/info",\
     "healthCheckUrl":"http://%3$s:%4$s/actuator/health","vipAddress":"%1$s",\
-    "lastDirtyTimestamp":"%8$s"}}"""
-        .formatted(
-            service,
-            pod,
-            address,
-            port,
-            version,
-            oneOf(List.of("a", "b", "c"), random),
-            service.toUpperCase(Locale.ROOT),
-            FIRST_MS + random.nextLong(MONTH_MS),
-            random.nextInt(),
-            FIRST_MS + random.nextLong(MONTH_MS));
+    "lastDirtyTimestamp":"%8$s"}}""",
+        service,
+        pod,
+        address,
+        port,
+        version,
+        oneOf(List.of("a", "b", "c"), random),
+        service.toUpperCase(Locale.ROOT),
+        FIRST_MS + random.nextLong(MONTH_MS),
+        random.nextInt(),
+        FIRST_MS + random.nextLong(MONTH_MS));
   }
 
   private static String oneOf(List<String> words, SplittableRandom random) {

@@ -58,7 +58,7 @@ public record RegistryShape(
    */
   public static RegistryShape manyServices(int instances, int watchers, int members) {
     int services = Math.min(100, Math.min(instances, watchers));
-    String prefix = "bench-service-%d/";
+    String prefix = "bench-service-%s/";
     return new RegistryShape(
         instances, services, watchers, members, Style.UNRENEWED, 600, prefix, 0, services, 100);
   }

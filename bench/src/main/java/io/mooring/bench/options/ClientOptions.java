@@ -1,6 +1,7 @@
 package io.mooring.bench.options;
 
 import io.mooring.bench.load.Distribution;
+import java.util.Locale;
 import picocli.CommandLine.Option;
 
 /** The simulated clients that send the operations of a load. */
@@ -30,7 +31,10 @@ public final class ClientOptions {
 
   /** Describes the clients within a sentence of a report. */
   public String describe() {
-    return "%,d clients%s"
-        .formatted(count, distribution == Distribution.ZIPFIAN ? " (zipfian keys)" : "");
+    return String.format(
+        Locale.ROOT,
+        "%,d clients%s",
+        count,
+        distribution == Distribution.ZIPFIAN ? " (zipfian keys)" : "");
   }
 }

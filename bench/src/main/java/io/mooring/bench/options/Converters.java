@@ -175,7 +175,7 @@ public final class Converters {
         // Refused below, like a number out of its range.
       }
       throw new IllegalArgumentException(
-          "%s is not a whole number from %d to %d".formatted(text, least, most));
+          "%s is not a whole number from %s to %s".formatted(text, least, most));
     }
   }
 

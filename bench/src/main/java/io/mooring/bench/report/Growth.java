@@ -3,6 +3,7 @@ package io.mooring.bench.report;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -42,13 +43,13 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
     List<String> all = new ArrayList<>();
     for (int i = 0; i < steps.size(); i++) {
       for (String warning : sections.get(i).warnings()) {
-        all.add("With --%s %d: %s".formatted(option, steps.get(i), warning));
+        all.add("With --%s %s: %s".formatted(option, steps.get(i), warning));
       }
     }
     return all;
   }
 
   private String label(int step) {
-    return "%,d".formatted(steps.get(step));
+    return String.format(Locale.ROOT, "%,d", steps.get(step));
   }
 }

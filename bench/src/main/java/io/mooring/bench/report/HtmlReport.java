@@ -50,7 +50,7 @@ public final class HtmlReport {
         <style>%s%s</style>
         </head>
         <body>
-        <main style="--name:%dch">
+        <main style="--name:%sch">
         <p class="kicker">Mooring benchmark · %s</p>
         """
             .formatted(
@@ -140,7 +140,7 @@ public final class HtmlReport {
       out.append("<div class=\"card\">");
       element("h3", "", timeline.title() + " over time");
       element("p", "soft", sentence(timeline.explanation()));
-      chart(timeline.targets(), "data-section=\"%d\" data-timeline=\"%d\"".formatted(index, i));
+      chart(timeline.targets(), "data-section=\"%s\" data-timeline=\"%s\"".formatted(index, i));
       out.append("</div>\n");
     }
     if (!section.details().isEmpty()) {
@@ -170,7 +170,7 @@ public final class HtmlReport {
                   "p", "soft", steps.get(0).moreIsBetter() ? "More is better" : "Less is better");
               chart(
                   steps.get(0).targets(),
-                  "data-growth=\"%d\" data-metric=\"%s\"".formatted(index, title));
+                  "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, title));
               table(steps);
               out.append("</div>\n");
             });
@@ -332,13 +332,14 @@ public final class HtmlReport {
     out.append("<details><summary>Machine, versions and commands</summary><dl>\n");
     fact(
         "Machine",
-        "%d cores of %s, %,d MiB of memory"
-            .formatted(
-                report.machine().cores(),
-                report.machine().processor().isEmpty()
-                    ? "an unknown processor"
-                    : report.machine().processor(),
-                report.machine().memoryMib()));
+        String.format(
+            Locale.ROOT,
+            "%d cores of %s, %,d MiB of memory",
+            report.machine().cores(),
+            report.machine().processor().isEmpty()
+                ? "an unknown processor"
+                : report.machine().processor(),
+            report.machine().memoryMib()));
     fact("System", report.machine().system());
     if (!report.machine().fileSystem().isEmpty()) {
       fact("Data on", report.machine().fileSystem());

@@ -2,6 +2,7 @@ package io.mooring.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The report as Markdown, for documentation that is kept with the sources. */
@@ -62,14 +63,15 @@ public final class MarkdownReport {
     paragraph("## How it was measured");
     report.warnings().forEach(this::paragraph);
     paragraph(
-        "On %d cores of %s with %,d MiB of memory, %s, data on %s, finished at %s."
-            .formatted(
-                report.machine().cores(),
-                report.machine().processor(),
-                report.machine().memoryMib(),
-                report.machine().system(),
-                report.machine().fileSystem(),
-                report.finished()));
+        String.format(
+            Locale.ROOT,
+            "On %d cores of %s with %,d MiB of memory, %s, data on %s, finished at %s.",
+            report.machine().cores(),
+            report.machine().processor(),
+            report.machine().memoryMib(),
+            report.machine().system(),
+            report.machine().fileSystem(),
+            report.finished()));
     paragraph(
         "Targets took turns on this machine, which the load generator shares. Figures are medians"
             + " of the rounds, some with the lowest and the highest in brackets. The generator"

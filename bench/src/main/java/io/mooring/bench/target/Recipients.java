@@ -71,10 +71,10 @@ public enum Recipients {
       return "";
     }
     return switch (this) {
-      case ALL -> " The clients spread over all %d members.".formatted(members);
-      case LEADER -> " All clients send to the leader of %d members.".formatted(members);
+      case ALL -> " The clients spread over all %s members.".formatted(members);
+      case LEADER -> " All clients send to the leader of %s members.".formatted(members);
       case FOLLOWERS ->
-          " The clients spread over the followers in a cluster of %d members.".formatted(members);
+          " The clients spread over the followers in a cluster of %s members.".formatted(members);
     };
   }
 }

@@ -64,7 +64,7 @@ public final class RegistryServer implements AutoCloseable {
     Path directory = Files.createTempDirectory("mooring-bench");
     String settings =
         "disable_update_check=true\nlimits{http_max_conns_per_client=1000}\n"
-            + "ports{http=%d,dns=-1,serf_wan=-1,serf_lan=%d,server=%d}";
+            + "ports{http=%s,dns=-1,serf_wan=-1,serf_lan=%s,server=%s}";
     return new RegistryServer(
         new String(printed, UTF_8).lines().findFirst().orElse("Consul"),
         port,

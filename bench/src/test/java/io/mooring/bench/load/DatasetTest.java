@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.LongToIntFunction;
 import java.util.zip.DeflaterOutputStream;
@@ -67,7 +68,7 @@ class DatasetTest {
       ByteBuf out = Unpooled.buffer();
       data.writeValue(out, i, random.nextLong());
       String value = out.toString(US_ASCII);
-      assertThat(value).hasSize(850).startsWith("%010d".formatted(i));
+      assertThat(value).hasSize(850).startsWith(String.format(Locale.ROOT, "%010d", i));
       assertThat(new JsonObject(value.substring(10)).fieldNames()).contains("id", "endpoints");
     }
   }

@@ -8,6 +8,7 @@ import io.mooring.api.mvccpb.KeyValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Arrays;
+import java.util.Locale;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -18,9 +19,9 @@ class ReadsTest {
 
   private static KeyValue keyValue(int key, int value) {
     return KeyValue.newBuilder()
-        .setKey(ByteString.copyFromUtf8("bench/%010d".formatted(key)))
+        .setKey(ByteString.copyFromUtf8(String.format(Locale.ROOT, "bench/%010d", key)))
         .setModRevision(1_000_000)
-        .setValue(ByteString.copyFromUtf8("%010d0123456789".formatted(value)))
+        .setValue(ByteString.copyFromUtf8(String.format(Locale.ROOT, "%010d0123456789", value)))
         .setLease(-1)
         .build();
   }

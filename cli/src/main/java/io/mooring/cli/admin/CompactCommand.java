@@ -62,7 +62,7 @@ public final class CompactCommand extends AdminCommand {
     return switch (refusal) {
       case COMPACTED -> "revision " + word + " has been compacted already";
       case FUTURE_REVISION ->
-          "revision %s is in the future; the current one is %d"
+          "revision %s is in the future; the current one is %s"
               .formatted(word, cluster.await(cluster.client().cluster().status()).revision());
       default -> super.explain(refusal, cluster);
     };

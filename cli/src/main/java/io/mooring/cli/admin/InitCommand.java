@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeSet;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -79,7 +80,7 @@ public final class InitCommand implements Command {
           ClusterInit.run(
               config, tls, limit, reason -> invocation.err().println(SafeText.of(reason)));
       String names = String.join(", ", new TreeSet<>(config.cluster().members().keySet()));
-      invocation.out().printf("founded cluster %x of %s%n", clusterId, names);
+      invocation.out().printf(Locale.ROOT, "founded cluster %x of %s%n", clusterId, names);
     }
     return 0;
   }

@@ -13,6 +13,7 @@ import io.mooring.member.bootstrap.StoppedMember;
 import io.mooring.member.bootstrap.StoppedMember.Survivor;
 import java.io.PrintStream;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +91,7 @@ public final class RecoverCommand implements Command {
     String others =
         survivor.others().stream().map(RecoverCommand::describe).collect(Collectors.joining(", "));
     out.printf(
+        Locale.ROOT,
         """
         member         %s
         cluster        %x
@@ -110,6 +112,8 @@ public final class RecoverCommand implements Command {
   }
 
   private static String describe(String name, long id) {
-    return name.isEmpty() ? Long.toHexString(id) : "%s (%x)".formatted(SafeText.of(name), id);
+    return name.isEmpty()
+        ? Long.toHexString(id)
+        : String.format(Locale.ROOT, "%s (%x)", SafeText.of(name), id);
   }
 }

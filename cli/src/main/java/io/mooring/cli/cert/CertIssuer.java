@@ -108,7 +108,7 @@ final class CertIssuer {
   private void print(List<Path> made, String kind) {
     for (Path target : made) {
       out.println(
-          "made %s for %s %s, valid for %d days"
+          "made %s for %s %s, valid for %s days"
               .formatted(target, kind, target.getFileName(), validity.toDays()));
     }
     out.println(

@@ -83,7 +83,7 @@ public final class ClusterCommand {
       for (LocalMember member : existing.members()) {
         String engine = options.engineOf(member);
         if (!engine.equals(member.engine()) && MemberHandle.find(member) != null) {
-          String restart = "restart %d --storage-engine %s".formatted(member.number(), engine);
+          String restart = "restart %s --storage-engine %s".formatted(member.number(), engine);
           throw new StartException(
               "cluster: %s runs with %s; change that with: %s"
                   .formatted(member.name(), member.engine(), existing.control(restart)));

@@ -143,11 +143,11 @@ final class ClusterOptions {
   /** Describes how a cluster differs in size or ports, which never change; null if it does not. */
   @Nullable String difference(LocalCluster existing) {
     if (givenSize() != 0 && givenSize() != existing.engines().size()) {
-      return "of %d members (%s)"
+      return "of %s members (%s)"
           .formatted(existing.engines().size(), String.join(",", existing.engines()));
     }
     if (portOffset != null && portOffset != existing.portOffset()) {
-      return "with --port-offset %d, not %d".formatted(existing.portOffset(), portOffset);
+      return "with --port-offset %s, not %s".formatted(existing.portOffset(), portOffset);
     }
     return null;
   }

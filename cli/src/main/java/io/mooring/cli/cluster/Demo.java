@@ -137,7 +137,7 @@ final class Demo implements AutoCloseable {
     }
     services.start();
     out.printf(
-        "A cluster of %d (%s), inside this process, with a registry in use:%n",
+        "A cluster of %s (%s), inside this process, with a registry in use:%n",
         nodes.size(), String.join(", ", cluster.engines()));
     out.println();
     ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));

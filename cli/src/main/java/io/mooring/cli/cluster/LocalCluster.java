@@ -50,7 +50,7 @@ public record LocalCluster(
   LocalMember member(int number) {
     if (number > engines.size()) {
       throw new StartException(
-          "cluster: no member %d: there are %d".formatted(number, engines.size()));
+          "cluster: no member %s: there are %s".formatted(number, engines.size()));
     }
     return new LocalMember(number, portOffset, engines.get(number - 1), directory);
   }

@@ -72,16 +72,16 @@ final class Services implements AutoCloseable {
           Put.of(
               "/microservices/inventory/inventory-" + i,
               """
-              {"id":"inventory-%1$d","name":"inventory","version":"v2.3.0",\
+              {"id":"inventory-%1$s","name":"inventory","version":"v2.3.0",\
               "metadata":{"zone":"%2$s","team":"warehouse"},\
-              "endpoints":["grpc://10.0.2.%1$d:9000"]}\
+              "endpoints":["grpc://10.0.2.%1$s:9000"]}\
               """
                   .formatted(i, zone(i))));
       puts.add(
           Put.of(
               "kitex/registry-etcd/recommend/10.0.3." + i + ":8888",
               """
-              {"network":"tcp","address":"10.0.3.%d:8888","weight":%d,"tags":{"zone":"%s"}}\
+              {"network":"tcp","address":"10.0.3.%s:8888","weight":%s,"tags":{"zone":"%s"}}\
               """
                   .formatted(i, 10 * i, zone(i))));
     }

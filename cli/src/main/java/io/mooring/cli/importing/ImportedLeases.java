@@ -11,6 +11,7 @@ import io.mooring.client.internal.Rpc;
 import io.mooring.client.internal.Stream;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -144,8 +145,11 @@ final class ImportedLeases {
 
   private static StartException expired(long id) {
     return new StartException(
-        "lease %x has expired at the target, since it was not renewed in time. %s"
-            .formatted(id, ImportCommand.BEGIN_AGAIN));
+        String.format(
+            Locale.ROOT,
+            "lease %x has expired at the target, since it was not renewed in time. %s",
+            id,
+            ImportCommand.BEGIN_AGAIN));
   }
 
   /** Grants the lease of a key that is about to be written; 0 is none. */

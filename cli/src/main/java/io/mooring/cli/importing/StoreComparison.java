@@ -10,6 +10,7 @@ import io.mooring.client.internal.Rpc;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.time.Duration;
+import java.util.Locale;
 
 /** Proves that a store has the same history as the one that it follows. */
 final class StoreComparison {
@@ -48,17 +49,22 @@ final class StoreComparison {
     }
     if (found.getCompactRevision() > wanted.getCompactRevision()) {
       throw new StartException(
-          ("the target is compacted at revision %d, the source at %d, so they cannot be compared."
+          ("the target is compacted at revision %s, the source at %s, so they cannot be compared."
                   + " Compact the source there, too, and run this command again")
               .formatted(found.getCompactRevision(), wanted.getCompactRevision()));
     }
     if (found.getHash() != wanted.getHash()) {
       throw new StartException(
-          ("the stores differ at revision %d: HashKV is %08x at the source and %08x at the target."
-                  + " %s, and start this command before the target, whose leases expire otherwise")
-              .formatted(at, wanted.getHash(), found.getHash(), ImportCommand.BEGIN_AGAIN));
+          String.format(
+              Locale.ROOT,
+              "the stores differ at revision %d: HashKV is %08x at the source and %08x at the target."
+                  + " %s, and start this command before the target, whose leases expire otherwise",
+              at,
+              wanted.getHash(),
+              found.getHash(),
+              ImportCommand.BEGIN_AGAIN));
     }
-    return "%08x".formatted(found.getHash());
+    return String.format(Locale.ROOT, "%08x", found.getHash());
   }
 
   private static HashKVResponse hash(RemoteCluster member, long at) {
@@ -69,7 +75,7 @@ final class StoreComparison {
       throw e;
     } catch (StartException e) {
       throw new StartException(
-          "cannot compare the stores at revision %d: %s. If it is compacted: %s"
+          "cannot compare the stores at revision %s: %s. If it is compacted: %s"
               .formatted(at, e.getMessage(), ImportCommand.BEGIN_AGAIN));
     }
   }
@@ -82,7 +88,7 @@ final class StoreComparison {
       return before.getEnabled() == after.getEnabled()
               && before.getAuthRevision() == after.getAuthRevision()
           ? ""
-          : ("users or roles have changed since the backup (auth revision %d, at the target %d):"
+          : ("users or roles have changed since the backup (auth revision %s, at the target %s):"
                   + " make the same changes at the target")
               .formatted(before.getAuthRevision(), after.getAuthRevision());
     } catch (StartException e) {

@@ -19,6 +19,7 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.bootstrap.RemoteCluster.UnavailableException;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -69,16 +70,16 @@ final class StoreFollower {
     long newest = newestRevision(source);
     if (found > newest) {
       throw new StartException(
-          "the target is at revision %d, and the source only at %d. %s of this source"
+          "the target is at revision %s, and the source only at %s. %s of this source"
               .formatted(found, newest, ImportCommand.BEGIN_AGAIN));
     }
     if (revision < 0) {
       comparison.check(found);
-      out.printf("equal at revision %d; the target follows from there%n", found);
+      out.printf("equal at revision %s; the target follows from there%n", found);
     } else if (found < revision || found > sent) {
       throw foreignWrite(found, revision);
     } else {
-      out.printf("connected again at revision %d%n", found);
+      out.printf("connected again at revision %s%n", found);
     }
     revision = found;
     sent = found;
@@ -133,7 +134,7 @@ final class StoreFollower {
         String hash = comparison.check(revision);
         if (newestRevision(source) == revision) {
           out.printf(
-              "equal at revision %d, HashKV %s: start the clients with the new address%n",
+              "equal at revision %s, HashKV %s: start the clients with the new address%n",
               revision, hash);
           String advice = comparison.adviceOnUsers();
           if (!advice.isEmpty()) {
@@ -152,8 +153,11 @@ final class StoreFollower {
         long behind = newestRevision(source) - revision;
         if (revision != reported) {
           out.printf(
+              Locale.ROOT,
               "revision %d, %d behind, %.0f revisions a second%n",
-              revision, behind, (revision - reported) * 1e9 / (nowNs - reportNs));
+              revision,
+              behind,
+              (revision - reported) * 1e9 / (nowNs - reportNs));
         }
         reported = revision;
         reportNs = nowNs;
@@ -165,7 +169,7 @@ final class StoreFollower {
   private void apply(Revision next) {
     if (next.number() != sent + 1) {
       throw new StartException(
-          "the source has sent revision %d after %d. %s"
+          "the source has sent revision %s after %s. %s"
               .formatted(next.number(), sent, ImportCommand.BEGIN_AGAIN));
     }
     if (WritePipeline.accepts(next)) {
@@ -202,7 +206,7 @@ final class StoreFollower {
 
   private static StartException foreignWrite(long found, long expected) {
     return new StartException(
-        "something else has written to the target: it is at revision %d instead of %d. %s"
+        "something else has written to the target: it is at revision %s instead of %s. %s"
             .formatted(found, expected, ImportCommand.BEGIN_AGAIN));
   }
 

@@ -16,6 +16,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +95,10 @@ public final class StatusCommand extends ClientCommand {
     }
     members.stream()
         .filter(member -> member.clientUrls().isEmpty())
-        .forEach(member -> problems.add("member %x has not started yet".formatted(member.id())));
+        .forEach(
+            member ->
+                problems.add(
+                    String.format(Locale.ROOT, "member %x has not started yet", member.id())));
     problems.forEach(problem -> invocation.err().println("mooring: " + SafeText.of(problem)));
     return problems.isEmpty() ? 0 : 1;
   }

@@ -13,6 +13,7 @@ import io.mooring.client.MooringException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -73,7 +74,7 @@ public final class LeaseCommand {
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       Lease lease = await(cluster.client().leases().grant(Values.duration("TTL", ttl)));
-      String text = "lease %s granted with TTL(%ds)".formatted(lease, lease.ttl().toSeconds());
+      String text = "lease %s granted with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());
       print(invocation, text, object(lease));
       return 0;
     }
@@ -90,7 +91,9 @@ public final class LeaseCommand {
       }
       await(cluster.client().leases().revoke(id));
       print(
-          invocation, "lease %x revoked".formatted(id), JsonObject.of("id", Long.toHexString(id)));
+          invocation,
+          String.format(Locale.ROOT, "lease %x revoked", id),
+          JsonObject.of("id", Long.toHexString(id)));
       return true;
     }
   }
@@ -113,7 +116,7 @@ public final class LeaseCommand {
       long remaining = lease.remaining().toSeconds();
       StringBuilder text =
           new StringBuilder(
-              "lease %s granted with TTL(%ds), remaining(%ds)"
+              "lease %s granted with TTL(%ss), remaining(%ss)"
                   .formatted(lease, lease.ttl().toSeconds(), remaining));
       JsonArray keys = new JsonArray();
       for (Bytes key : lease.keys()) {
@@ -169,7 +172,7 @@ public final class LeaseCommand {
     /** Returns the milliseconds until the next renewal. */
     private long renew(RemoteCluster cluster, Invocation invocation, long id) {
       Lease lease = await(cluster.client().leases().renew(id));
-      String text = "lease %s renewed with TTL(%ds)".formatted(lease, lease.ttl().toSeconds());
+      String text = "lease %s renewed with TTL(%ss)".formatted(lease, lease.ttl().toSeconds());
       print(invocation, text, object(lease));
       return lease.ttl().toMillis() / RENEWALS_PER_TTL;
     }

@@ -65,7 +65,7 @@ final class LinkCheck {
     int release = header.getChar(MAJOR_VERSION_OFFSET) - MAJOR_VERSION_ABOVE_RELEASE;
     if (release > Runtime.version().feature()) {
       throw new Mismatch(
-          "is built for Java %d, and this is Java %d"
+          "is built for Java %s, and this is Java %s"
               .formatted(release, Runtime.version().feature()));
     }
     // ASM refuses releases that it does not know, though the parts read here are the same in all.

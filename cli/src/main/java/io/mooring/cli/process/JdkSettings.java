@@ -2,8 +2,9 @@ package io.mooring.cli.process;
 
 import io.mooring.net.tls.CertificateParser;
 import java.security.Security;
+import java.util.Locale;
 
-/** Settings of the JDK about host names and TLS. They exist only for the whole process. */
+/** Settings of the JDK about digits, host names and TLS. They exist only for the whole process. */
 public final class JdkSettings {
 
   private static final String DISABLED_TLS_EXTENSIONS = "jdk.tls.server.disableExtensions";
@@ -12,6 +13,9 @@ public final class JdkSettings {
 
   /** To be called first: the JDK reads them once, at its first lookup and its first use of TLS. */
   public static void apply() {
+    // Log4j would write the times of lines, and the names of rotated files, in the locale's digits.
+    Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
+
     // The JDK would keep an address for 30 s and a failure for 10 s, whatever DNS says.
     Security.setProperty("networkaddress.cache.ttl", "0");
     Security.setProperty("networkaddress.cache.negative.ttl", "0");

@@ -203,12 +203,12 @@ public final class RevertCommand extends ClientCommand {
               ? " with --to-revision " + toRevision + " --delete-newer in place of --previous"
               : "";
       err.printf(
-          "mooring: stopped after %d of %s; the command may be run again%s%n",
+          "mooring: stopped after %s of %s; the command may be run again%s%n",
           written, count(changes.size()), how);
       throw e;
     }
     err.printf(
-        "mooring: reverted %d of %s; the state before is revision %d%n",
+        "mooring: reverted %s of %s; the state before is revision %s%n",
         written, count(changes.size()), revision);
     if (conflicts > 0) {
       err.printf(
@@ -266,7 +266,7 @@ public final class RevertCommand extends ClientCommand {
               ? "revision " + toRevision + " has been compacted; use a backup: --from FILE"
               : "a compaction has interrupted the reading; run the command again";
       case FUTURE_REVISION ->
-          "revision %s is in the future; the current one is %d"
+          "revision %s is in the future; the current one is %s"
               .formatted(toRevision, cluster.await(cluster.client().cluster().status()).revision());
       default -> null;
     };

@@ -28,7 +28,7 @@ final class ValueDiff {
     }
     int from = characterStart(value, Math.max(0, differsAt - CONTEXT_BYTES));
     int to = characterStart(value, Math.min(value.length, from + EXCERPT_BYTES));
-    return "%s  (bytes %d to %d of %d)"
+    return "%s  (bytes %s to %s of %s)"
         .formatted(SafeText.of(Arrays.copyOfRange(value, from, to)), from, to, value.length);
   }
 

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +37,7 @@ import java.util.stream.Stream;
 record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
 
   private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
    * Which backups stay, the new one included.
@@ -50,7 +51,8 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
 
   /** Returns the file of the new backup. */
   Path newFile() {
-    return path.resolve("mooring-%x-%s-r%d.db".formatted(clusterId, TIME.format(time), revision));
+    return path.resolve(
+        String.format(Locale.ROOT, "mooring-%x-%s-r%d.db", clusterId, TIME.format(time), revision));
   }
 
   /** Returns the backups that are not needed once the new one is saved, the oldest first. */
@@ -115,7 +117,8 @@ record BackupDirectory(Path path, long clusterId, Instant time, long revision) {
 
   private List<Backup> list() throws IOException {
     Pattern names =
-        Pattern.compile("mooring-%x-(\\d{8}T\\d{6}Z)-r(\\d{1,18})\\.db".formatted(clusterId));
+        Pattern.compile(
+            String.format(Locale.ROOT, "mooring-%x-(\\d{8}T\\d{6}Z)-r(\\d{1,18})\\.db", clusterId));
     List<Backup> backups = new ArrayList<>();
     try (Stream<Path> files = Files.list(path)) {
       for (Path file : files.toList()) {

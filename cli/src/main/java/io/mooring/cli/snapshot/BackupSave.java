@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -89,7 +90,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     Thread interrupted = new Thread(save::removePart, "remove-part");
     Runtime.getRuntime().addShutdownHook(interrupted);
     try {
-      out.printf("saved %s: %.1f MiB%n", file, save.store() / (double) MIB);
+      out.printf(Locale.ROOT, "saved %s: %.1f MiB%n", file, save.store() / (double) MIB);
     } finally {
       save.removePart();
       removeHook(interrupted);
@@ -135,7 +136,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     activity.release();
     if (System.nanoTime() - shownNs >= PROGRESS_NS) {
       shownNs = System.nanoTime();
-      err.printf("%d of %d MiB%n", fileBytes / MIB, (fileBytes + remainingBytes) / MIB);
+      err.printf("%s of %s MiB%n", fileBytes / MIB, (fileBytes + remainingBytes) / MIB);
     }
   }
 

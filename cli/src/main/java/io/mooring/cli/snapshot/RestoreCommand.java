@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -142,6 +143,7 @@ final class RestoreCommand implements Command {
     }
     Restored restored = restore.run(file, digest);
     out.printf(
+        Locale.ROOT,
         """
         restored %s: %d keys at revision %d in %.1f s
         member %x of cluster %x; start it with %s
@@ -246,7 +248,7 @@ final class RestoreCommand implements Command {
       long nowNs = System.nanoTime();
       if (nowNs - printedNs[0] > PROGRESS_NS) {
         printedNs[0] = nowNs;
-        err.printf("restoring: %,d changes loaded%n", changes);
+        err.printf(Locale.ROOT, "restoring: %,d changes loaded%n", changes);
       }
     };
   }

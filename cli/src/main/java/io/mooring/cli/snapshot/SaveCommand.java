@@ -193,7 +193,7 @@ final class SaveCommand implements Command {
           invocation
               .err()
               .printf(
-                  "mooring: %d earlier backups have a higher revision than the cluster has now, and"
+                  "mooring: %s earlier backups have a higher revision than the cluster has now, and"
                       + " stay. If it has lost its data, restore one of them%n",
                   ahead);
         }

@@ -50,17 +50,17 @@ class HistoryCommandTest {
     assertThat(terminal.output("history a"))
         .isEqualTo(
             """
-            revision %d: delete
+            revision %s: delete
               - "3\\n"
-            revision %d: change, version 2, the same value
-            revision %d: create, version 1
+            revision %s: change, version 2, the same value
+            revision %s: create, version 1
               + "3\\n"
-            revision %d: delete
+            revision %s: delete
               - 2
-            revision %d: change, version 2
+            revision %s: change, version 2
               - 1
               + 2
-            revision %d: create, version 1
+            revision %s: create, version 1
               + 1
             """
                 .formatted(first + 6, first + 5, first + 4, first + 2, first + 1, first));
@@ -90,7 +90,7 @@ class HistoryCommandTest {
     store.delete("b");
     assertThat(terminal.output("history b"))
         .isEqualTo(
-            "revision %d: delete\n  - 2\nrevision %d: change, version 2\n  + 2\n", kept + 2, kept);
+            "revision %s: delete\n  - 2\nrevision %s: change, version 2\n  + 2\n", kept + 2, kept);
     assertThat(terminal.err()).contains("earlier revisions have been compacted");
   }
 

@@ -205,7 +205,7 @@ class RevertCommandTest {
       }
       Map<String, String> earlier = Map.copyOf(model);
       String revert =
-          "revert --prefix %s --delete-newer --apply -w json --to-revision %d"
+          "revert --prefix %s --delete-newer --apply -w json --to-revision %s"
               .formatted(prefix, revision());
       for (int i = 0; i < keys; i++) {
         apply(model, writeRandomly(random, prefix, keys));

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -46,7 +47,7 @@ class SaveCommandTest {
 
   private String save(int hour, int keep) {
     terminal.environment(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:" + cluster.clientPort("a")));
-    terminal.at(Instant.parse("2030-01-01T%02d:00:00Z".formatted(hour)));
+    terminal.at(Instant.parse(String.format(Locale.ROOT, "2030-01-01T%02d:00:00Z", hour)));
     return terminal.output("snapshot save --keep " + keep, backups.toString());
   }
 
@@ -73,7 +74,8 @@ class SaveCommandTest {
   void onlyOlderBackupsOfTheSameHistoryAreDeleted() throws IOException {
     cluster.start("a");
     cluster.put("a", "k");
-    String own = "mooring-%x-".formatted(cluster.status("a").getHeader().getClusterId());
+    String own =
+        String.format(Locale.ROOT, "mooring-%x-", cluster.status("a").getHeader().getClusterId());
     String predecessor = own + "20200101T000000Z-r900.db";
     String otherCluster = "mooring-abc-20200101T000000Z-r1.db";
     String copy = own + "20200101T000000Z-r1.db.copy";

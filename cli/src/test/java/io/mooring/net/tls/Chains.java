@@ -490,7 +490,7 @@ final class Chains {
         for (int length = 0; length <= 2; length++) {
           CertificateDraft leaf = below(depth).leaf();
           leaf.chain().get(1 + limited).raw(basicConstraints, true, "30060101ff02010" + length);
-          add("%d CAs, length %d at %d above the issuer".formatted(depth, length, limited), leaf);
+          add("%s CAs, length %s at %s above the issuer".formatted(depth, length, limited), leaf);
         }
       }
     }

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -232,6 +233,7 @@ final class LogOpener {
     if (segment.clusterId() != config.clusterId() || segment.memberId() != config.memberId()) {
       throw new LogException(
           String.format(
+              Locale.ROOT,
               "log %s belongs to member %x of cluster %x, not to member %x of cluster %x",
               name,
               segment.memberId(),
@@ -249,7 +251,7 @@ final class LogOpener {
     if (segment.sequence() != before.sequence() + 1) {
       throw new LogException(
           String.format(
-              "log segment missing: %s is number %d, %s is number %d",
+              "log segment missing: %s is number %s, %s is number %s",
               before.name(), before.sequence(), segment.name(), segment.sequence()));
     }
     if (segment.previousId() != before.id()) {

@@ -67,7 +67,7 @@ public final class Fuzzer {
         check.run();
       } catch (Exception | AssertionError | StackOverflowError defect) {
         throw new AssertionError(
-            "%s: repeat with -Dfuzz.seed=%d, up to %d: %s"
+            "%s: repeat with -Dfuzz.seed=%s, up to %s: %s"
                 .formatted(decoder, first, seed - 1, defect),
             defect);
       }

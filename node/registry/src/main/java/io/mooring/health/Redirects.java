@@ -4,6 +4,7 @@ import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Probe;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -58,6 +59,8 @@ final class Redirects {
         reference.substring(0, pathStart)
             + ILLEGAL
                 .matcher(pathAndQuery)
-                .replaceAll(illegal -> "%%%02X".formatted(illegal.group().charAt(0) & 0xff)));
+                .replaceAll(
+                    illegal ->
+                        String.format(Locale.ROOT, "%%%02X", illegal.group().charAt(0) & 0xff)));
   }
 }

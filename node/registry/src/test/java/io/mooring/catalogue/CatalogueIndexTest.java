@@ -204,14 +204,14 @@ class CatalogueIndexTest {
     long before = usedHeap();
     Keys keys = new Keys();
     for (int i = 0; i < 100_000; i++) {
-      String address = "10.%d.%d.%d:8080".formatted(i >> 16, (i >> 8) & 255, i & 255);
+      String address = "10.%s.%s.%s:8080".formatted(i >> 16, (i >> 8) & 255, i & 255);
       keys.register("service-" + i % 1_000, address);
     }
     CatalogueView view = keys.view();
     long used = usedHeap() - before;
 
     System.out.printf(
-        "%d bytes an instance, estimated %d%n", used / 100_000, view.bytes() / 100_000);
+        "%s bytes an instance, estimated %s%n", used / 100_000, view.bytes() / 100_000);
     assertThat(keys.view().instanceCount()).isEqualTo(100_000);
     assertThat(used).isLessThanOrEqualTo(500L * 100_000).isLessThanOrEqualTo(view.bytes());
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeIndexTest {
 
-  private static final String VALUE = "{'endpoints':['http://%1$s:%2$d'],'Addr':'%1$s:%2$d'}";
+  private static final String VALUE = "{'endpoints':['http://%1$s:%2$s'],'Addr':'%1$s:%2$s'}";
   private static final String RECORDS = "/mooring/registry/nodes/up/";
 
   private final CatalogueFixture catalogue = new CatalogueFixture();

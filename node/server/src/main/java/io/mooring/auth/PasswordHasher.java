@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +54,7 @@ public final class PasswordHasher {
       cost = DEFAULT_COST;
     }
     this.cost = cost;
-    this.decoy = "$2a$%02d$".formatted(cost) + ".".repeat(53);
+    this.decoy = String.format(Locale.ROOT, "$2a$%02d$", cost) + ".".repeat(53);
   }
 
   /**

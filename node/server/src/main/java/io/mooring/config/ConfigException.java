@@ -1,5 +1,7 @@
 package io.mooring.config;
 
+import java.util.Locale;
+
 /** An invalid setting. The program prints the message, which is a single line, and ends. */
 public final class ConfigException extends RuntimeException {
 
@@ -46,7 +48,7 @@ public final class ConfigException extends RuntimeException {
       if (c == '"' || c == '\\') {
         out.append('\\').append(c);
       } else if (Character.isISOControl(c)) {
-        out.append(String.format("\\u%04x", (int) c));
+        out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
       } else {
         out.append(c);
       }

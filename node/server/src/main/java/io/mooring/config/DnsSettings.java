@@ -89,7 +89,7 @@ public record DnsSettings(
     if (domain.length() > MAX_DOMAIN_LENGTH
         || !labels.stream().allMatch(label -> label.matches("(?!-)[a-z0-9-]{1,63}(?<!-)"))) {
       throw setting.refuse(
-          "must be a domain such as mooring.internal, of at most %d characters"
+          "must be a domain such as mooring.internal, of at most %s characters"
               .formatted(MAX_DOMAIN_LENGTH));
     }
     return labels;

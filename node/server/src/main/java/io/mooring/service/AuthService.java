@@ -37,7 +37,7 @@ public final class AuthService {
   private static final WireError NAME_TOO_LONG =
       new TransportError(
           Code.INVALID_ARGUMENT,
-          "mooring: the name of a user or role is too long (max %d bytes)"
+          "mooring: the name of a user or role is too long (max %s bytes)"
               .formatted(Limits.USER_NAME_BYTES));
 
   private final Consensus consensus;

@@ -42,6 +42,7 @@ import io.mooring.read.ReplyBuffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.Locale;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -135,7 +136,7 @@ class KvServiceTest {
   @Tag("long")
   void rangesOfEverySize() {
     for (int i = 0; i < 3000; i++) {
-      put(String.format("k%05d", i), "v" + i);
+      put(String.format(Locale.ROOT, "k%05d", i), "v" + i);
     }
     assertThat(range(all().build()).getKvsCount()).isEqualTo(3000);
     RangeResponse limited = range(all().setLimit(10).build());
@@ -388,7 +389,7 @@ class KvServiceTest {
     member.close();
     member = new MemberFixture(directory.resolve("budget"), 0, 1 << 20);
     for (int i = 0; i < 500; i++) {
-      put(String.format("k%03d", i), "v".repeat(1_000));
+      put(String.format(Locale.ROOT, "k%03d", i), "v".repeat(1_000));
     }
     assertRefused("KV/Txn", ranges(100, 50).build(), ReplyBuffer.REFUSAL);
     TxnResponse few = txn(ranges(10, 50).build());
@@ -429,14 +430,14 @@ class KvServiceTest {
     member.close();
     member = new MemberFixture(directory.resolve("budget"), 0, 100_000);
     for (int i = 0; i < 200; i++) {
-      put(String.format("k%03d", i), "v".repeat(1_000));
+      put(String.format(Locale.ROOT, "k%03d", i), "v".repeat(1_000));
     }
     Status status =
         catchThrowableOfType(StatusRuntimeException.class, () -> range(all().build())).getStatus();
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(range(all().setLimit(50).build()).getKvsCount()).isEqualTo(50);
     for (int i = 200; i < 700; i++) {
-      put(String.format("k%03d", i), "v".repeat(1_000));
+      put(String.format(Locale.ROOT, "k%03d", i), "v".repeat(1_000));
     }
     // A reader thread continues a range that is too large for the client loop, with the same limit.
     status =

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +45,7 @@ class RangeStreamTest {
   @Test
   void allChunksTogetherEqualTheRange() {
     for (int i = 0; i < 500; i++) {
-      member.put(String.format("k%05d", i), "v".repeat(i * 7919 % 500));
+      member.put(String.format(Locale.ROOT, "k%05d", i), "v".repeat(i * 7919 % 500));
     }
     for (long limit : new long[] {0, 1, 10, 11, 499, 500, 501}) {
       assertStreamed(all().setLimit(limit));

@@ -138,7 +138,7 @@ public final class BackupRestore {
 
   /** Names the restored state: the database, and the options that change what is loaded from it. */
   private String content(byte[] digest) {
-    return "/%s/%d/%b"
+    return "/%s/%s/%b"
         .formatted(HexFormat.of().formatHex(digest), revisions.bump(), revisions.markCompacted());
   }
 

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +82,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         && config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
       throw refuse(
           config,
-          "must name at least %d founders, since initial-cluster-state is auto"
+          "must name at least %s founders, since initial-cluster-state is auto"
               .formatted(Newcomer.MIN_FOUNDERS));
     }
     if (config.cluster().members().containsKey(config.name())) {
@@ -158,8 +159,12 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     if (!same || found.members().stream().noneMatch(m -> m.getID() == identity.memberId())) {
       throw refuse(
           config,
-          "the cluster there does not have member %x of cluster %x, which %s belongs to"
-              .formatted(identity.memberId(), identity.clusterId(), config.dataDir()));
+          String.format(
+              Locale.ROOT,
+              "the cluster there does not have member %x of cluster %x, which %s belongs to",
+              identity.memberId(),
+              identity.clusterId(),
+              config.dataDir()));
     }
     return new Bootstrap(identity, found.members(), null);
   }
@@ -267,9 +272,12 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
           && member.getName().isEmpty()
           && ownUrls.equals(member.getPeerURLsList())) {
         throw new StartException(
-            ("initial-cluster-state: is new, but cluster %x runs already, and expects member %x at"
-                    + " these peer URLs; set it to existing")
-                .formatted(running.clusterId(), member.getID()));
+            String.format(
+                Locale.ROOT,
+                "initial-cluster-state: is new, but cluster %x runs already, and expects member %x at"
+                    + " these peer URLs; set it to existing",
+                running.clusterId(),
+                member.getID()));
       }
     }
   }
@@ -304,8 +312,12 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   }
 
   private static String noMatch(Found found, Member member) {
-    return "%s: PeerURLs: no match found for existing member (%x, %s)"
-        .formatted(validating(found), member.getID(), list(member.getPeerURLsList()));
+    return String.format(
+        Locale.ROOT,
+        "%s: PeerURLs: no match found for existing member (%x, %s)",
+        validating(found),
+        member.getID(),
+        list(member.getPeerURLsList()));
   }
 
   /** Returns the beginning of etcd's message for a cluster that differs from the settings. */
@@ -313,16 +325,20 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     List<String> members = new ArrayList<>();
     for (Member member : found.members()) {
       members.add(
-          "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s ClientURLs:%s}}"
-              .formatted(
-                  member.getID(),
-                  list(member.getPeerURLsList()),
-                  member.getIsLearner(),
-                  member.getName(),
-                  list(member.getClientURLsList())));
+          String.format(
+              Locale.ROOT,
+              "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s ClientURLs:%s}}",
+              member.getID(),
+              list(member.getPeerURLsList()),
+              member.getIsLearner(),
+              member.getName(),
+              list(member.getClientURLsList())));
     }
-    return "error validating peerURLs {ClusterID:%x Members:%s RemovedMemberIDs:[]}"
-        .formatted(found.clusterId(), list(members));
+    return String.format(
+        Locale.ROOT,
+        "error validating peerURLs {ClusterID:%x Members:%s RemovedMemberIDs:[]}",
+        found.clusterId(),
+        list(members));
   }
 
   private static String list(List<String> texts) {
@@ -354,8 +370,11 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     for (Member member : members) {
       if (member.getID() == ownId && !member.getName().isEmpty()) {
         throw new StartException(
-            "initial-cluster: member %x has already been bootstrapped; but %s is empty: "
-                    .formatted(ownId, config.dataDir())
+            String.format(
+                    Locale.ROOT,
+                    "initial-cluster: member %x has already been bootstrapped; but %s is empty: ",
+                    ownId,
+                    config.dataDir())
                 + "restore it, or remove the member and add it anew");
       }
     }

@@ -19,6 +19,7 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -97,8 +98,12 @@ public final class ClusterInit {
       long knownId = ownId != 0 ? ownId : answer.getValue().getKnown().getClusterId();
       if (knownId != 0) {
         fail(
-            "refused: the member at %s %s cluster %x already, and empty members join that by"
-                    .formatted(answer.getKey(), ownId != 0 ? "belongs to" : "has met", knownId)
+            String.format(
+                    Locale.ROOT,
+                    "refused: the member at %s %s cluster %x already, and empty members join that by",
+                    answer.getKey(),
+                    ownId != 0 ? "belongs to" : "has met",
+                    knownId)
                 + " themselves; see docs/operate/cluster.md");
         return;
       }
@@ -139,7 +144,10 @@ public final class ClusterInit {
                 result.complete(clusterId);
               } else {
                 retry(
-                    "cluster %x is founded; waiting for its members to start".formatted(clusterId),
+                    String.format(
+                        Locale.ROOT,
+                        "cluster %x is founded; waiting for its members to start",
+                        clusterId),
                     () -> awaitServing(clusterId));
               }
             });

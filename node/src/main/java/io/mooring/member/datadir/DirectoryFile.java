@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -130,7 +131,8 @@ public record DirectoryFile(
 
   /** Writes the file atomically. */
   void write(Path root, Syncs syncs) throws IOException {
-    StringBuilder lines = new StringBuilder("%s=%x\n".formatted(OWN, ids.getOwn()));
+    StringBuilder lines =
+        new StringBuilder(String.format(Locale.ROOT, "%s=%x\n", OWN, ids.getOwn()));
     if (joining) {
       lines.append(line(JOINING, "true"));
     }
@@ -146,7 +148,8 @@ public record DirectoryFile(
     }
     new TreeMap<>(ids.getServedMap())
         .forEach(
-            (member, directory) -> lines.append("%s%x=%x\n".formatted(MEMBER, member, directory)));
+            (member, directory) ->
+                lines.append(String.format(Locale.ROOT, "%s%x=%x\n", MEMBER, member, directory)));
     byte[] content = withChecksum(lines.toString()).getBytes(StandardCharsets.ISO_8859_1);
     syncs.replace(root.resolve(FILE), content);
   }
@@ -162,6 +165,6 @@ public record DirectoryFile(
   private static String withChecksum(String lines) {
     CRC32C checksum = new CRC32C();
     checksum.update(lines.getBytes(StandardCharsets.ISO_8859_1));
-    return "%s%s%x\n".formatted(lines, CHECKSUM, checksum.getValue());
+    return String.format(Locale.ROOT, "%s%s%x\n", lines, CHECKSUM, checksum.getValue());
   }
 }

@@ -75,7 +75,9 @@ public record FormatFile(
       throw DataDirectory.refuse(root, name + " is not a file of Mooring");
     }
     Map<String, String> values = new LinkedHashMap<>();
-    for (String line : Files.readString(file, StandardCharsets.ISO_8859_1).lines().toList()) {
+    // Earlier releases wrote numbers in the digits of their locale, all of which parseInt reads.
+    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    for (String line : text.lines().toList()) {
       int equals = line.indexOf('=');
       if (equals > 0) {
         values.put(line.substring(0, equals), line.substring(equals + 1));
@@ -103,7 +105,7 @@ public record FormatFile(
     if (format > wanted.format) {
       throw DataDirectory.refuse(
           root,
-          "format %d written by Mooring %s, this is Mooring %s, which reads up to format %d"
+          "format %s written by Mooring %s, this is Mooring %s, which reads up to format %s"
               .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
     }
     if (!engine.equals(wanted.engine)) { // another process has converted it since FORMAT was read
@@ -115,7 +117,7 @@ public record FormatFile(
     if (engineFormat > wanted.engineFormat) {
       throw DataDirectory.refuse(
           root,
-          "%s format %d written by Mooring %s, this is Mooring %s, which reads up to format %d"
+          "%s format %s written by Mooring %s, this is Mooring %s, which reads up to format %s"
               .formatted(engine, engineFormat, writtenBy, wanted.writtenBy, wanted.engineFormat));
     }
   }
@@ -125,9 +127,9 @@ public record FormatFile(
     String text =
         """
         product=mooring
-        format=%d
+        format=%s
         engine=%s
-        engine-format=%d
+        engine-format=%s
         cluster-id=%s
         member-id=%s
         written-by=%s

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The files that keep a second cluster from being founded beside a known one. Releases that do not
@@ -64,7 +65,8 @@ public enum KnownClusterFile {
 
   /** Writes the file atomically. It leaves out URLs that reach no member, which may be any text. */
   public void write(Path root, KnownCluster known, Syncs syncs) throws IOException {
-    StringBuilder lines = new StringBuilder("%s%x\n".formatted(CLUSTER, known.getClusterId()));
+    StringBuilder lines =
+        new StringBuilder(String.format(Locale.ROOT, "%s%x\n", CLUSTER, known.getClusterId()));
     for (URI url : PeerAddresses.reachable(known.getPeerUrlsList())) {
       lines.append(PEER_URL).append(url).append('\n');
     }

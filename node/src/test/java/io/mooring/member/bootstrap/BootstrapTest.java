@@ -50,7 +50,7 @@ class BootstrapTest {
 
   private Bootstrap procfile(int number, String more, @Nullable Found answer) {
     return bootstrap(
-        "--name infra%d --initial-advertise-peer-urls http://127.0.0.1:%d2380 %s%s"
+        "--name infra%s --initial-advertise-peer-urls http://127.0.0.1:%s2380 %s%s"
             .formatted(number, number, PROCFILE, more),
         answer);
   }

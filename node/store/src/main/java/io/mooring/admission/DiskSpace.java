@@ -270,10 +270,10 @@ public final class DiskSpace {
   /** Says what is nearly full. */
   private String shortage(boolean atLimit, Disk limit) {
     return atLimit
-        ? ("the store is near the largest size of its engine, %d MiB (for lmdb the engine option"
+        ? ("the store is near the largest size of its engine, %s MiB (for lmdb the engine option"
                 + " map-bytes)")
             .formatted(limit.totalBytes / MEBIBYTE)
-        : "the disk is nearly full: %d MiB are free".formatted(freeBytes / MEBIBYTE);
+        : "the disk is nearly full: %s MiB are free".formatted(freeBytes / MEBIBYTE);
   }
 
   private void release(long engineFreeBytes) {

@@ -7,6 +7,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Limits;
 import io.mooring.machine.mvcc.TxnShape;
+import java.util.Locale;
 
 /**
  * The errors for commands that are too large. Each says what would fit.
@@ -35,7 +36,10 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
 
   EtcdException leaseFull(long leaseId) {
     return ofHeap(
-        "lease %016x has as many keys as this member's heap can delete".formatted(leaseId)
+        String.format(
+                Locale.ROOT,
+                "lease %016x has as many keys as this member's heap can delete",
+                leaseId)
             + " at once; use another lease");
   }
 
@@ -75,6 +79,8 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
   }
 
   private String limitOf(long smallestId) {
-    return smallestId == memberId ? "" : " (the limit is that of member %x)".formatted(smallestId);
+    return smallestId == memberId
+        ? ""
+        : String.format(Locale.ROOT, " (the limit is that of member %x)", smallestId);
   }
 }

@@ -170,7 +170,7 @@ public final class ClusterReporter {
         FailureTolerance.unreachableVoters(memberId, members, links).stream()
             .map(names::of)
             .toList();
-    return "%d of %d members reachable, %d needed%s"
+    return "%s of %s members reachable, %s needed%s"
         .formatted(
             tolerance.votersUp(),
             tolerance.voters(),

@@ -110,7 +110,7 @@ public final class MembershipDangers {
       lastingLearner.clear();
     } else {
       lastingLearner.raise(
-          ("For more than %d minutes without a vote: %s. The log of a learner says why it does not"
+          ("For more than %s minutes without a vote: %s. The log of a learner says why it does not"
                   + " catch up, such as a disk that is too small. One that was added by hand needs"
                   + " mooring member promote.")
               .formatted(TimeUnit.NANOSECONDS.toMinutes(LEARNER_GRACE_NS), named(lasting)));

@@ -52,12 +52,13 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
 
   /** Returns the status as one line, like etcdutl. */
   public String simple() {
-    return "%x, %d, %d, %s, %s".formatted(hash, revision, totalKey, size(), version);
+    return String.format(
+        Locale.ROOT, "%x, %d, %d, %s, %s", hash, revision, totalKey, size(), version);
   }
 
   /** Returns the status as JSON, like etcdutl. */
   public String json() {
-    return "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}"
+    return "{\"hash\":%s,\"revision\":%s,\"totalKey\":%s,\"totalSize\":%s,\"version\":\"%s\"}"
         .formatted(Integer.toUnsignedLong(hash), revision, totalKey, totalSize, version);
   }
 
@@ -72,7 +73,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       int width = Math.max(names[i].length(), values[i].length());
       rule.append(i == 0 ? "" : "┼").append("─".repeat(width + 2));
       head.append(" %s │".formatted(centered(names[i], width)));
-      row.append((" %" + width + "s │").formatted(values[i]));
+      row.append(String.format(Locale.ROOT, " %" + width + "s │", values[i]));
     }
     String top = "┌" + rule.toString().replace('┼', '┬') + "┐";
     String bottom = "└" + rule.toString().replace('┼', '┴') + "┘";

@@ -45,7 +45,7 @@ record Metadata(long finishedCompaction, long compactRevision, String storageVer
     int version = Integer.parseInt(parts[0]) * 10_000 + Integer.parseInt(parts[1]);
     if (version > NEWEST_MAJOR * 10_000 + NEWEST_MINOR) {
       throw new IOException(
-          "written by etcd in storage version %s, this is Mooring, which reads up to %d.%d"
+          "written by etcd in storage version %s, this is Mooring, which reads up to %s.%s"
               .formatted(storageVersion, NEWEST_MAJOR, NEWEST_MINOR));
     }
   }

@@ -42,6 +42,7 @@ import io.mooring.machine.mvcc.KeyWriter;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -432,8 +433,13 @@ public final class Machine {
     }
     if (ours.hash() != theirs.getHash()) {
       throw new StateDivergedException(
-          "state diverged: at index %d this member hashes to %016x, leader %x to %016x"
-              .formatted(theirs.getIndex(), ours.hash(), theirs.getMember(), theirs.getHash()));
+          String.format(
+              Locale.ROOT,
+              "state diverged: at index %d this member hashes to %016x, leader %x to %016x",
+              theirs.getIndex(),
+              ours.hash(),
+              theirs.getMember(),
+              theirs.getHash()));
     }
     return Outcome.done(revision);
   }

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -263,7 +264,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
 
   private InitAnswer initAnswer(Step step) {
     if (known.getClusterId() != 0) {
-      return refusal("it knows of cluster %x".formatted(known.getClusterId()));
+      return refusal(String.format(Locale.ROOT, "it knows of cluster %x", known.getClusterId()));
     }
     return step instanceof Place place
         ? InitAnswer.newBuilder().setClusterId(place.clusterId()).build()

@@ -12,6 +12,7 @@ import io.mooring.machine.cluster.MemberIds;
 import io.mooring.machine.cluster.MemberTable;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -272,6 +273,6 @@ public final class LeaderDecision {
         member.getName().isEmpty()
             ? "at " + String.join(",", member.getPeerURLsList())
             : member.getName();
-    return "member %s (%x)".formatted(label, member.getID());
+    return String.format(Locale.ROOT, "member %s (%x)", label, member.getID());
   }
 }

@@ -8,6 +8,7 @@ import io.mooring.raft.InitialEntries;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -79,9 +80,11 @@ public final class NewcomerDecision {
     long knownId = self.isEmpty() ? findings.known.getClusterId() : self.clusterId();
     if (knownId != 0) {
       return new Wait(
-          ("waiting for the members of cluster %x, none of which answers now. If all are lost for"
-                  + " good, see \"A lost disk\" in docs/reference/membership.md")
-              .formatted(knownId));
+          String.format(
+              Locale.ROOT,
+              "waiting for the members of cluster %x, none of which answers now. If all are lost for"
+                  + " good, see \"A lost disk\" in docs/reference/membership.md",
+              knownId));
     }
     return found(self, findings);
   }
@@ -144,8 +147,11 @@ public final class NewcomerDecision {
 
   private static Wait differentClusters(long someId, long otherId) {
     return new Wait(
-        "the members belong to different clusters, %x and %x; stop those of the wrong one"
-            .formatted(someId, otherId));
+        String.format(
+            Locale.ROOT,
+            "the members belong to different clusters, %x and %x; stop those of the wrong one",
+            someId,
+            otherId));
   }
 
   private static List<Long> ids(ClusterDescription cluster) {
@@ -183,8 +189,10 @@ public final class NewcomerDecision {
       }
     }
     String waiting =
-        "waiting for a leader of cluster %x that runs with auto or join"
-            .formatted(cluster.getClusterId());
+        String.format(
+            Locale.ROOT,
+            "waiting for a leader of cluster %x that runs with auto or join",
+            cluster.getClusterId());
     return missing.isEmpty()
         ? waiting
         : "%s; missing or empty: %s. If a majority is lost for good, see docs/operate/recovery.md"

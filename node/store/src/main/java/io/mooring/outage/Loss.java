@@ -68,7 +68,7 @@ public final class Loss {
    */
   public static Loss ofLeases(String what, int percent, int minLoss) {
     String symptom =
-        "are not renewed in time: their expiry is held for up to %d times their TTL"
+        "are not renewed in time: their expiry is held for up to %s times their TTL"
             .formatted(HoldPolicy.HOLD_TTLS);
     return new Loss(what, symptom, percent, minLoss);
   }
@@ -76,7 +76,7 @@ public final class Loss {
   /** Creates an empty group of probed instances, with the arguments of {@link #ofLeases}. */
   public static Loss ofProbes(String what, int percent) {
     String symptom =
-        "do not answer their probes: they keep their status for up to %d s"
+        "do not answer their probes: they keep their status for up to %s s"
             .formatted(TimeUnit.NANOSECONDS.toSeconds(HoldPolicy.MAX_HOLD_NS));
     return new Loss(what, symptom, percent, 1);
   }

@@ -2,6 +2,7 @@ package io.mooring.raft;
 
 import io.mooring.base.LogThrottle;
 import io.mooring.raft.core.Raft;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
@@ -70,13 +71,16 @@ final class DiskWatchdog {
       if (nowTransferee != 0 && nowTransferee != transferee) {
         warned = true;
         warn.accept(
-            ("the disk has not finished a write to the log for %d ms:"
-                    + " leadership is handed over to member %x")
-                .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs), nowTransferee));
+            String.format(
+                Locale.ROOT,
+                "the disk has not finished a write to the log for %d ms:"
+                    + " leadership is handed over to member %x",
+                TimeUnit.NANOSECONDS.toMillis(unfinishedNs),
+                nowTransferee));
       } else if (unfinishedWarnings.tryAcquire(nowNs)) {
         warned = true;
         warn.accept(
-            "the disk has not finished a write to the log for %d ms"
+            "the disk has not finished a write to the log for %s ms"
                 .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs)));
       }
     }
@@ -93,8 +97,8 @@ final class DiskWatchdog {
     }
     if (slowWarnings.tryAcquire(nowNs)) {
       warn.accept(
-          ("slow disk: a write to the log took %d ms,"
-                  + " %d took longer than %d ms since the last such warning")
+          ("slow disk: a write to the log took %s ms,"
+                  + " %s took longer than %s ms since the last such warning")
               .formatted(
                   TimeUnit.NANOSECONDS.toMillis(tookNs),
                   slowWrites,

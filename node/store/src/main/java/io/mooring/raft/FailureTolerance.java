@@ -54,7 +54,7 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
   /** Returns all this as a sentence for operators. */
   public String describe() {
     String up =
-        "%d of %s up%s"
+        "%s of %s up%s"
             .formatted(
                 votersUp,
                 count(voters, "voting member"),

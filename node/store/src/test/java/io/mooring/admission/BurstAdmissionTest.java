@@ -16,6 +16,7 @@ import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ class BurstAdmissionTest extends AdmissionFixture {
     for (int i = 0; i < commands; i++) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int k = 0; k < putsEach; k++) {
-        Command put = put("k/%05d".formatted(keyCount++), new byte[0], leaseId);
+        Command put = put(String.format(Locale.ROOT, "k/%05d", keyCount++), new byte[0], leaseId);
         txn.addSuccess(RequestOp.newBuilder().setRequestPut(put.getPut()));
       }
       outcomes.add(send(Command.newBuilder().setTxn(txn).build()));

@@ -20,6 +20,7 @@ import io.mooring.machine.Outcome;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.ServiceLoader;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +48,7 @@ class DiskAdmissionTest extends AdmissionFixture {
     apply(Commands.grant(LARGE_LEASE, 60));
     apply(Commands.grant(SMALL_LEASE, 60));
     for (int i = 0; i < KEYS; i++) {
-      apply(Commands.put("k/%02d".formatted(i), new byte[300], LARGE_LEASE));
+      apply(Commands.put(String.format(Locale.ROOT, "k/%02d", i), new byte[300], LARGE_LEASE));
     }
     apply(Commands.put("lock", new byte[1], SMALL_LEASE));
     measured(SPACE_BYTES);

@@ -19,6 +19,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Outcome;
 import io.vertx.core.Future;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,7 @@ class HeapAdmissionTest extends AdmissionFixture {
   }
 
   private static String key(String prefix, int number) {
-    return "%s%04d".formatted(prefix, number);
+    return String.format(Locale.ROOT, "%s%04d", prefix, number);
   }
 
   /** Returns the text of the refusal, or {@link #ALLOWED}. */

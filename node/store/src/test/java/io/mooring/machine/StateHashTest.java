@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.ServiceLoader;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -242,7 +243,7 @@ class StateHashTest {
     assertThatThrownBy(() -> bad.applyInOpenBatch(check(checkpoint)))
         .isInstanceOf(Machine.StateDivergedException.class)
         .hasMessageContaining("at index 1024")
-        .hasMessageContaining("leader 1 to %016x".formatted(checkpoint.hash()));
+        .hasMessageContaining(String.format(Locale.ROOT, "leader 1 to %016x", checkpoint.hash()));
   }
 
   @Test

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,7 +62,8 @@ class RangeReaderTest {
   private static void fill(MvccEngine engine) {
     WriteBatch batch = engine.begin();
     for (int i = 0; i < KEYS; i++) {
-      byte[] key = "k%04d".formatted(i).getBytes(java.nio.charset.StandardCharsets.UTF_8);
+      byte[] key =
+          String.format(Locale.ROOT, "k%04d", i).getBytes(java.nio.charset.StandardCharsets.UTF_8);
       batch.put(new Revision(2, i), key, 2, 1, 0, new byte[0]);
     }
     batch.commit(1, 1, 2, -1);
@@ -115,7 +117,9 @@ class RangeReaderTest {
       RangeReader reader = reader(view);
       List<Future<ReplyBuffer>> replies = new ArrayList<>();
       for (int i = 0; i < 42; i++) {
-        replies.add(reader.read(range("k%04d".formatted(i), ""), 0, view, Long.MAX_VALUE));
+        replies.add(
+            reader.read(
+                range(String.format(Locale.ROOT, "k%04d", i), ""), 0, view, Long.MAX_VALUE));
       }
       Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
       scheduler.runReady();

@@ -29,6 +29,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -74,7 +75,7 @@ class StreamedRangeTest {
   private void write(long revision, String value, long compactRevision) {
     WriteBatch batch = engine.begin();
     for (int i = 0; i < KEYS; i++) {
-      ByteString key = ByteString.copyFromUtf8(String.format("k%03d", i));
+      ByteString key = ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%03d", i));
       KeyValue kv =
           KeyValue.newBuilder()
               .setKey(key)

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -302,7 +303,7 @@ public final class HubWorld {
   }
 
   static ByteString key(int number) {
-    return ByteString.copyFromUtf8(String.format("k%03d", number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%03d", number));
   }
 
   /** Returns the newest version of a key in the engine, to debug the model. */

@@ -7,6 +7,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -38,7 +39,7 @@ class KeyRangeTreeTest {
       KeyRangeTree<Integer> tree = new KeyRangeTree<>();
       List<KeyRangeTree.Entry<Integer>> entries = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        String prefix = "%05d".formatted(order.applyAsInt(i));
+        String prefix = String.format(Locale.ROOT, "%05d", order.applyAsInt(i));
         KeyRange range =
             KeyRange.of(ByteString.copyFromUtf8(prefix), ByteString.copyFromUtf8(prefix + "~"));
         entries.add(tree.add(range, i));

@@ -183,7 +183,7 @@ final class LeaseHistory {
         that(
             missingNs <= 0,
             () ->
-                "P18 a new leader would end %s %d ms before its last answered renewal allows"
+                "P18 a new leader would end %s %s ms before its last answered renewal allows"
                     .formatted(stored, missingNs / Settings.MS));
       }
     }

@@ -120,7 +120,7 @@ public final class MembershipRun {
         return world.counts;
       } catch (RuntimeException | AssertionError failed) {
         throw new AssertionError(
-            "%s%n%nThe last events of the run:%n%s%n%nMembership seed %d, %s"
+            "%s%n%nThe last events of the run:%n%s%n%nMembership seed %s, %s"
                 .formatted(Run.reason(failed), world.trace.tail(), seed, settings),
             failed);
       }
@@ -381,7 +381,7 @@ public final class MembershipRun {
 
   /** The member of an empty disk refuses force-new-cluster, so the operator removes that. */
   void loseDisk(Server victim) {
-    world.trace.note("server %d loses its disk", victim.number);
+    world.trace.note("server %s loses its disk", victim.number);
     invariants.diskLost(victim.memberId());
     Disk former = lostDisks.put(victim, victim.swapDisk(victim.emptyDisk()));
     if (former != null) {

@@ -151,7 +151,7 @@ final class OutageCheck {
     that(
         instance.lease.goneNs() != null || lateNs <= (mayBeHeld ? holdNs : 0) + SLACK_NS,
         () ->
-            "L11 lease %d exists %d ms after its TTL, although %s"
+            "L11 lease %s exists %s ms after its TTL, although %s"
                 .formatted(
                     instance.lease.id,
                     lateNs / Settings.MS,

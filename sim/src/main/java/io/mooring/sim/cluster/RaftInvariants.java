@@ -177,7 +177,7 @@ final class RaftInvariants {
       return;
     }
     world.count("leader");
-    world.trace.note("member %d leads in term %d", member.id, term);
+    world.trace.note("member %s leads in term %s", member.id, term);
     Incarnation life = java.util.Objects.requireNonNull(member.life());
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (life.log.hardState().equals(new HardState(term, member.id))) {

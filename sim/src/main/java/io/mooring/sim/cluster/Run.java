@@ -77,7 +77,7 @@ final class Run {
     SplittableRandom random = new SplittableRandom(seed);
     Settings settings = Settings.random(random, engine);
     String command =
-        "./mooring sim --seed %d --seeds 1 --seconds %d%s"
+        "./mooring sim --seed %s --seeds 1 --seconds %s%s"
             .formatted(
                 seed,
                 lengthNs / Settings.SECOND,
@@ -106,7 +106,7 @@ final class Run {
       throw e;
     } catch (RuntimeException | AssertionError failed) {
       throw new AssertionError(
-          "%s%n%nThe last events of the run:%n%s%n%nSeed %d, %s"
+          "%s%n%nThe last events of the run:%n%s%n%nSeed %s, %s"
               .formatted(reason(failed), world.trace.tail(), seed, settings),
           failed);
     } finally {

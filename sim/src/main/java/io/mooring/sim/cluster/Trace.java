@@ -3,6 +3,7 @@ package io.mooring.sim.cluster;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -31,7 +32,7 @@ final class Trace {
   private record Event(long number, long nowNs, Supplier<String> text) {
     @Override
     public String toString() {
-      String line = "%12.3f ms  %s".formatted(nowNs / 1e6, text.get());
+      String line = String.format(Locale.ROOT, "%12.3f ms  %s", nowNs / 1e6, text.get());
       return line.length() > MAX_LENGTH ? line.substring(0, MAX_LENGTH) + " ..." : line;
     }
   }
@@ -99,7 +100,7 @@ final class Trace {
     for (int i = 0; i < numbers.length; i++) {
       boxed[i] = numbers[i];
     }
-    return what.formatted(boxed);
+    return String.format(Locale.ROOT, what, boxed);
   }
 
   private static long mix(long hash, long value) {

@@ -44,7 +44,7 @@ public final class MutantReport {
       }
     }
     List<Integer> sorted = runs.stream().sorted().toList();
-    return "| %s | %s | %d | %d | %s | %s"
+    return "| %s | %s | %s | %s | %s | %s"
         .formatted(
             mutant,
             mutant.description,

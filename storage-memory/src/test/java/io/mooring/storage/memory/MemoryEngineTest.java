@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -169,7 +170,7 @@ class MemoryEngineTest implements EngineListener {
   }
 
   private static byte[] key(int number) {
-    return "%08x".formatted(number * 0x9E3779B1).getBytes(UTF_8);
+    return String.format(Locale.ROOT, "%08x", number * 0x9E3779B1).getBytes(UTF_8);
   }
 
   private static long usedHeap() {

@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
@@ -449,7 +450,7 @@ class RocksStoreTest {
     store.sync();
     // Directories with the names of the next files make every flush fail.
     for (int number = 0; number < 400; number++) {
-      Path inTheWay = directory.resolve(String.format("%06d.sst", number));
+      Path inTheWay = directory.resolve(String.format(Locale.ROOT, "%06d.sst", number));
       if (!Files.exists(inTheWay)) {
         Files.createDirectory(inTheWay);
       }

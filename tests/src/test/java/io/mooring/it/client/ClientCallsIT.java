@@ -48,6 +48,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -179,7 +180,8 @@ class ClientCallsIT {
       store.execute(
           Txn.of(
               IntStream.range(base, base + 100)
-                  .mapToObj(i -> Put.of("/scan/%03d".formatted(i), "x".repeat(200)))
+                  .mapToObj(
+                      i -> Put.of(String.format(Locale.ROOT, "/scan/%03d", i), "x".repeat(200)))
                   .toArray(Op<?>[]::new)));
     }
     List<String> expected = keys(Get.prefix("/scan/"));

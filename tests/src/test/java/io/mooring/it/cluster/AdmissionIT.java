@@ -14,6 +14,7 @@ import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,7 +72,7 @@ class AdmissionIT {
   private static TxnRequest puts(int first) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = first; i < first + TXN_KEYS; i++) {
-      ByteString key = ByteString.copyFromUtf8("/%0399d".formatted(i));
+      ByteString key = ByteString.copyFromUtf8(String.format(Locale.ROOT, "/%0399d", i));
       txn.addSuccessBuilder().setRequestPut(PutRequest.newBuilder().setKey(key));
     }
     return txn.build();

@@ -89,7 +89,7 @@ class AwayIT {
       List<KeptState> kept = KeptState.ofAll(cluster);
       reporter.publishEntry(
           engines,
-          "%d writes in %d ms, back after %d ms, wiped and back after %d ms, kept %s"
+          "%s writes in %s ms, back after %s ms, wiped and back after %s ms, kept %s"
               .formatted(WRITES, wroteMs, backMs, againMs, kept));
       assertThat(Set.copyOf(kept)).as("P25 %s", kept).hasSize(1);
     }

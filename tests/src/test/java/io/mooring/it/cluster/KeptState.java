@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.ServiceLoader;
 import org.awaitility.Awaitility;
 
@@ -109,7 +110,8 @@ public record KeptState(long revision, String hash) {
       }
     }
     Machine machine = Machine.restore(engine);
-    return new KeptState(machine.revision(), "%016x".formatted(machine.stateHash()));
+    return new KeptState(
+        machine.revision(), String.format(Locale.ROOT, "%016x", machine.stateHash()));
   }
 
   private static EngineProvider provider(String name) {

@@ -33,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -166,7 +167,7 @@ class MemoryFitsIT {
               write(
                   writer,
                   IntStream.range(from, from + TXN_KEYS)
-                      .mapToObj(i -> put("/k/%0397d".formatted(i), "")));
+                      .mapToObj(i -> put(String.format(Locale.ROOT, "/k/%0397d", i), "")));
             }
           });
     }

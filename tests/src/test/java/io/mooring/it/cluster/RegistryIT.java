@@ -93,7 +93,7 @@ class RegistryIT {
       await(registry.finish());
       reporter.publishEntry(
           engine + ", " + INSTANCES + " instances, " + WATCHERS + " watchers",
-          "%d events missed, %d instances vanished, changes seen by all after %d ms (median), %d ms"
+          "%s events missed, %s instances vanished, changes seen by all after %s ms (median), %s ms"
                   .formatted(
                       outcome.missed(),
                       outcome.expired(),

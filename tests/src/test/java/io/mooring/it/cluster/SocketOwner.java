@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -45,8 +46,8 @@ final class SocketOwner {
   }
 
   private static String inode(int sourcePort, int targetPort) {
-    String source = ":%04X".formatted(sourcePort);
-    String target = ":%04X".formatted(targetPort);
+    String source = String.format(Locale.ROOT, ":%04X", sourcePort);
+    String target = String.format(Locale.ROOT, ":%04X", targetPort);
     try {
       for (String file : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
         for (String line : Files.readAllLines(Path.of(file))) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -81,7 +82,7 @@ final class EtcdctlTranscript implements Function<String, String>, AutoCloseable
       String id =
           granted.group(1) != null
               ? granted.group(1)
-              : String.format("%016x", Long.parseLong(granted.group(2)));
+              : String.format(Locale.ROOT, "%016x", Long.parseLong(granted.group(2)));
       if (!leases.containsValue(id)) {
         leases.put("L" + (leases.size() + 1), id);
       }

@@ -18,6 +18,7 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,6 +116,6 @@ class LargeTxnDifferentialIT {
   }
 
   private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("k%04d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%04d", number));
   }
 }

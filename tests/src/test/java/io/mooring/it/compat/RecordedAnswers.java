@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
 
@@ -71,6 +72,6 @@ final class RecordedAnswers {
     }
     CRC32 checksum = new CRC32();
     checksum.update(DifferentialIT.text(reply.value()).getBytes(UTF_8));
-    return String.format("%s OK %08x", method, checksum.getValue());
+    return String.format(Locale.ROOT, "%s OK %08x", method, checksum.getValue());
   }
 }

@@ -19,6 +19,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -264,7 +265,10 @@ class ConsulGuaranteesIT {
     String large = "x".repeat(400_000);
     IntStream.range(0, 8).forEach(i -> consul.put("kv/big/" + i + "?flags=" + i, large + i));
     IntStream.range(0, 1_200)
-        .mapToObj(i -> etcd.execute(Put.of("/consul/kv/big/many/%04d".formatted(i), "v")))
+        .mapToObj(
+            i ->
+                etcd.execute(
+                    Put.of(String.format(Locale.ROOT, "/consul/kv/big/many/%04d", i), "v")))
         .toList()
         .forEach(CompletableFuture::join);
     consul.put("kv/big/z?flags=9", "last");
@@ -379,7 +383,7 @@ class ConsulGuaranteesIT {
     for (int batch = 0; batch < 200; batch++) {
       List<String> operations = new ArrayList<>();
       for (int i = 0; i < 50; i++) {
-        String id = first.substring(0, 24) + "%012x".formatted(batch * 50 + i);
+        String id = first.substring(0, 24) + String.format(Locale.ROOT, "%012x", batch * 50 + i);
         operations.add(putOperation("/mooring/consul/sessions/" + id, record));
         operations.add(putOperation("/mooring/consul/alive/" + id, ""));
       }

@@ -69,7 +69,7 @@ class ConsulHoldsIT {
         });
     server.start();
     servers.add(server);
-    return "'HTTP':'http://%s:%d/','Interval':'1m','Timeout':'1s'"
+    return "'HTTP':'http://%s:%s/','Interval':'1m','Timeout':'1s'"
         .formatted(address, server.getAddress().getPort());
   }
 
@@ -85,7 +85,7 @@ class ConsulHoldsIT {
   private void putFrom(String address, String path, String body) throws IOException {
     URI url = cluster.leader().consulUrl();
     String request =
-        "PUT /v1/%s HTTP/1.1\r\nHost: consul\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+        "PUT /v1/%s HTTP/1.1\r\nHost: consul\r\nConnection: close\r\nContent-Length: %s\r\n\r\n%s"
             .formatted(path, body.length(), body.replace('\'', '"'));
     try (Socket socket =
         new Socket(url.getHost(), url.getPort(), InetAddress.getByName(address), 0)) {
@@ -130,7 +130,7 @@ class ConsulHoldsIT {
     for (int id = 0; id < 4; id++) {
       consul.put(
           "agent/service/register",
-          "{'Name':'web','ID':'web-%d','Check':{%s,'Status':'passing'}}"
+          "{'Name':'web','ID':'web-%s','Check':{%s,'Status':'passing'}}"
               .formatted(id, check.apply(id)));
     }
     String session = consul.session("{'Checks':['service:web-0']}");

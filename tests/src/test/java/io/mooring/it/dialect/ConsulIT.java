@@ -427,7 +427,7 @@ class ConsulIT {
 
   @Test
   void instancesThatShareACheckIdStayAndShareItsHeartbeats() {
-    String service = "{'Name':'till','ID':'%s','Port':%d,'Check':{'CheckID':'ttl','TTL':'300s'}}";
+    String service = "{'Name':'till','ID':'%s','Port':%s,'Check':{'CheckID':'ttl','TTL':'300s'}}";
     consul.put(REGISTER, service.formatted("a", 1));
     other.put(REGISTER, service.formatted("b", 2));
     // A heartbeat renews the checks that its member knows, and that member may lag.
@@ -586,7 +586,7 @@ class ConsulIT {
         MooringCluster.builder().consul().flag("catalogue-max-bytes", "65536").start()) {
       ConsulClient client = ConsulClient.of(small.member(0));
       client.put(REGISTER, PAY);
-      String large = "{'Name':'s%d','Meta':{'a':'" + "x".repeat(9_000) + "'}}";
+      String large = "{'Name':'s%s','Meta':{'a':'" + "x".repeat(9_000) + "'}}";
       assertThat(
               IntStream.range(0, 20)
                   .map(i -> client.send("PUT " + REGISTER, large.formatted(i)).statusCode()))

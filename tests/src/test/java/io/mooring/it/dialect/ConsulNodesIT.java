@@ -196,7 +196,7 @@ class ConsulNodesIT {
   @Test
   @Tag("long")
   void aNodeWithTheMostChecksEntersAndLeavesMaintenance() {
-    String check = "{'Name':'c%d','TTL':'300s','Status':'passing'}";
+    String check = "{'Name':'c%s','TTL':'300s','Status':'passing'}";
     consul.put(SERVICE, "{'Name':'pay'}");
     IntStream.range(0, 15).forEach(i -> consul.put(CHECK, check.formatted(i)));
     consul.put("agent/maintenance?enable=true", "");
@@ -371,7 +371,7 @@ class ConsulNodesIT {
     other.put("agent/check/deregister/beat", "");
 
     try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      String probe = "{'Name':'ssh','TCP':'localhost:%d','Interval':'1s'}";
+      String probe = "{'Name':'ssh','TCP':'localhost:%s','Interval':'1s'}";
       consul.put(CHECK, probe.formatted(port.getLocalPort()));
       eventually(() -> assertThat(other.ids("health/service/pay?passing")).hasSize(1));
       eventually(() -> assertThat(keys("/services/")).hasSize(1));

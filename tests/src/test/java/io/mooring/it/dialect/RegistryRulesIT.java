@@ -16,6 +16,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -152,10 +153,15 @@ class RegistryRulesIT {
     JsonClient api =
         new JsonClient(cluster.member(0).clientUrl()).with("Content-Type", "application/json");
     String onLease =
-        "{'service':'pay','id':'a','endpoints':['tcp://h:1'],'lease':'%x'}".formatted(empty);
+        String.format(
+            Locale.ROOT,
+            "{'service':'pay','id':'a','endpoints':['tcp://h:1'],'lease':'%x'}",
+            empty);
     String namingLease =
-        "{'via':'api','endpoints':['tcp://h:1'],'checks':[{'id':'c','ttlSeconds':9,'lease':'%x'}]}"
-            .formatted(used);
+        String.format(
+            Locale.ROOT,
+            "{'via':'api','endpoints':['tcp://h:1'],'checks':[{'id':'c','ttlSeconds':9,'lease':'%x'}]}",
+            used);
     assertThat(api.post("/catalogue/v1/register", onLease.replace('\'', '"')).status())
         .isEqualTo(200);
     await(root.put("/mooring/registry/alive/pay/b/c", ""));

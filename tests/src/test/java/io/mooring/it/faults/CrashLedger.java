@@ -88,7 +88,7 @@ final class CrashLedger {
 
   /** Returns the totals as text for the test report. */
   String summary() {
-    return "%d acknowledged, %d of %d unknown ones had happened, %d keys, %d leases, revision %d"
+    return "%s acknowledged, %s of %s unknown ones had happened, %s keys, %s leases, revision %s"
         .formatted(
             acknowledgedCount,
             unknownAppliedCount,

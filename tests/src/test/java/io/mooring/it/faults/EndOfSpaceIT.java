@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -137,7 +138,7 @@ class EndOfSpaceIT {
   }
 
   private static ByteString smallKey(int number) {
-    return ByteString.copyFromUtf8("small/%06d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "small/%06d", number));
   }
 
   private static long write(RawClient client, TxnRequest.Builder txn) {

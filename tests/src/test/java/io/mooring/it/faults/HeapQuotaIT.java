@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -188,7 +189,7 @@ class HeapQuotaIT {
   }
 
   private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("key/%04d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "key/%04d", number));
   }
 
   private static Status put(RawClient client, int number) {

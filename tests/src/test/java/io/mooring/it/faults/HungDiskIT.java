@@ -72,7 +72,7 @@ class HungDiskIT {
         }
         reporter.publishEntry(
             "leader with a hung disk",
-            "replaced after %d ms, %d writes in %s"
+            "replaced after %s ms, %s writes in %s"
                 .formatted(TimeUnit.NANOSECONDS.toMillis(replacedNs), written, HELD));
         assertThat(Duration.ofNanos(replacedNs)).isLessThan(REPLACED);
         assertThat(written).as("writes go on").isGreaterThan(20);

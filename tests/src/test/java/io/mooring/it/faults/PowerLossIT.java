@@ -124,7 +124,7 @@ class PowerLossIT {
     }
     assertThat(startOnImages(engine, calls, IMAGES, failure -> false)).isEmpty();
     reporter.publishEntry(
-        engine, "%d puts, %d calls, %d images".formatted(seen.size(), calls.size(), IMAGES));
+        engine, "%s puts, %s calls, %s images".formatted(seen.size(), calls.size(), IMAGES));
   }
 
   /** Shows that the images would reveal a member that answers without a sync. */
@@ -268,7 +268,7 @@ class PowerLossIT {
           RawClient client = new RawClient(member.clientPort())) {
         assertComplete(readAll(client), position);
       } catch (RuntimeException | AssertionError e) {
-        failures.add("call %d of %d, with %s: %s".formatted(index, calls.size(), files, e));
+        failures.add("call %s of %s, with %s: %s".formatted(index, calls.size(), files, e));
       }
     }
     return failures;

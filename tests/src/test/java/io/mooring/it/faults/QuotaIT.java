@@ -23,6 +23,7 @@ import io.mooring.testing.RawClient.Reply;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -108,7 +109,7 @@ class QuotaIT {
   }
 
   private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("key/%04d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "key/%04d", number));
   }
 
   private static Reply<PutResponse> put(RawClient client, int number) {

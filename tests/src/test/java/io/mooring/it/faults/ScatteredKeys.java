@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
@@ -71,7 +72,7 @@ final class ScatteredKeys {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       List<String> added = new ArrayList<>();
       for (int i = 0; i < 128; i++) {
-        added.add("/k/%016x".formatted(random.nextLong()));
+        added.add(String.format(Locale.ROOT, "/k/%016x", random.nextLong()));
         random.nextBytes(value);
         txn.addSuccessBuilder()
             .getRequestPutBuilder()

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -189,7 +190,7 @@ class TightDiskIT {
   }
 
   private static ByteString prefix(int number) {
-    return ByteString.copyFromUtf8("/%08d".formatted(number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "/%08d", number));
   }
 
   private static RawClient.Reply<DeleteRangeResponse> deleteBelow(RawClient client, int number) {

@@ -61,7 +61,7 @@ final class ControlPlane implements AutoCloseable {
         apiVersion: v1
         kind: Config
         clusters:
-          - {name: test, cluster: {server: "https://127.0.0.1:%d", certificate-authority: "%s"}}
+          - {name: test, cluster: {server: "https://127.0.0.1:%s", certificate-authority: "%s"}}
         users: [{name: admin, user: {token: "%s"}}]
         contexts: [{name: test, context: {cluster: test, user: admin}}]
         current-context: test

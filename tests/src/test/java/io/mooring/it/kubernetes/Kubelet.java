@@ -59,10 +59,10 @@ final class Kubelet implements AutoCloseable {
     this.directory = Files.createDirectories(directory);
     this.imageSettings = imageSettings;
     int unique = Tools.freePort();
-    this.network = "127.%d.%d.".formatted(unique / 256, unique % 256);
+    this.network = "127.%s.%s.".formatted(unique / 256, unique % 256);
     StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
     for (int i = 0; i < MAX_PODS; i++) {
-      hosts.append("%s mooring-%d.mooring-members\n".formatted(address("mooring-" + i), i));
+      hosts.append("%s mooring-%s.mooring-members\n".formatted(address("mooring-" + i), i));
     }
     Files.writeString(directory.resolve("hosts"), hosts);
   }

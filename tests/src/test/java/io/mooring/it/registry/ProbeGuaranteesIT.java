@@ -68,7 +68,7 @@ class ProbeGuaranteesIT {
       api(cluster)
           .call(
               "POST register",
-              "{'service':'db','id':'%d','endpoints':['tcp://db:1'],'checks':[{'url':'%s',%s}]}"
+              "{'service':'db','id':'%s','endpoints':['tcp://db:1'],'checks':[{'url':'%s',%s}]}"
                   .formatted(id, url, check));
     }
     cluster.advance(Duration.ZERO);

@@ -102,7 +102,7 @@ class RegistryAbuseIT {
           new Download(Door.EUREKA, "/eureka/apps/PAY"),
           new Download(Door.EUREKA, "/eureka/vips/pay"),
           new Download(Door.CONSUL, "/v1/health/service/pay"),
-          new Download(Door.CONSUL, "/v1/catalog/service/pay?near=%d"),
+          new Download(Door.CONSUL, "/v1/catalog/service/pay?near=%s"),
           new Download(Door.CONSUL, "/v1/kv/values/?recurse"),
           new Download(Door.CLIENT, "/catalogue/v1/instances?limit=1000"),
           new Download(Door.CLIENT, "/catalogue/v1/changes?limit=1000"),
@@ -322,7 +322,7 @@ class RegistryAbuseIT {
         loop -> {
           JsonClient consul = client(Door.CONSUL);
           for (int i = 0; i < 150; i++) {
-            String path = "/v1/health/service/small?tag=%s-%d-%d".formatted(padding, loop, i);
+            String path = "/v1/health/service/small?tag=%s-%s-%s".formatted(padding, loop, i);
             assertThat(consul.get(path).statusCode()).isIn(200, 429);
           }
           return loop;

@@ -38,7 +38,7 @@ class StalledProberIT {
       CatalogueClient api = new CatalogueClient(member.clientUrl().getPort());
       String url = "http://127.0.0.1:" + target.getAddress().getPort();
       String check =
-          "{'url':'%s','interval':'1s','timeout':'%ds'}".formatted(url, TIMEOUT.toSeconds());
+          "{'url':'%s','interval':'1s','timeout':'%ss'}".formatted(url, TIMEOUT.toSeconds());
       api.call(
           "POST register",
           "{'service':'db','id':'a','endpoints':['%s'],'checks':[%s]}".formatted(url, check));

@@ -25,6 +25,7 @@ import io.mooring.base.CapturedLog;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,7 +120,7 @@ class DeleteManyIT {
   }
 
   private static ByteString key(int number) {
-    return ByteString.copyFromUtf8(String.format("k%08d", number));
+    return ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%08d", number));
   }
 
   private static <R extends Message> R call(

@@ -181,7 +181,7 @@ class DnsIT {
           timeout client 10s
           timeout server 10s
         frontend in
-          bind 127.0.0.1:%d
+          bind 127.0.0.1:%s
           default_backend pay
         """
             .formatted(port)
@@ -207,7 +207,7 @@ class DnsIT {
       String config =
           """
           server:
-            interface: 127.0.0.1@%d
+            interface: 127.0.0.1@%s
             outgoing-interface: 127.0.0.1
             do-ip6: no
             do-not-query-localhost: no
@@ -219,7 +219,7 @@ class DnsIT {
             use-syslog: no
           forward-zone:
             name: "."
-            forward-addr: 127.0.0.1@%d
+            forward-addr: 127.0.0.1@%s
           """
                   .formatted(port, dnsPort)
               + fromManual("server:", dnsPort);
@@ -241,10 +241,10 @@ class DnsIT {
           """
           options {
             directory "."; pid-file none; session-keyfile none;
-            listen-on port %d { 127.0.0.1; }; listen-on-v6 { none; };
+            listen-on port %s { 127.0.0.1; }; listen-on-v6 { none; };
             query-source address 127.0.0.1;
             dnssec-validation no; validate-except { "mooring"; };
-            forward only; forwarders { 127.0.0.1 port %d; };
+            forward only; forwarders { 127.0.0.1 port %s; };
           };
           controls { };
           server ::/0 { bogus yes; };

@@ -196,8 +196,8 @@ class ProductionPageIT {
     Machine added = new Machine(name, machines.size() + 1);
     machines.add(added);
     added.install();
-    atWorkstation("mooring cert member %s=10.0.0.%d".formatted(name, added.number));
-    atWorkstation("scp -r certs/%s 10.0.0.%d:etc/mooring/certs".formatted(name, added.number));
+    atWorkstation("mooring cert member %s=10.0.0.%s".formatted(name, added.number));
+    atWorkstation("scp -r certs/%s 10.0.0.%s:etc/mooring/certs".formatted(name, added.number));
     for (String file : files.keySet()) {
       writeFile(added, file);
     }

@@ -108,7 +108,7 @@ final class ConfigReader implements ConfigImport.Reader {
             });
     log.info(
         ConfigRefusal.printable(
-            "Imported from Mooring at %s, revision %d: %s"
+            "Imported from Mooring at %s, revision %s: %s"
                 .formatted(properties.endpoints(), read.revision(), String.join(", ", contents))));
   }
 

@@ -82,7 +82,7 @@ public final class TxnRoute {
     if (body.size() > ConsulLimits.TXN_OPERATIONS) {
       throw Exchange.error(
           Code.OUT_OF_RANGE,
-          "Transaction contains too many operations (%d > %d)"
+          "Transaction contains too many operations (%s > %s)"
               .formatted(body.size(), ConsulLimits.TXN_OPERATIONS));
     }
     List<TxnOperation> operations = new ArrayList<>();

@@ -272,7 +272,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
     private void onTrailers(int id, Http2Headers headers, boolean last) throws Http2Exception {
       ServerStream stream = streams.get(id);
       if (stream == null && headers.method() != null) {
-        throw connectionError(PROTOCOL_ERROR, "a request cannot begin on stream %d", id);
+        throw connectionError(PROTOCOL_ERROR, "a request cannot begin on stream %s", id);
       } else if (stream == null) {
         guard.count(Event.CONTROL_FRAME);
         onClosedStream(id);
@@ -324,7 +324,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
     private void checkOpened(int id) throws Http2Exception {
       if (id > lastStreamId || id % 2 == 0) {
-        throw connectionError(PROTOCOL_ERROR, "stream %d does not exist", id);
+        throw connectionError(PROTOCOL_ERROR, "stream %s does not exist", id);
       }
     }
 

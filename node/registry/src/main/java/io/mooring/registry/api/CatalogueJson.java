@@ -160,7 +160,7 @@ public final class CatalogueJson {
     Lease lease = reader.view().leases().get(id);
     JsonObject json =
         new JsonObject()
-            .put("id", String.format("%016x", id))
+            .put("id", String.format(Locale.ROOT, "%016x", id))
             .put("ttlSeconds", lease == null ? null : lease.ttlSeconds());
     Long ns = remainingNs.get(id);
     if (ns != null) {

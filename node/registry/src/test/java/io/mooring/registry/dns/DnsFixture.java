@@ -109,7 +109,7 @@ final class DnsFixture implements CatalogueReader {
 
   static String value(String service, String id, int weight, String... urls) {
     String endpoints = Stream.of(urls).collect(Collectors.joining("\",\"", "\"", "\""));
-    return "{\"id\":\"%s\",\"name\":\"%s\",\"endpoints\":[%s],\"metadata\":{\"weight\":\"%d\"}}"
+    return "{\"id\":\"%s\",\"name\":\"%s\",\"endpoints\":[%s],\"metadata\":{\"weight\":\"%s\"}}"
         .formatted(id, service, endpoints, weight);
   }
 

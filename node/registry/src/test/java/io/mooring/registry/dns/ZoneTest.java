@@ -285,7 +285,7 @@ class ZoneTest {
   void tagsCountAsADoorHasKeptThem() {
     String value =
         """
-        {"endpoints":["http://10.0.0.%d:80"],"Addr":"","metadata":{"tags":"%s"},
+        {"endpoints":["http://10.0.0.%s:80"],"Addr":"","metadata":{"tags":"%s"},
          "via":"consul","details":{"tags":["%s"]}}\
         """;
     dns.put("/services/pay/a", value.formatted(1, "may=replica,primary", "may=replica,primary"));

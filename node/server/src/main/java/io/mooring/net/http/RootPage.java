@@ -1,6 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.base.MemberInfo;
+import java.util.Locale;
 
 /**
  * The page at the root of a client URL, for people who open it in a browser or with curl. It names
@@ -23,8 +24,12 @@ final class RootPage {
         "Mooring %s, a strongly consistent key-value store that speaks etcd's v3 API (%s)."
             .formatted(member.ownVersion(), member.etcdVersion());
     String identity =
-        "This is member %x of cluster %x, on the storage engine %s."
-            .formatted(member.memberId(), member.clusterId(), member.engine());
+        String.format(
+            Locale.ROOT,
+            "This is member %x of cluster %x, on the storage engine %s.",
+            member.memberId(),
+            member.clusterId(),
+            member.engine());
     text =
         """
         %s

@@ -147,7 +147,7 @@ public final class BoltReader implements AutoCloseable {
     long needed = newest.pageCount * newest.pageBytes;
     if (file.size() < needed) {
       throw new BoltException(
-          "truncated: the database has %d bytes, the file only %d".formatted(needed, file.size()));
+          "truncated: the database has %s bytes, the file only %s".formatted(needed, file.size()));
     }
     return newest;
   }

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.Locale;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -314,8 +315,13 @@ public final class StateHash {
 
   @Override
   public String toString() {
-    return "writes %x live %x rows %x checkpoints %s"
-        .formatted(writes, live, rows, Arrays.toString(checkpoints.toArray()));
+    return String.format(
+        Locale.ROOT,
+        "writes %x live %x rows %x checkpoints %s",
+        writes,
+        live,
+        rows,
+        Arrays.toString(checkpoints.toArray()));
   }
 
   /**

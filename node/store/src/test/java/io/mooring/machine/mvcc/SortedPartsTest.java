@@ -19,6 +19,7 @@ import io.mooring.storage.memory.MemoryEngineProvider;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -87,7 +88,7 @@ class SortedPartsTest {
     for (int i = 0; i < KEYS; i++) {
       KeyValue kv =
           KeyValue.newBuilder()
-              .setKey(ByteString.copyFromUtf8(String.format("k%03d", i)))
+              .setKey(ByteString.copyFromUtf8(String.format(Locale.ROOT, "k%03d", i)))
               .setValue(ByteString.copyFromUtf8("v".repeat(random.nextInt(60))))
               .setCreateRevision(2)
               .setModRevision(2)

@@ -15,6 +15,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.Limits;
 import io.mooring.machine.CommandCodec;
 import java.nio.ByteBuffer;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /** Invalid requests and their exact errors, at one below each limit, at the limit and one above. */
@@ -108,7 +109,7 @@ class ValidationTest {
     for (int i = 0; i < 20; i++) {
       TxnRequest.Builder inner = TxnRequest.newBuilder();
       for (int j = 0; j < 50; j++) {
-        String at = String.format("%06d", next++);
+        String at = String.format(Locale.ROOT, "%06d", next++);
         inner.addSuccess(put("p" + at));
         inner.addSuccess(
             RequestOp.newBuilder()

@@ -268,7 +268,7 @@ final class MemberSlot {
       return isUp() ? "starting" : "down";
     }
     ControlledMember member = member();
-    return "%s%s in term %d at index %d"
+    return "%s%s in term %s at index %s"
         .formatted(
             isPaused() ? "paused, " : cutOff.isEmpty() ? "" : "in a partition, ",
             member.leaderId() == 0 ? "without a leader" : leads() ? "leader" : "follower",

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -96,6 +97,7 @@ public final class ClientBenchmark {
         Arrays.sort(ours);
         Arrays.sort(theirs);
         System.out.printf(
+            Locale.ROOT,
             "%ss for a second of client CPU: mooring %,.0f (%,.0f to %,.0f),"
                 + " jetcd %,.0f (%,.0f to %,.0f), ratio of the medians %.2f%n",
             operation,
@@ -115,9 +117,12 @@ public final class ClientBenchmark {
       client.ask("latency " + 2 * SECONDS);
       double[] result = client.ask("latency " + 2 * SECONDS);
       System.out.printf(
+          Locale.ROOT,
           "from a registration to another client's new list:"
               + " p50 %.1f ms, p99 %.1f ms (%,.0f times)%n",
-          result[0], result[1], result[2]);
+          result[0],
+          result[1],
+          result[2]);
     }
   }
 
@@ -125,12 +130,15 @@ public final class ClientBenchmark {
     try (Child client = new Child("-Xmx64m", "mooring", url)) {
       double[] result = client.ask("scale 10000");
       System.out.printf(
+          Locale.ROOT,
           "10,000 registrations and 10,000 discoveries with -Xmx64m:"
               + " %.1f MB live, made in %.1f s%n",
-          result[0], result[1]);
+          result[0],
+          result[1]);
       server.kill9();
       client.ask("idle " + SECONDS);
       System.out.printf(
+          Locale.ROOT,
           "that client while the cluster is away: %.2f %% of a core%n",
           client.ask("idle " + 6 * SECONDS)[0]);
     }

@@ -40,9 +40,9 @@ class NomadIT {
       disable_update_check = true
       disable_anonymous_signature = true
       ports {
-        http = %d
-        rpc = %d
-        serf = %d
+        http = %s
+        rpc = %s
+        serf = %s
       }
       advertise {
         http = "127.0.0.1"
@@ -81,7 +81,7 @@ class NomadIT {
       {"Job":{"ID":"shop","Type":"service","TaskGroups":[{
         "Name":"shop",
         "Update":{"MaxParallel":1,"HealthCheck":"checks","MinHealthyTime":1000000000},
-        "Networks":[{"ReservedPorts":[{"Label":"web","Value":%d}]}],
+        "Networks":[{"ReservedPorts":[{"Label":"web","Value":%s}]}],
         "Services":[{"Name":"shop","PortLabel":"web","Tags":["v1"],"Checks":[
           {"Name":"page","Type":"http","Path":"/","Interval":1000000000,"Timeout":20000000000},
           {"Name":"port","Type":"tcp","Interval":1000000000,"Timeout":20000000000}]}],

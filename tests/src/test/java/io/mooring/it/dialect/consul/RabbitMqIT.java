@@ -36,7 +36,7 @@ class RabbitMqIT {
       """
       cluster_formation.peer_discovery_backend = consul
       cluster_formation.consul.host = 127.0.0.1
-      cluster_formation.consul.port = %d
+      cluster_formation.consul.port = %s
       listeners.tcp = none
       """;
 
@@ -109,7 +109,7 @@ class RabbitMqIT {
   }
 
   private void startRelay(String address, int port, String target) {
-    String listen = "TCP-LISTEN:%d,bind=%s,fork".formatted(port, address);
+    String listen = "TCP-LISTEN:%s,bind=%s,fork".formatted(port, address);
     start(Map.of(), beside("socat"), "-d", "-d", listen, "TCP:" + target)
         .awaitOutput("listening on");
   }

@@ -21,7 +21,7 @@ final class RealConsul implements AutoCloseable {
       disable_update_check = true
       disable_coordinates = true
       connect { enabled = false }
-      ports { http = %d, server = %d, serf_lan = %d, serf_wan = -1, dns = -1, grpc = -1 }
+      ports { http = %s, server = %s, serf_lan = %s, serf_wan = -1, dns = -1, grpc = -1 }
       """;
 
   private final ServerProcess process;

@@ -29,11 +29,11 @@ class VaultIT {
   private static final String CONFIGURATION =
       """
       disable_mlock = true
-      api_addr = "http://127.0.0.1:%1$d"
-      cluster_addr = "https://127.0.0.1:%2$d"
+      api_addr = "http://127.0.0.1:%1$s"
+      cluster_addr = "https://127.0.0.1:%2$s"
       listener "tcp" {
-        address = "127.0.0.1:%1$d"
-        cluster_address = "127.0.0.1:%2$d"
+        address = "127.0.0.1:%1$s"
+        cluster_address = "127.0.0.1:%2$s"
         tls_disable = true
       }
       storage "consul" {

@@ -183,7 +183,7 @@ final class Model {
     }
     if (status != Status.ABSENT && listed.weight() != expected.weight) {
       throw Breach.ifLasting(
-          "G1", "%s has the weight %d, not %d", instance, listed.weight(), expected.weight);
+          "G1", "%s has the weight %s, not %s", instance, listed.weight(), expected.weight);
     }
   }
 

@@ -169,7 +169,7 @@ final class RandomWalk {
         instance -> true,
         instance ->
             world.step(
-                "give %s the weight %d at %s".formatted(instance, weight, member),
+                "give %s the weight %s at %s".formatted(instance, weight, member),
                 () -> world.operator.weigh(instance, weight, member)));
   }
 

@@ -36,7 +36,7 @@ class RegistryModelIT {
     int steps = Integer.getInteger("registry.steps", newSeed ? 600 : 100);
     World.run(
         seed % 2 == 0 ? Shape.THREE_THAT_DIFFER : Shape.THREE,
-        "the walk of -Dregistry.seed=%d -Dregistry.steps=%d".formatted(seed, steps),
+        "the walk of -Dregistry.seed=%s -Dregistry.steps=%s".formatted(seed, steps),
         world -> new RandomWalk(world, seed).walk(steps));
   }
 

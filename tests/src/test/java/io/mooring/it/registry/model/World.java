@@ -97,7 +97,7 @@ final class World implements AutoCloseable {
 
   /** Does something, and checks all guarantees. */
   void step(String description, Runnable action) {
-    steps.add("%5d s  %s".formatted(ticks * Model.TICK.toSeconds(), description));
+    steps.add("%5s s  %s".formatted(ticks * Model.TICK.toSeconds(), description));
     if (System.nanoTime() - renewedNs > REAL_HEARTBEAT.toNanos()) {
       renew();
     }
@@ -114,7 +114,7 @@ final class World implements AutoCloseable {
   Instance start(Kind kind, String service, int weight, ClusterMember member) {
     Instance instance = new Instance(kind, service, nextPort++, weight);
     step(
-        "start %s with the weight %d at %s".formatted(instance, weight, member),
+        "start %s with the weight %s at %s".formatted(instance, weight, member),
         () -> fleet.start(instance, member));
     return instance;
   }
@@ -200,7 +200,7 @@ final class World implements AutoCloseable {
 
   /** Lets ticks pass, in each of which all clients do what is due. */
   void pass(int count) {
-    steps.add("%5d s  %d ticks pass".formatted(ticks * Model.TICK.toSeconds(), count));
+    steps.add("%5s s  %s ticks pass".formatted(ticks * Model.TICK.toSeconds(), count));
     for (int i = 0; i < count; i++) {
       tick();
     }
@@ -246,7 +246,7 @@ final class World implements AutoCloseable {
 
   /** Lets time pass until the dead must have left, and lost their locks. */
   void settle() {
-    steps.add("%5d s  all comes to rest".formatted(ticks * Model.TICK.toSeconds()));
+    steps.add("%5s s  all comes to rest".formatted(ticks * Model.TICK.toSeconds()));
     do {
       tick();
     } while (!model.isAtRest() || !locks.isAtRest());

@@ -100,7 +100,7 @@ class EveryRouteIT {
     List<Answer> notDone = answers.stream().filter(answer -> !answer.isDone()).toList();
     if (!notDone.isEmpty() && !condition.excuses(sample, answers)) {
       faults.add(
-          "%s%n    %d of %d answers: %s"
+          "%s%n    %s of %s answers: %s"
               .formatted(sample, notDone.size(), answers.size(), notDone.get(0)));
       return;
     }

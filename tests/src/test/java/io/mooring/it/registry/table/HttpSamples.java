@@ -156,7 +156,7 @@ final class HttpSamples {
     return ("{'app':'$s','instanceId':'a','hostName':'host','ipAddr':'10.0.0.7','status':'%s',"
             + "'vipAddress':'$s','secureVipAddress':'$s','port':{'$':80,'@enabled':'true'},"
             + "'dataCenterInfo':{'name':'MyOwn'},'leaseInfo':{'durationInSecs':3600},"
-            + "'lastDirtyTimestamp':%d}")
+            + "'lastDirtyTimestamp':%s}")
         .formatted(status, dirtyMs);
   }
 

@@ -57,7 +57,7 @@ final class Team {
     call(
         consul,
         "PUT agent/service/register",
-        "{'Name':'shop','ID':'shop-%d','Port':80,'Check':{'TTL':'%ds'}}"
+        "{'Name':'shop','ID':'shop-%s','Port':80,'Check':{'TTL':'%ss'}}"
             .formatted(day, RELEASE_TTL_SECONDS));
     for (String verb : new String[] {"pass", "fail", "pass"}) {
       call(consul, "PUT agent/check/" + verb + "/service:shop-" + day, "");
@@ -65,9 +65,9 @@ final class Team {
     call(
         api,
         "POST register",
-        "{'service':'batch','id':'%d','endpoints':['tcp://%s:1'],'checks':[%s]}"
+        "{'service':'batch','id':'%s','endpoints':['tcp://%s:1'],'checks':[%s]}"
             .formatted(day, HOST, "{'ttl':'60s','removeAfter':'1h'}"));
-    call(api, "POST weight", "{'service':'batch','id':'%d','weight':5}".formatted(day));
+    call(api, "POST weight", "{'service':'batch','id':'%s','weight':5}".formatted(day));
   }
 
   private void registerAtEureka(String app, String id, String note) {
@@ -82,9 +82,9 @@ final class Team {
 
   /** The pipeline drains each instance before it stops it, and never removes a drain. */
   private void retire(int day) {
-    call(api, "POST drain", "{'service':'pay','id':'stops-%d'}".formatted(day));
+    call(api, "POST drain", "{'service':'pay','id':'stops-%s'}".formatted(day));
     call(eureka, "DELETE apps/pay/stops-" + day, "");
-    call(api, "POST drain", "{'service':'shop','id':'shop-%d@%s'}".formatted(day, HOST));
+    call(api, "POST drain", "{'service':'shop','id':'shop-%s@%s'}".formatted(day, HOST));
     call(consul, "PUT agent/service/deregister/shop-" + day, "");
   }
 
