@@ -1,9 +1,7 @@
 package io.mooring.bench;
 
-import java.io.IOException;
+import io.mooring.api.os.CurrentProcess;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /**
  * Tells the user what happens now: one line that changes on a terminal, a line a step elsewhere.
@@ -27,17 +25,7 @@ final class Progress {
 
   Progress(PrintStream out) {
     this.out = out;
-    this.terminal = isTerminal();
-  }
-
-  private static boolean isTerminal() {
-    try {
-      return Files.readSymbolicLink(Path.of("/proc/self/fd/1"))
-          .toString()
-          .matches("/dev/(pts|tty).*");
-    } catch (IOException e) {
-      return false;
-    }
+    this.terminal = CurrentProcess.isTerminal(1);
   }
 
   /** Sets the length of the whole run. */

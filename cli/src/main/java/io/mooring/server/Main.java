@@ -1,5 +1,6 @@
 package io.mooring.server;
 
+import io.mooring.api.os.Signals;
 import io.mooring.base.StartException;
 import io.mooring.cli.Commands;
 import io.mooring.cli.cluster.LocalCluster;
@@ -15,7 +16,6 @@ import io.mooring.cli.process.Logging;
 import io.mooring.cli.process.MemberProcess;
 import io.mooring.cli.process.NativeLibraries;
 import io.mooring.cli.process.Program;
-import io.mooring.cli.process.Signals;
 import io.mooring.cli.process.StartClock;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.CommandLineParser.Parsed;

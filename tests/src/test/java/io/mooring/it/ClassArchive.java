@@ -3,7 +3,7 @@ package io.mooring.it;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.mooring.base.TemporaryDirectory;
+import io.mooring.api.os.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -3,7 +3,8 @@ package io.mooring.it;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.base.TemporaryDirectory;
+import io.mooring.api.os.FileOps;
+import io.mooring.api.os.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ class LeftBehindCheck {
         if (Files.getLastModifiedTime(file, NOFOLLOW_LINKS).toInstant().isAfter(began)) {
           left.add(name);
         }
-        TemporaryDirectory.delete(file);
+        FileOps.deleteTree(file);
       }
     }
     assertThat(left).as("temporary files that tests left, and that are deleted now").isEmpty();

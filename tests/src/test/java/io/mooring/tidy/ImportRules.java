@@ -116,7 +116,7 @@ final class ImportRules {
 
       # api
       api.storage.transfer
-      api.storage   api.error
+      api.storage   api.error   api.os
       """;
 
   /** A dialect uses the registry, and etcd's errors and messages. */

@@ -53,7 +53,7 @@ final class SourceRules {
           Ban.of(
               "currentTimeMillis|Instant\\.now\\(|Clock\\.system",
               "Loop.nowNs, or a time that is passed in",
-              "/io/mooring/(eventloop|member|metrics)/|/base/TemporaryDirectory|" + TOOLS + TESTS),
+              "/io/mooring/(eventloop|member|metrics)/|/os/TemporaryDirectory|" + TOOLS + TESTS),
           Ban.of(
               "nanoTime\\(",
               "Loop.nowNs, or a time that is passed in",

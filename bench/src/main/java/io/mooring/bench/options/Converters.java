@@ -1,6 +1,8 @@
 package io.mooring.bench.options;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineOption;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -137,14 +139,15 @@ public final class Converters {
         throw new IllegalArgumentException("write etcd or etcd=/path/of/etcd, not " + text);
       }
       String program = text.substring(text.indexOf('=') + 1);
-      if (program.contains("/")) {
+      if (program.contains("/") || program.contains(File.separator)) {
         if (!Files.isExecutable(Path.of(program))) {
           throw new IllegalArgumentException("no program " + program);
         }
         return Path.of(program).toAbsolutePath();
       }
-      for (String directory : System.getenv().getOrDefault("PATH", "").split(":", -1)) {
-        Path candidate = Path.of(directory, program);
+      for (String directory :
+          System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
+        Path candidate = Path.of(directory, OperatingSystem.executable(program));
         if (!directory.isEmpty() && Files.isExecutable(candidate)) {
           return candidate;
         }

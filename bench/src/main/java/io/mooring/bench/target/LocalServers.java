@@ -1,9 +1,9 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.os.FileOps;
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.bench.client.Endpoint;
-import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -13,10 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,7 +188,7 @@ public final class LocalServers implements Target {
         new ProcessBuilder(member.command)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(member.log.toFile()))
-            .redirectInput(new File("/dev/null"));
+            .redirectInput(OperatingSystem.NULL_DEVICE);
     // Settings for a server of the user must not change the measured ones. Plug-ins stay.
     builder
         .environment()
@@ -297,11 +295,9 @@ public final class LocalServers implements Target {
 
   /** Deletes a directory with all that is in it, as far as that is possible. */
   public static void deleteAll(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (IOException | UncheckedIOException e) {
+    try {
+      FileOps.deleteTree(directory);
+    } catch (IOException e) {
       // Nothing more can be done; the directory's name says whose it is.
     }
   }

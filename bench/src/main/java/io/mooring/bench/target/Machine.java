@@ -1,5 +1,6 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,7 +26,7 @@ public record Machine(
         Runtime.getRuntime().availableProcessors(),
         value(Path.of("/proc/cpuinfo"), "model name"),
         digits(value(Path.of("/proc/meminfo"), "MemTotal")) / 1_024,
-        System.getProperty("os.name") + " " + System.getProperty("os.version"),
+        OperatingSystem.NAME + " " + System.getProperty("os.version"),
         fileSystem(dataDirectory));
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.cli.cert;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
 import io.mooring.base.StartException;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertifiedKey;
@@ -100,7 +100,7 @@ record CertDirectory(Path root, Path cas) {
   }
 
   CertificateAuthority createCa(String ca, Instant now) throws IOException {
-    Files.createDirectories(cas, OwnerOnly.DIRECTORY);
+    Files.createDirectories(cas, FileModes.privateDirectory());
     CertificateAuthority created = CertificateAuthority.create("mooring " + ca, now, CA_VALIDITY);
     created.key().write(caCertificate(ca), caKey(ca));
     return created;

@@ -3,7 +3,7 @@ package io.mooring.cli.cert;
 import static io.mooring.cli.cert.CertDirectory.CLIENT_CA;
 import static io.mooring.cli.cert.CertDirectory.PEER_CA;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Hints;
 import io.mooring.net.tls.CertificateAuthority;
@@ -61,7 +61,7 @@ final class CertIssuer {
       String name = member.getKey();
       List<String> hosts = member.getValue();
       Path target = directory.member(name);
-      Files.createDirectories(target, OwnerOnly.DIRECTORY);
+      Files.createDirectories(target, FileModes.privateDirectory());
       List<String> clientHosts =
           Stream.concat(hosts.stream(), LOCAL_HOSTS.stream()).distinct().toList();
       clients
@@ -93,7 +93,7 @@ final class CertIssuer {
     CertificateAuthority clients = ca(CLIENT_CA, newCa);
     for (String name : subjects.keySet()) {
       Path target = directory.client(name);
-      Files.createDirectories(target, OwnerOnly.DIRECTORY);
+      Files.createDirectories(target, FileModes.privateDirectory());
       clients
           .issue(name, List.of(), Use.CLIENT, now, validity)
           .write(target.resolve("client.crt"), target.resolve("client.key"));

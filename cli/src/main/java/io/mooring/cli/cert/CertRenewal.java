@@ -1,5 +1,6 @@
 package io.mooring.cli.cert;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertifiedKey;
@@ -134,6 +135,6 @@ final class CertRenewal {
         StandardOpenOption.WRITE,
         StandardOpenOption.TRUNCATE_EXISTING,
         StandardOpenOption.SYNC);
-    Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
+    FileOps.rename(next, real);
   }
 }

@@ -1,7 +1,7 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
-import io.mooring.base.TemporaryDirectory;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.Table;
@@ -172,7 +172,7 @@ final class ClusterControl {
   private static void delete(Path path) {
     try {
       if (Files.exists(path)) {
-        TemporaryDirectory.delete(path);
+        FileOps.deleteTree(path);
       }
     } catch (IOException e) {
       throw new StartException("cluster: the start has failed, and " + path + " remains: " + e);

@@ -1,10 +1,10 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.StartException;
-import io.mooring.base.TemporaryDirectory;
 import io.mooring.cli.process.Logging;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;

@@ -1,8 +1,8 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.os.Signals;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.process.Signals;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;

@@ -1,5 +1,6 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.base.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ final class MemberHandle {
     try {
       ProcessHandle process =
           new ProcessBuilder(command)
-              .redirectInput(Path.of("/dev/null").toFile())
+              .redirectInput(OperatingSystem.NULL_DEVICE)
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.appendTo(member.logFile().toFile()))
               .start()

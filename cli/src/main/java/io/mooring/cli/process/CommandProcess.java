@@ -1,23 +1,17 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.os.CurrentProcess;
+import io.mooring.api.os.Signals;
 import io.mooring.cli.command.Invocation;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.Console;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
 
 /** A process that runs one command and nothing else. */
 public final class CommandProcess implements Invocation.Host {
-
-  /** The bits of a file's mode that hold its type, and the type of a character device. */
-  private static final int S_IFMT = 0xf000;
-
-  private static final int S_IFCHR = 0x2000;
 
   private final Supplier<Optional<String>> defaultEndpoints;
 
@@ -49,12 +43,12 @@ public final class CommandProcess implements Invocation.Host {
 
   @Override
   public boolean readsTerminal() {
-    return isTerminal(0);
+    return CurrentProcess.isTerminal(0);
   }
 
   @Override
   public boolean writesTerminal() {
-    return isTerminal(1);
+    return CurrentProcess.isTerminal(1);
   }
 
   @Override
@@ -65,26 +59,5 @@ public final class CommandProcess implements Invocation.Host {
       return Optional.empty();
     }
     return Optional.ofNullable(console.readPassword("%s", prompt)).map(String::new);
-  }
-
-  /** The JDK only tells whether both the input and the output are terminals. */
-  @SuppressWarnings("SystemConsoleNull") // where it is never null, the type of the file decides
-  static boolean isTerminal(int descriptor) {
-    try {
-      String device = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
-      return device.matches("/dev/(pts/|tty|console).*");
-    } catch (IOException e) {
-      return System.console() != null && mayBeDevice(descriptor);
-    }
-  }
-
-  /** Without /proc, as on macOS: false for a file, a pipe or a socket. */
-  private static boolean mayBeDevice(int descriptor) {
-    try {
-      int mode = (Integer) Files.getAttribute(Path.of("/dev/fd/" + descriptor), "unix:mode");
-      return (mode & S_IFMT) == S_IFCHR;
-    } catch (IOException | UnsupportedOperationException e) {
-      return true;
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.os.CurrentProcess;
 import io.mooring.base.Check;
 import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
@@ -103,7 +104,7 @@ public final class Logging {
     logs.outputs().forEach(Logging::checkWritable);
     Configuration configuration;
     try {
-      configuration = configuration(logs, CommandProcess::isTerminal);
+      configuration = configuration(logs, CurrentProcess::isTerminal);
     } catch (IllegalStateException e) {
       // Log4j has printed the reason. This happens with a special file, such as a socket.
       throw new StartException("cannot write the log to " + logs.outputs() + " (--log-outputs)");

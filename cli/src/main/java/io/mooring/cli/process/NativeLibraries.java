@@ -1,6 +1,6 @@
 package io.mooring.cli.process;
 
-import io.mooring.base.TemporaryDirectory;
+import io.mooring.api.os.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

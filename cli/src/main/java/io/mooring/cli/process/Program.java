@@ -2,6 +2,7 @@ package io.mooring.cli.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.base.Version;
 import io.mooring.cli.plugin.Plugins;
 import java.io.IOException;
@@ -52,7 +53,7 @@ public final class Program {
             Version.ETCD,
             String.join(", ", engineNames()),
             System.getProperty("java.version"),
-            System.getProperty("os.name").toLowerCase(Locale.ROOT),
+            OperatingSystem.NAME.toLowerCase(Locale.ROOT),
             System.getProperty("os.arch"));
   }
 

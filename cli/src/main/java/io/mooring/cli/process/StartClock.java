@@ -1,8 +1,7 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -36,11 +35,11 @@ public final class StartClock {
 
   private static long beforeMs() {
     try {
-      String stat = Files.readString(Path.of("/proc/thread-self/stat"));
+      String stat = ProcFs.read("thread-self/stat");
       // Skips the name of the thread, which is in parentheses and may contain spaces.
       String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
       long startMs = Long.parseLong(fields[START_TIME_FIELD]) * TICK_MS;
-      String uptime = Files.readString(Path.of("/proc/uptime"));
+      String uptime = ProcFs.read("uptime");
       long nowMs = (long) (Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1_000);
       long before = nowMs - startMs;
       return before >= 0 && before <= MAX_BEFORE_MS ? before : 0;

@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.os.FileOps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,10 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
@@ -109,14 +110,9 @@ final class PartFile {
   void complete() throws IOException {
     try (channel) {
       channel.force(true);
-      Files.move(path, target, StandardCopyOption.ATOMIC_MOVE);
+      FileOps.rename(path, target);
     }
-    // Windows cannot open a directory.
-    if (target.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      try (FileChannel directory = FileChannel.open(target.getParent())) {
-        directory.force(true);
-      }
-    }
+    FileOps.syncDirectory(Objects.requireNonNull(target.getParent()));
   }
 
   void discard() throws IOException {

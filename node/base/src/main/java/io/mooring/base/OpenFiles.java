@@ -1,9 +1,6 @@
 package io.mooring.base;
 
-import java.io.File;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.mooring.api.os.CurrentProcess;
 
 /**
  * The file descriptors of the process, and the parts of a member that follow their limit. A log or
@@ -12,7 +9,7 @@ import java.nio.file.Path;
 public final class OpenFiles {
 
   /** How many files and sockets the process may open; {@link Integer#MAX_VALUE} if unknown. */
-  public static final int LIMIT = readLimit();
+  public static final int LIMIT = CurrentProcess.descriptorLimit();
 
   /** An event loop has one for epoll, one to be woken by, and one for its timer. */
   private static final int EVENT_LOOP_FILES = 3;
@@ -31,25 +28,6 @@ public final class OpenFiles {
 
   /** Counts the descriptors that are open now; 0 if the system does not tell. Blocks briefly. */
   public static int inUse() {
-    String[] open = new File("/proc/self/fd").list();
-    return open == null ? 0 : open.length;
-  }
-
-  /**
-   * The management classes of the JVM know the limit on every system, but take a tenth of the time
-   * of a start to load.
-   */
-  private static int readLimit() {
-    String name = "Max open files";
-    try {
-      for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
-        if (line.startsWith(name)) {
-          return Integer.parseInt(line.substring(name.length()).strip().split(" ", 2)[0]);
-        }
-      }
-    } catch (IOException | NumberFormatException e) {
-      // Another system, or no limit.
-    }
-    return Integer.MAX_VALUE;
+    return CurrentProcess.descriptorCount();
   }
 }

@@ -1,15 +1,13 @@
 package io.mooring.log;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -38,19 +36,7 @@ public final class RealFileStore implements FileStore {
     this.directory = directory;
     this.syncs = syncs;
     if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
-      Files.createDirectories(directory, OwnerOnly.DIRECTORY);
-    }
-  }
-
-  /** A file of another owner, which this process uses through its group, keeps its mode. */
-  private static void tighten(Path file) throws IOException {
-    Set<PosixFilePermission> mode = OwnerOnly.FILE.value();
-    if (!mode.containsAll(Files.getPosixFilePermissions(file))) {
-      try {
-        Files.setPosixFilePermissions(file, mode);
-      } catch (FileSystemException notOwner) {
-        // Opening the file fails if that matters.
-      }
+      Files.createDirectories(directory, FileModes.privateDirectory());
     }
   }
 
@@ -64,7 +50,7 @@ public final class RealFileStore implements FileStore {
   @Override
   public File open(String name) throws IOException {
     Path path = directory.resolve(name);
-    tighten(path);
+    FileModes.makePrivate(path);
     return new RealFile(
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE), syncs);
   }
@@ -76,7 +62,7 @@ public final class RealFileStore implements FileStore {
             directory.resolve(name),
             Set.of(
                 StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
-            OwnerOnly.FILE),
+            FileModes.privateFile()),
         syncs);
   }
 
@@ -87,12 +73,12 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public void replace(String from, String to) throws IOException {
-    Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+    FileOps.rename(directory.resolve(from), directory.resolve(to));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    Files.deleteIfExists(directory.resolve(name));
+    FileOps.delete(directory.resolve(name));
   }
 
   @Override
@@ -103,11 +89,8 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public void syncDirectory() throws IOException {
-    if (!syncs) {
-      return;
-    }
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+    if (syncs) {
+      FileOps.syncDirectory(directory);
     }
   }
 

@@ -398,8 +398,8 @@ public final class SegmentLog {
         prepared == null ? "unfilled-" + segment.sequence() + ".tmp" : prepared.name();
     FileStore.File next = prepared == null ? store.create(temporary) : prepared.file();
     try {
+      file.close(); // first, since Windows cannot replace an open file
       LogOpener.install(store, next, temporary, segment, replaces);
-      file.close();
     } catch (IOException e) {
       next.close(); // the process may outlive this member
       throw e;

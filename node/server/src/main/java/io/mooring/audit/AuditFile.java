@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.mooring.api.os.FileModes;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.StartException;
 import io.vertx.core.json.JsonObject;
@@ -13,9 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -225,15 +224,9 @@ public final class AuditFile implements AutoCloseable {
   }
 
   private FileChannel openChannel() throws IOException {
-    Set<OpenOption> options = Set.of(CREATE, WRITE, APPEND);
-    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      return FileChannel.open(path, options);
-    }
+
     // The names of keys and users are not for every user of the machine.
-    return FileChannel.open(
-        path,
-        options,
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
+    return FileChannel.open(path, Set.of(CREATE, WRITE, APPEND), FileModes.groupReadableFile());
   }
 
   private byte lastByte(long size) throws IOException {

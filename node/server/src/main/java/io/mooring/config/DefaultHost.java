@@ -1,13 +1,12 @@
 package io.mooring.config;
 
+import io.mooring.api.os.ProcFs;
 import io.mooring.base.MemberUrl;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -18,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * all addresses advertises this one unless it is told another.
  */
 final class DefaultHost {
-
-  private static final Path ROUTES = Path.of("/proc/net/route");
 
   private DefaultHost() {}
 
@@ -38,7 +35,7 @@ final class DefaultHost {
 
   private static String address() {
     try {
-      String name = defaultInterface(Files.readAllLines(ROUTES));
+      String name = defaultInterface(ProcFs.lines("net/route"));
       NetworkInterface found = name == null ? null : NetworkInterface.getByName(name);
       if (found != null) {
         for (InetAddress address : Collections.list(found.getInetAddresses())) {
@@ -48,7 +45,7 @@ final class DefaultHost {
         }
       }
     } catch (IOException e) {
-      // Only Linux has the table.
+      // As on a system without the table.
     }
     return "localhost";
   }

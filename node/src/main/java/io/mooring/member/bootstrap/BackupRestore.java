@@ -1,6 +1,7 @@
 package io.mooring.member.bootstrap;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
@@ -33,7 +34,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
@@ -125,7 +125,7 @@ public final class BackupRestore {
         loaded = fill(staging, engine, bootstrap, database);
       }
       publish(staging, target, exists);
-      FormatFile.syncDirectory(parent);
+      FileOps.syncDirectory(parent);
       // As at a start, this moves the log to wal-dir and puts FORMAT beside the member.
       try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
         directory.seal();
@@ -244,7 +244,7 @@ public final class BackupRestore {
       if (exists) {
         DataDirectory.moveMember(staging, target);
       } else {
-        Files.move(staging, target, StandardCopyOption.ATOMIC_MOVE);
+        FileOps.rename(staging, target);
       }
     } catch (FileSystemException e) {
       throw DataDirectory.refuse(target, e);

@@ -1,6 +1,8 @@
 package io.mooring.member.bootstrap;
 
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.os.CurrentProcess;
+import io.mooring.api.os.FileModes;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
@@ -157,11 +159,9 @@ public final class StoppedMember implements AutoCloseable {
   /** Files that root creates here would keep the member from starting. */
   private static void checkUser(Path root) {
     Path member = root.resolve(MemberFolder.NAME);
-    Path self = Path.of("/proc/self");
     try {
-      if (Files.exists(self)
-          && Files.getAttribute(self, "unix:uid").equals(0)
-          && !Files.getAttribute(member, "unix:uid").equals(0)) {
+      if (CurrentProcess.userId() == FileModes.ROOT
+          && FileModes.ownerId(member) != FileModes.ROOT) {
         throw DataDirectory.refuse(
             root, "run the command as its owner %s, not as root".formatted(Files.getOwner(member)));
       }

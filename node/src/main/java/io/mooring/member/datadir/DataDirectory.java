@@ -1,7 +1,9 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.CurrentProcess;
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -11,11 +13,9 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -136,12 +136,7 @@ public final class DataDirectory implements AutoCloseable {
       throw refuse(root, "is a link; remove it");
     }
     if (Files.exists(root)) {
-      DirectoryLock held = DirectoryLock.take(root);
-      try {
-        new EngineGenerations(root).remove(root);
-      } finally {
-        held.close();
-      }
+      FileOps.deleteTree(root, DirectoryLock.take(root));
     }
   }
 
@@ -153,11 +148,8 @@ public final class DataDirectory implements AutoCloseable {
   public static void moveMember(Path from, Path root) throws IOException {
     DirectoryLock held = DirectoryLock.take(root);
     try {
-      Files.move(
-          from.resolve(MemberFolder.NAME),
-          root.resolve(MemberFolder.NAME),
-          StandardCopyOption.ATOMIC_MOVE);
-      FormatFile.syncDirectory(root);
+      FileOps.rename(from.resolve(MemberFolder.NAME), root.resolve(MemberFolder.NAME));
+      FileOps.syncDirectory(root);
     } finally {
       held.close();
     }
@@ -176,10 +168,10 @@ public final class DataDirectory implements AutoCloseable {
         // From here on, a crash leaves what looks like a first start that was killed.
         Syncs.ON.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
         Files.deleteIfExists(root.resolve(FormatFile.COPY));
-        FormatFile.syncDirectory(root);
+        FileOps.syncDirectory(root);
         Files.deleteIfExists(root.resolve(FormatFile.FILE));
         Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
-        FormatFile.syncDirectory(root.resolve(MemberFolder.NAME));
+        FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
         new LogDirectory(root, null).discard();
         new EngineGenerations(root).discard();
         Files.delete(root.resolve(MemberFolder.FIRST_START));
@@ -322,13 +314,13 @@ public final class DataDirectory implements AutoCloseable {
   /** Logs a warning, as etcd does, when other users may enter the directory. */
   public void warnIfShared() {
     try {
-      Set<PosixFilePermission> present = Files.getPosixFilePermissions(root);
-      if (!OwnerOnly.DIRECTORY.value().containsAll(present)) {
+      Optional<String> mode = FileModes.sharedMode(root);
+      if (mode.isPresent()) {
         LOG.warn(
             "data-dir: {}: its mode {} lets other users in; the files of this member are private,"
                 + " but a directory of mode 0700 is safer",
             root,
-            PosixFilePermissions.toString(present));
+            mode.get());
       }
     } catch (IOException e) {
       throw refuse(root, e);
@@ -350,7 +342,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new NotDirectoryException(root.toString());
     }
     if (!Files.exists(root)) {
-      Files.createDirectories(root, OwnerOnly.DIRECTORY);
+      Files.createDirectories(root, FileModes.privateDirectory());
     } else if (!Files.exists(root.resolve(FormatFile.COPY))) {
       checkNothingPlanted(root);
     }
@@ -361,18 +353,16 @@ public final class DataDirectory implements AutoCloseable {
    * member through an entry with one of our names. Root and the directory's owner could anyway.
    */
   private static void checkNothingPlanted(Path root) throws IOException {
-    Set<PosixFilePermission> mode = Files.getPosixFilePermissions(root);
-    if (!mode.contains(PosixFilePermission.GROUP_WRITE)
-        && !mode.contains(PosixFilePermission.OTHERS_WRITE)) {
+    if (!FileModes.isWritableByOthers(root)) {
       return;
     }
     for (String name : OWN_ENTRIES) {
       Path entry = root.resolve(name);
       if (Files.exists(entry, LinkOption.NOFOLLOW_LINKS)) {
-        Object owner = Files.getAttribute(entry, "unix:uid", LinkOption.NOFOLLOW_LINKS);
-        if (!owner.equals(0)
-            && !owner.equals(Files.getAttribute(root, "unix:uid"))
-            && !owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))) {
+        int owner = FileModes.ownerId(entry, LinkOption.NOFOLLOW_LINKS);
+        if (owner != FileModes.ROOT
+            && owner != FileModes.ownerId(root)
+            && owner != CurrentProcess.userId()) {
           throw refuse(
               root,
               "others can write to it, and %s in it belongs to user %s; chown or remove that"
@@ -415,7 +405,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     Path member = root.resolve(MemberFolder.NAME);
     if (!Files.isDirectory(member)) {
-      Files.createDirectory(member, OwnerOnly.DIRECTORY);
+      Files.createDirectory(member, FileModes.privateDirectory());
     }
     syncs.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
     Path created = logDirectory.create();
@@ -435,11 +425,11 @@ public final class DataDirectory implements AutoCloseable {
    */
   static void syncParents(Path directory) throws IOException {
     Path real = directory.toRealPath();
-    Object device = Files.getAttribute(real, "unix:dev");
+    OptionalLong device = FileOps.device(real);
     for (Path parent = real.getParent(); parent != null; parent = parent.getParent()) {
       try {
-        if (Files.isWritable(parent) && Files.getAttribute(parent, "unix:dev").equals(device)) {
-          FormatFile.syncDirectory(parent);
+        if (Files.isWritable(parent) && FileOps.device(parent).equals(device)) {
+          FileOps.syncDirectory(parent);
         }
       } catch (AccessDeniedException unreadable) {
         LOG.debug("{} is not synced, since this user cannot read it", parent);

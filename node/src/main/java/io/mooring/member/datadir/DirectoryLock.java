@@ -1,6 +1,7 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -11,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Keeps other processes, and other members of this one, out of a data directory. Any thread. */
-final class DirectoryLock implements AutoCloseable {
+final class DirectoryLock implements Closeable {
 
   static final String FILE = "LOCK";
 
@@ -56,7 +57,7 @@ final class DirectoryLock implements AutoCloseable {
         FileChannel.open(
             root.resolve(FILE),
             Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-            OwnerOnly.FILE);
+            FileModes.privateFile());
     try {
       if (channel.tryLock() != null) {
         return channel;

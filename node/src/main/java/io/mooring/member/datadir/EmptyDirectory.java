@@ -1,8 +1,8 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.api.os.FileModes;
 import io.mooring.base.Check;
-import io.mooring.base.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ public final class EmptyDirectory implements AutoCloseable {
       log.discard();
       new EngineGenerations(root, syncs).discard();
     } else if (!Files.isDirectory(member)) {
-      Files.createDirectory(member, OwnerOnly.DIRECTORY);
+      Files.createDirectory(member, FileModes.privateDirectory());
       syncs.directory(root);
       if (syncs == Syncs.ON) {
         DataDirectory.syncParents(root);

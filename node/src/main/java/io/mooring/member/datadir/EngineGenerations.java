@@ -1,6 +1,7 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import io.mooring.raft.core.EntryId;
 import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
@@ -83,7 +84,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Creates the first engine directory. */
   public void create() throws IOException {
-    Files.createDirectories(member.resolve("engine-1"), OwnerOnly.DIRECTORY);
+    Files.createDirectories(member.resolve("engine-1"), FileModes.privateDirectory());
     write("CURRENT", "engine-1\n");
   }
 
@@ -171,7 +172,7 @@ public final class EngineGenerations implements EngineDirectories {
   public Path prepareNext() throws IOException {
     long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
     Path next = member.resolve("engine-" + (newest + 1));
-    Files.createDirectory(next, OwnerOnly.DIRECTORY);
+    Files.createDirectory(next, FileModes.privateDirectory());
     sync.run(member);
     return next;
   }
@@ -210,15 +211,8 @@ public final class EngineGenerations implements EngineDirectories {
 
   @Override
   public void remove(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return;
-    }
-    List<Path> all;
-    try (Stream<Path> below = Files.walk(directory)) {
-      all = below.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path path : all) {
-      Files.delete(path);
+    if (Files.isDirectory(directory)) {
+      FileOps.deleteTree(directory);
     }
   }
 

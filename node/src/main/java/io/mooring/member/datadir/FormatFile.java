@@ -3,11 +3,9 @@ package io.mooring.member.datadir;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -142,13 +140,6 @@ public record FormatFile(
                 Long.toHexString(identity.memberId()),
                 writtenBy);
     syncs.replace(file, text.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Makes creations and renames in a directory durable. */
-  public static void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
   }
 
   private static String required(Map<String, String> values, String key) {

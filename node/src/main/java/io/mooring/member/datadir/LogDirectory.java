@@ -1,6 +1,7 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
@@ -141,6 +142,10 @@ public final class LogDirectory {
     if (place.startsWith(entry)) {
       throw refuse(place, "must not be inside of " + entry);
     }
+    Path member = root.resolve(MemberFolder.NAME);
+    if (!FileOps.canLinkIn(member)) {
+      throw refuse(place, "needs a symbolic link, which Windows allows only in Developer Mode");
+    }
     boolean moves = holdsLog(entry);
     if (moves) {
       checkMovable(place);
@@ -151,14 +156,13 @@ public final class LogDirectory {
       LOG.info("wal-dir: moving the log from {} to {}", entry, place);
       copyTo(place);
     }
-    Path member = root.resolve(MemberFolder.NAME);
     if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-      Files.move(entry, moved(), StandardCopyOption.ATOMIC_MOVE);
+      FileOps.rename(entry, moved());
     } else {
       Files.deleteIfExists(entry);
     }
     Files.createSymbolicLink(entry, place);
-    FormatFile.syncDirectory(member);
+    FileOps.syncDirectory(member);
     removeMoved();
   }
 
@@ -190,9 +194,9 @@ public final class LogDirectory {
       try (FileChannel file = FileChannel.open(copying, StandardOpenOption.WRITE)) {
         file.force(true);
       }
-      Files.move(copying, place.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      FileOps.rename(copying, place.resolve(name));
     }
-    FormatFile.syncDirectory(place);
+    FileOps.syncDirectory(place);
   }
 
   private Path moved() {
@@ -234,7 +238,7 @@ public final class LogDirectory {
 
   private static void createPrivate(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
-      Files.createDirectories(directory, OwnerOnly.DIRECTORY);
+      Files.createDirectories(directory, FileModes.privateDirectory());
     }
   }
 

@@ -1,12 +1,12 @@
 package io.mooring.member.datadir;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
@@ -23,7 +23,7 @@ public enum Syncs {
   /** Makes creations and renames in a directory durable. */
   void directory(Path directory) throws IOException {
     if (this == ON) {
-      FormatFile.syncDirectory(directory);
+      FileOps.syncDirectory(directory);
     }
   }
 
@@ -35,7 +35,7 @@ public enum Syncs {
         FileChannel.open(
             fresh,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            OwnerOnly.FILE)) {
+            FileModes.privateFile())) {
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
         channel.write(bytes);
@@ -44,7 +44,7 @@ public enum Syncs {
         channel.force(true);
       }
     }
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    FileOps.rename(fresh, file);
     Path parent = file.getParent();
     if (parent != null) {
       directory(parent);

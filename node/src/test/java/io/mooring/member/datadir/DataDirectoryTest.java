@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.StartException;
-import io.mooring.base.TemporaryDirectory;
 import io.mooring.raft.core.EntryId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ class DataDirectoryTest {
       assertThat(mode(root())).isEqualTo(mode);
       assertThat(mode(root().resolve("member"))).isEqualTo("rwx------");
       assertThat(mode(root().resolve("FORMAT"))).isEqualTo("rw-------");
-      TemporaryDirectory.delete(root());
+      FileOps.deleteTree(root());
     }
   }
 
@@ -152,7 +152,7 @@ class DataDirectoryTest {
   @ValueSource(booleans = {false, true})
   void withoutItsMemberFolderADirectoryIsNew(boolean onlyEmptied) throws IOException {
     firstStart();
-    TemporaryDirectory.delete(root().resolve("member"));
+    FileOps.deleteTree(root().resolve("member"));
     if (onlyEmptied) {
       Files.createDirectory(root().resolve("member"));
     }
@@ -235,7 +235,7 @@ class DataDirectoryTest {
     assertRefused(lmdb, "format 2 written by Mooring 9.", "reads up to format 1");
     Files.writeString(format, text.replace("engine-format=1", "engine-format=3"));
     assertRefused(lmdb, "lmdb format 3 written by", "reads up to format 1");
-    TemporaryDirectory.delete(root().resolve("member"));
+    FileOps.deleteTree(root().resolve("member"));
     Files.writeString(root().resolve("FORMAT"), newer);
     assertRefused(lmdb, "format 2 written by Mooring 9.", "reads up to format 1");
   }

@@ -1,8 +1,8 @@
 package io.mooring.backup;
 
 import io.mooring.api.error.MooringError;
+import io.mooring.api.os.FileModes;
 import io.mooring.base.Check;
-import io.mooring.base.OwnerOnly;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -167,7 +167,7 @@ final class RevisionSorter implements AutoCloseable {
                   StandardOpenOption.READ,
                   StandardOpenOption.WRITE,
                   StandardOpenOption.DELETE_ON_CLOSE),
-              OwnerOnly.FILE);
+              FileModes.privateFile());
       file = open;
     }
     return open;

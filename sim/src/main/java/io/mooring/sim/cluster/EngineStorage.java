@@ -1,5 +1,6 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -174,10 +174,8 @@ final class EngineStorage implements EngineDirectories {
     if (!Files.isDirectory(directory)) {
       return;
     }
-    try (Stream<Path> below = Files.walk(directory)) {
-      for (Path path : below.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+    try {
+      FileOps.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,11 +1,12 @@
 package io.mooring.storage.lmdb;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.mooring.api.os.FileOps;
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.LongSupplier;
 import jnr.ffi.LibraryLoader;
 import org.slf4j.LoggerFactory;
@@ -76,10 +77,10 @@ final class ReadAheadLimit {
   }
 
   private void adviseRandom() throws IOException {
-    String inode = Files.getAttribute(directory.resolve("data.mdb"), "unix:ino").toString();
+    List<String> maps = ProcFs.read("self/maps").lines().toList();
+    String inode = Long.toString(FileOps.inode(directory.resolve("data.mdb")).orElseThrow());
     Libc libc = LibraryLoader.create(Libc.class).load("c");
-    for (String line :
-        Files.readAllLines(Path.of("/proc/self/maps"), StandardCharsets.ISO_8859_1)) {
+    for (String line : maps) {
       // start-end permissions offset device inode path
       String[] fields = line.split(" +", 6);
       if (fields.length == 6 && fields[4].equals(inode) && fields[5].endsWith("/data.mdb")) {

@@ -1,14 +1,12 @@
 package io.mooring.storage.memory;
 
+import io.mooring.api.os.FileModes;
+import io.mooring.api.os.FileOps;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
@@ -33,14 +31,7 @@ class CheckpointDisk {
 
   /** Creates a file that only its owner can read. */
   FileChannel create(Path file) throws IOException {
-    boolean posix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
-    FileAttribute<?>[] ownerOnly =
-        posix
-            ? new FileAttribute<?>[] {
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-            }
-            : new FileAttribute<?>[0];
-    return FileChannel.open(file, FRESH, ownerOnly);
+    return FileChannel.open(file, FRESH, FileModes.privateFile());
   }
 
   /** Writes the whole buffer, also when the system writes only a part at a time. */
@@ -55,12 +46,10 @@ class CheckpointDisk {
   }
 
   void rename(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    FileOps.rename(from, to);
   }
 
   void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    FileOps.syncDirectory(directory);
   }
 }

@@ -1,5 +1,6 @@
 package io.mooring.storage.memory;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.EngineState;
@@ -75,7 +76,7 @@ final class CheckpointFiles {
   void removeTemporaries() throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + TEMPORARY)) {
       for (Path file : files) {
-        Files.delete(file);
+        FileOps.delete(file);
       }
     }
   }
@@ -187,7 +188,7 @@ final class CheckpointFiles {
 
   private void deleteInSteps(Path file) throws IOException {
     if (Files.size(file) <= BYTES_PER_SYNC || !mayTruncate(file)) {
-      Files.delete(file);
+      FileOps.delete(file);
       return;
     }
     // A crash must not leave a shortened file under the name of a complete one.
@@ -200,14 +201,11 @@ final class CheckpointFiles {
         disk.force(channel);
       }
     }
-    Files.delete(temporary);
+    FileOps.delete(temporary);
   }
 
   /** Whether a file is writable and known to have no other name, as in a copy by hard links. */
   private static boolean mayTruncate(Path file) throws IOException {
-    return Files.isWritable(file)
-        && !Files.isSymbolicLink(file)
-        && file.getFileSystem().supportedFileAttributeViews().contains("unix")
-        && Integer.valueOf(1).equals(Files.getAttribute(file, "unix:nlink"));
+    return Files.isWritable(file) && !Files.isSymbolicLink(file) && FileOps.hasOneName(file);
   }
 }

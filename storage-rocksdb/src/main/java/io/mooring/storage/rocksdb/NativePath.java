@@ -1,5 +1,6 @@
 package io.mooring.storage.rocksdb;
 
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -19,12 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 record NativePath(String name, @Nullable FileChannel descriptor) implements AutoCloseable {
 
-  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+  private static final String UNSPELLABLE =
+      "RocksDB cannot spell this path; use one of ASCII characters";
 
   /** Names a directory that no other thread opens meanwhile. */
   static NativePath of(Path directory) throws IOException {
     if (survivesJni(directory.toString())) {
       return new NativePath(directory.toString(), null);
+    }
+    if (!ProcFs.AVAILABLE) {
+      throw new IOException(UNSPELLABLE);
     }
     // Java does not tell the number of a descriptor.
     Path real = directory.toRealPath();
@@ -34,7 +39,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
       Set<Path> added = descriptorsOf(real);
       added.removeAll(before);
       if (added.size() != 1) {
-        throw new IOException("RocksDB cannot spell this path; use one of ASCII characters");
+        throw new IOException(UNSPELLABLE);
       }
       return new NativePath(added.iterator().next().toString(), descriptor);
     } catch (IOException e) {
@@ -50,11 +55,10 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
 
   private static Set<Path> descriptorsOf(Path directory) throws IOException {
     Set<Path> found = new HashSet<>();
-    if (Files.isDirectory(DESCRIPTORS)) {
-      try (DirectoryStream<Path> links =
-          Files.newDirectoryStream(DESCRIPTORS, link -> leadsTo(link, directory))) {
-        links.forEach(found::add);
-      }
+
+    try (DirectoryStream<Path> links =
+        Files.newDirectoryStream(ProcFs.path("self/fd"), link -> leadsTo(link, directory))) {
+      links.forEach(found::add);
     }
     return found;
   }

@@ -2,7 +2,7 @@ package io.mooring.it.console;
 
 import static io.mooring.testing.JsonClient.base64;
 
-import io.mooring.base.TemporaryDirectory;
+import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;

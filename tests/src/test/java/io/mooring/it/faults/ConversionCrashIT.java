@@ -2,9 +2,9 @@ package io.mooring.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
-import io.mooring.base.TemporaryDirectory;
 import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
@@ -158,7 +158,7 @@ class ConversionCrashIT {
           .hasSize(1);
       return StoreContent.of(client);
     } finally {
-      TemporaryDirectory.delete(image);
+      FileOps.deleteTree(image);
     }
   }
 

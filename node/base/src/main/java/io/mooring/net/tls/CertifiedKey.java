@@ -1,6 +1,6 @@
 package io.mooring.net.tls;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
 import io.mooring.net.tls.TlsConfig.KeyFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -155,7 +155,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         Files.newByteChannel(
             file,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            OwnerOnly.FILE)) {
+            FileModes.privateFile())) {
       ByteBuffer bytes = StandardCharsets.US_ASCII.encode(text);
       while (bytes.hasRemaining()) {
         out.write(bytes);

@@ -1,6 +1,6 @@
 package io.mooring.net.tls;
 
-import io.mooring.base.OwnerOnly;
+import io.mooring.api.os.FileModes;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Periodic;
 import io.mooring.eventloop.ThreadLoop;
@@ -162,7 +162,7 @@ public final class Tls implements AutoCloseable {
   }
 
   private static void save(Path directory, CertifiedKey key) throws IOException {
-    Files.createDirectories(directory, OwnerOnly.DIRECTORY);
+    Files.createDirectories(directory, FileModes.privateDirectory());
     Path certificateFile = directory.resolve(CERTIFICATE_FILE);
     Path keyFile = directory.resolve(KEY_FILE);
     Files.deleteIfExists(certificateFile);

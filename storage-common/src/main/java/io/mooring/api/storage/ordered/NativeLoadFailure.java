@@ -1,5 +1,6 @@
 package io.mooring.api.storage.ordered;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineException;
 
 /** Explains to an operator why the native library of a store did not load. */
@@ -25,7 +26,7 @@ public final class NativeLoadFailure {
                 + " the launcher). The engine memory needs neither")
             .formatted(
                 engine,
-                System.getProperty("os.name"),
+                OperatingSystem.NAME,
                 System.getProperty("os.arch"),
                 root.toString().lines().findFirst().orElse(""));
     return new EngineException(EngineException.Kind.IO, message, thrown);

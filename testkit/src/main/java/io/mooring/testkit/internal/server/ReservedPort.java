@@ -1,5 +1,6 @@
 package io.mooring.testkit.internal.server;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.member.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,15 +22,13 @@ final class ReservedPort {
 
   static final String HOST = "127.0.0.1";
 
-  private static final boolean SHARES_PORTS = "Linux".equals(System.getProperty("os.name"));
-
   private final Socket holder = new Socket(Proxy.NO_PROXY);
   private final int port;
 
   ReservedPort() {
     try {
       InetAddress host = InetAddress.getAllByName(HOST)[0];
-      port = SHARES_PORTS ? hold(host) : FreePorts.reserve(host);
+      port = OperatingSystem.SHARES_BOUND_PORTS ? hold(host) : FreePorts.reserve(host);
     } catch (IOException e) {
       close();
       throw new IllegalStateException("found no free port on " + HOST + ": " + e.getMessage(), e);

@@ -1,5 +1,6 @@
-package io.mooring.base;
+package io.mooring.api.os;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -11,11 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /**
  * A private directory that is deleted with its process. A process that is killed leaves its
@@ -74,12 +72,14 @@ public final class TemporaryDirectory implements AutoCloseable {
     return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
   }
 
-  /** Deletes the directory and its content. */
+  /** Deletes the directory and its content. What is still in use is left to a later process. */
   @Override
   public void close() throws IOException {
-    delete(path);
-    lock.close();
-    HELD.remove(path.getFileName());
+    try {
+      delete(path, lock);
+    } finally {
+      HELD.remove(path.getFileName());
+    }
   }
 
   /** Directories that cannot be deleted are left to a later start; this one goes on. */
@@ -87,15 +87,24 @@ public final class TemporaryDirectory implements AutoCloseable {
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
       for (Path other : found) {
-        if (!HELD.contains(other.getFileName())
-            && Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
-            && Files.getOwner(other).equals(Files.getOwner(own))
-            && isLeftBehind(other)) {
-          delete(other);
+        if (!HELD.contains(other.getFileName())) {
+          deleteIfLeftBehind(other, own);
         }
       }
     } catch (IOException e) {
-      // Another process may be deleting it, too.
+      // The parent may be written, but not listed.
+    }
+  }
+
+  private static void deleteIfLeftBehind(Path other, Path own) {
+    try {
+      if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
+          && Files.getOwner(other).equals(Files.getOwner(own))
+          && isLeftBehind(other)) {
+        delete(other, () -> {});
+      }
+    } catch (IOException e) {
+      // Another process deletes it, too, or has loaded a library in it.
     }
   }
 
@@ -113,14 +122,13 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
   }
 
-  /** Deletes a directory and its content. */
-  public static void delete(Path directory) throws IOException {
-    List<Path> all;
-    try (Stream<Path> below = Files.walk(directory)) {
-      all = below.sorted(Comparator.reverseOrder()).toList();
+  /** Without the retries of {@link FileOps}: a start would wait in vain for each loaded library. */
+  private static void delete(Path directory, Closeable lock) throws IOException {
+    try (lock) {
+      for (Path file : FileOps.contentDeepestFirst(directory)) {
+        Files.deleteIfExists(file);
+      }
     }
-    for (Path file : all) {
-      Files.deleteIfExists(file);
-    }
+    Files.deleteIfExists(directory);
   }
 }

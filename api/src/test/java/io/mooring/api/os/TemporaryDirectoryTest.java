@@ -1,4 +1,4 @@
-package io.mooring.base;
+package io.mooring.api.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;

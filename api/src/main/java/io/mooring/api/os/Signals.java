@@ -1,4 +1,4 @@
-package io.mooring.cli.process;
+package io.mooring.api.os;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -48,7 +48,7 @@ public final class Signals {
               Proxy.newProxyInstance(
                   Signals.class.getClassLoader(), new Class<?>[] {handler}, run));
     } catch (InvocationTargetException e) {
-      // With -Xrs the JVM handles no signals: they end the process at once.
+      // Windows has no HUP. With -Xrs the JVM handles no signals: they end the process at once.
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the module jdk.unsupported is missing", e);
     }

@@ -1,0 +1,144 @@
+package io.mooring.api.os;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/**
+ * Renames, deletes and syncs. Callers keep to the rules of Windows, which are the strictest:
+ *
+ * <pre>
+ *                                     rename it   replace it   delete it
+ *   a file with an open FileChannel   yes         no           yes; its name may stay until closed
+ *   a mapped file, a loaded library   no          no           no
+ *   a directory with an open file     no          no           no
+ * </pre>
+ *
+ * <p>There, virus scanners and indexers also open files for a moment, so a refusal is retried.
+ */
+public final class FileOps {
+
+  private static final int RETRIES = OperatingSystem.WINDOWS ? 40 : 0;
+  private static final long RETRY_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  interface Operation {
+    void run() throws IOException;
+  }
+
+  private FileOps() {}
+
+  /**
+   * Makes creations, renames and deletions in a directory durable. Java cannot open a directory on
+   * Windows, where that is left to the journal of the file system.
+   */
+  public static void syncDirectory(Path directory) throws IOException {
+    if (hasView(directory, "posix")) {
+      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        channel.force(true);
+      }
+    }
+  }
+
+  /** Renames atomically. A file that has the new name is replaced, and must not be open. */
+  public static void rename(Path from, Path to) throws IOException {
+    retry(RETRIES, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+  }
+
+  /** Deletes a file or an empty directory, if it exists. */
+  public static void delete(Path path) throws IOException {
+    retry(RETRIES, () -> Files.deleteIfExists(path));
+  }
+
+  /** Deletes a directory and its content, without following links. */
+  public static void deleteTree(Path directory) throws IOException {
+    deleteTree(directory, () -> {});
+  }
+
+  /** Deletes a directory with its lock file, which is held until the content is gone. */
+  public static void deleteTree(Path directory, Closeable lock) throws IOException {
+    try (lock) {
+      for (Path path : contentDeepestFirst(directory)) {
+        delete(path);
+      }
+    }
+    delete(directory);
+  }
+
+  static List<Path> contentDeepestFirst(Path directory) throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
+      return all.skip(1).sorted(Comparator.reverseOrder()).toList();
+    } catch (UncheckedIOException e) {
+      throw Objects.requireNonNull(e.getCause());
+    }
+  }
+
+  /** Whether this user may create symbolic links in a directory; on Windows that is a privilege. */
+  public static boolean canLinkIn(Path directory) throws IOException {
+    if (!OperatingSystem.WINDOWS) {
+      return true;
+    }
+    Path probe = directory.resolve("link.tmp");
+    delete(probe);
+    try {
+      return Files.isSymbolicLink(Files.createSymbolicLink(probe, directory));
+    } catch (FileSystemException refused) {
+      return false;
+    } finally {
+      delete(probe);
+    }
+  }
+
+  /** Whether a file is known to have no other hard link. */
+  public static boolean hasOneName(Path file) throws IOException {
+    return stat(file, "nlink").orElse(0) == 1;
+  }
+
+  /** Returns the number of the device that holds a file, on a system that has such numbers. */
+  public static OptionalLong device(Path path) throws IOException {
+    return stat(path, "dev");
+  }
+
+  /** Returns the number of a file on its device, on a system that has such numbers. */
+  public static OptionalLong inode(Path path) throws IOException {
+    return stat(path, "ino");
+  }
+
+  private static OptionalLong stat(Path path, String field) throws IOException {
+    return hasView(path, "unix")
+        ? OptionalLong.of(((Number) Files.getAttribute(path, "unix:" + field)).longValue())
+        : OptionalLong.empty();
+  }
+
+  private static boolean hasView(Path path, String view) {
+    return path.getFileSystem().supportedFileAttributeViews().contains(view);
+  }
+
+  static void retry(int retries, Operation operation) throws IOException {
+    for (int i = 0; i < retries; i++) {
+      try {
+        operation.run();
+        return;
+      } catch (NoSuchFileException | AtomicMoveNotSupportedException permanent) {
+        throw permanent;
+      } catch (FileSystemException mayBeInUse) {
+        LockSupport.parkNanos(RETRY_PAUSE_NS);
+      }
+    }
+    operation.run();
+  }
+}

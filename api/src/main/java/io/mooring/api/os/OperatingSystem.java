@@ -1,0 +1,32 @@
+package io.mooring.api.os;
+
+import java.io.File;
+
+/** The system on which this process runs, described by what it does. */
+public final class OperatingSystem {
+
+  /** For messages and reports, such as {@code Linux} or {@code Windows 11}. */
+  public static final String NAME = System.getProperty("os.name");
+
+  static final boolean LINUX = NAME.equals("Linux");
+  static final boolean WINDOWS = NAME.startsWith("Windows");
+
+  /** Whether a file becomes as large as its memory map. */
+  public static final boolean EXTENDS_MAPPED_FILES = WINDOWS;
+
+  /** Whether the file of a native library can be deleted while the library is loaded. */
+  public static final boolean DELETES_LOADED_LIBRARIES = !WINDOWS;
+
+  /** Whether a socket may listen on a port that another has bound, if both have SO_REUSEADDR. */
+  public static final boolean SHARES_BOUND_PORTS = LINUX;
+
+  /** The input of a child process that gets none. */
+  public static final File NULL_DEVICE = new File(WINDOWS ? "NUL" : "/dev/null");
+
+  private OperatingSystem() {}
+
+  /** Returns the name of a program's file. */
+  public static String executable(String program) {
+    return WINDOWS ? program + ".exe" : program;
+  }
+}
