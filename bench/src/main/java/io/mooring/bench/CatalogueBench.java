@@ -151,8 +151,8 @@ final class CatalogueBench implements Workload {
     String description =
         String.format(
             Locale.ROOT,
-            "%,d instances in %,d services on one member. DNS over UDP with %d queries at a time and"
-                + " no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
+            "%,d instances in %,d services on one member. DNS over UDP with %d queries at a time"
+                + " and no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
                 + " time, with no other load.",
             instanceCount,
             instances().services(),

@@ -126,7 +126,8 @@ final class ChecksBench implements Workload {
     String description =
         String.format(
             Locale.ROOT,
-            "%,d instances on three members, each with an HTTP check every %d s over a new connection.",
+            "%,d instances on three members, each with an HTTP check every %d s over a new"
+                + " connection.",
             instanceCount,
             CheckedInstances.INTERVAL_SECONDS);
     return Section.of(name(), description, List.of(probes, cpu, toDns));

@@ -104,8 +104,8 @@ final class RegisterBench implements Workload {
     String description =
         String.format(
             Locale.ROOT,
-            "On new members, %,d instances of %d services register with a lease and a key each, beside"
-                + " %,d watchers of one service each. Then there are %d changes a second.",
+            "On new members, %,d instances of %d services register with a lease and a key each,"
+                + " beside %,d watchers of one service each. Then there are %d changes a second.",
             instances,
             shape().services(),
             watchers,

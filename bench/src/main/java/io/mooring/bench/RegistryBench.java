@@ -224,7 +224,8 @@ final class RegistryBench implements Workload {
         : List.of(
             String.format(
                 Locale.ROOT,
-                "%s: watchers missed %,d events, and %,d instances vanished although they were renewed.",
+                "%s: watchers missed %,d events, and %,d instances vanished although they were"
+                    + " renewed.",
                 target,
                 outcome.missed(),
                 outcome.expired()));

@@ -124,8 +124,8 @@ final class Exclusion implements DirectoryGuard.Listener {
       refuseStart(
           String.format(
               Locale.ROOT,
-              "initial-cluster-state: member %x has been permanently removed from the cluster; add it"
-                  + " anew (member add), and start it with initial-cluster-state existing",
+              "initial-cluster-state: member %x has been permanently removed from the cluster; add"
+                  + " it anew (member add), and start it with initial-cluster-state existing",
               core.info().memberId()));
     } else if (ended.compareAndSet(false, true)) {
       reportRemoval.run();

@@ -57,8 +57,9 @@ final class StoreComparison {
       throw new StartException(
           String.format(
               Locale.ROOT,
-              "the stores differ at revision %d: HashKV is %08x at the source and %08x at the target."
-                  + " %s, and start this command before the target, whose leases expire otherwise",
+              "the stores differ at revision %d: HashKV is %08x at the source and %08x at the"
+                  + " target. %s, and start this command before the target, whose leases expire"
+                  + " otherwise",
               at,
               wanted.getHash(),
               found.getHash(),

@@ -274,8 +274,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         throw new StartException(
             String.format(
                 Locale.ROOT,
-                "initial-cluster-state: is new, but cluster %x runs already, and expects member %x at"
-                    + " these peer URLs; set it to existing",
+                "initial-cluster-state: is new, but cluster %x runs already, and expects member %x"
+                    + " at these peer URLs; set it to existing",
                 running.clusterId(),
                 member.getID()));
       }
@@ -327,7 +327,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       members.add(
           String.format(
               Locale.ROOT,
-              "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s ClientURLs:%s}}",
+              "&{ID:%x RaftAttributes:{PeerURLs:%s IsLearner:%s} Attributes:{Name:%s"
+                  + " ClientURLs:%s}}",
               member.getID(),
               list(member.getPeerURLsList()),
               member.getIsLearner(),

@@ -100,7 +100,8 @@ public final class ClusterInit {
         fail(
             String.format(
                     Locale.ROOT,
-                    "refused: the member at %s %s cluster %x already, and empty members join that by",
+                    "refused: the member at %s %s cluster %x already, and empty members join that"
+                        + " by",
                     answer.getKey(),
                     ownId != 0 ? "belongs to" : "has met",
                     knownId)

@@ -82,8 +82,8 @@ public final class NewcomerDecision {
       return new Wait(
           String.format(
               Locale.ROOT,
-              "waiting for the members of cluster %x, none of which answers now. If all are lost for"
-                  + " good, see \"A lost disk\" in docs/reference/membership.md",
+              "waiting for the members of cluster %x, none of which answers now. If all are lost"
+                  + " for good, see \"A lost disk\" in docs/reference/membership.md",
               knownId));
     }
     return found(self, findings);
