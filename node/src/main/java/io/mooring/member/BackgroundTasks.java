@@ -6,7 +6,6 @@ import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.ClusterReporter;
-import io.mooring.background.CorruptionCheck;
 import io.mooring.background.MembershipDangers;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
@@ -42,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  *                   {@link DiskSpace}         watches free space, from a thread that may block
  *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
  *                   {@link AutoCompaction}    leader: compacts old revisions
- *                   {@link CorruptionCheck}   leader: lets the members compare their states
  *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
  *                   {@link PinExpiry}         ends reads that keep old revisions for too long
  *                   {@link MembershipDangers} warns of missing voters and lasting learners
@@ -93,7 +91,6 @@ final class BackgroundTasks {
     ClusterReporter reporter =
         new ClusterReporter(loop, raft, raft.links(), memberId, core.names(), failedCalls);
     PinExpiry pins = new PinExpiry(loop, core.storage().pins());
-    CorruptionCheck corruption = new CorruptionCheck(loop, raft, memberId);
     RemovalWatch removal =
         new RemovalWatch(
             loop,
@@ -119,7 +116,6 @@ final class BackgroundTasks {
       whileServing.add(new Task(compaction::start, compaction::stop));
     }
     whileServing.add(new Task(pins::start, pins::stop));
-    whileServing.add(new Task(corruption::start, corruption::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(space::start, space::stop));
     whileServing.add(new Task(dangers::start, dangers::stop));

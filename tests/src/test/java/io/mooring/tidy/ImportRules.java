@@ -82,7 +82,7 @@ final class ImportRules {
       config.catalogue
 
       # node/store
-      admission   backup   background   membership   watch
+      admission   backup   background   damage   membership   watch
       read
       lease   snapshot
       outage

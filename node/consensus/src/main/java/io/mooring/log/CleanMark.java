@@ -73,13 +73,14 @@ record CleanMark(long segmentId, long position, long groupNumber, long lastIndex
     if (in.limit() < BYTES || in.getLong(0) != MAGIC) {
       throw LogException.corrupt(NAME, 0, 0, "not a clean-shutdown mark");
     }
+    if (in.getInt(CRC_OFFSET) != crc(in)) {
+      throw LogException.corrupt(NAME, 0, 0, "wrong checksum in the clean-shutdown mark");
+    }
     if (in.getInt(8) > FORMAT_VERSION) {
       throw new LogException(
           "log " + NAME + ": written by format " + in.getInt(8) + ", this is " + FORMAT_VERSION);
     }
-    if (in.getInt(CRC_OFFSET) != crc(in)) {
-      throw LogException.corrupt(NAME, 0, 0, "wrong checksum in the clean-shutdown mark");
-    }
+
     return new CleanMark(in.getLong(16), in.getLong(24), in.getLong(32), in.getLong(40));
   }
 

@@ -3,6 +3,7 @@ package io.mooring.log;
 import io.mooring.base.IoReason;
 import java.io.IOException;
 import java.io.Serial;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The log is damaged, or the disk has failed. The member stops; operators read the text of this
@@ -12,24 +13,37 @@ public final class LogException extends RuntimeException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  private LogException(String message, IOException cause) {
+  private final boolean damage;
+
+  private LogException(String message, @Nullable IOException cause, boolean damage) {
     super(message, cause);
+    this.damage = damage;
   }
 
-  /** A fault that concerns no particular position in a file. */
+  /** The log cannot be used, although it may be sound. */
   public LogException(String message) {
-    super(message);
+    this(message, null, false);
+  }
+
+  /** The log lacks something that was written to it. */
+  public static LogException damaged(String message) {
+    return new LogException(message, null, true);
+  }
+
+  /** Whether this proves that the log has lost or changed what was written. */
+  public boolean isDamage() {
+    return damage;
   }
 
   /** A file operation has failed. */
   static LogException io(String file, String operation, IOException cause) {
     return new LogException(
-        "log " + file + ": " + operation + " failed: " + IoReason.of(cause), cause);
+        "log " + file + ": " + operation + " failed: " + IoReason.of(cause), cause, false);
   }
 
   /** A file differs from what was written. */
   static LogException corrupt(String file, long offset, long index, String what) {
-    return new LogException(
+    return damaged(
         "log " + file + " is damaged at offset " + offset + " (index " + index + "): " + what);
   }
 }

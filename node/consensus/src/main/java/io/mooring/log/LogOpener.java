@@ -120,7 +120,7 @@ final class LogOpener {
     }
     dropUnwritten(segmentNames);
     if (segmentNames.isEmpty()) {
-      throw new LogException("log lost: no segment with content in " + store);
+      throw LogException.damaged("log lost: no segment with content in " + store);
     }
     List<Segment> segments = new ArrayList<>();
     for (String name : segmentNames) {
@@ -249,7 +249,7 @@ final class LogOpener {
 
   private static void checkFollows(Segment before, Segment segment) {
     if (segment.sequence() != before.sequence() + 1) {
-      throw new LogException(
+      throw LogException.damaged(
           String.format(
               "log segment missing: %s is number %s, %s is number %s",
               before.name(), before.sequence(), segment.name(), segment.sequence()));

@@ -130,14 +130,16 @@ record Segment(
     if (in.remaining() < HEADER_BYTES || in.getLong(0) != MAGIC) {
       throw LogException.corrupt(file, 0, 0, "not a log segment");
     }
+    // The checksum comes first, or a flipped bit would pass for a newer format.
+    if (in.getInt(CRC_OFFSET) != crc(in) || in.getInt(12) != HEADER_BYTES) {
+      throw LogException.corrupt(file, 0, 0, "checksum of the segment header");
+    }
     int version = in.getInt(8);
     if (version > FORMAT_VERSION) {
       throw new LogException(
           "log " + file + ": written by format " + version + ", this is " + FORMAT_VERSION);
     }
-    if (in.getInt(CRC_OFFSET) != crc(in) || in.getInt(12) != HEADER_BYTES) {
-      throw LogException.corrupt(file, 0, 0, "checksum of the segment header");
-    }
+
     LogTail before =
         new LogTail(
             in.getLong(72),

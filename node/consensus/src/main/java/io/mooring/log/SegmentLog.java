@@ -263,7 +263,7 @@ public final class SegmentLog {
    */
   public void restart(EntryId installed, HardState hardState) {
     Check.that(!failed, "restart after a failure (S2)");
-    Check.that(installed.index() > tail.commitIndex(), "old snapshot (R24)", installed.index());
+    Check.that(installed.index() >= tail.commitIndex(), "old snapshot (R24)", installed.index());
     Check.that(hardState.term() >= tail.hardState().term(), "term fell (R2)", hardState.term());
     Check.that(installed.term() <= hardState.term(), "entry above the term (R6)", installed.term());
     failed = true;

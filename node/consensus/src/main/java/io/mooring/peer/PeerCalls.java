@@ -59,6 +59,12 @@ final class PeerCalls {
     return call(memberId, urls, PeerGrpc.askClient(), greeted, null, timeoutNs);
   }
 
+  /** Sends a message that contains its greeting, as {@link #ask} sends a request. */
+  <Q extends MessageLite, A> Future<A> request(
+      long memberId, List<URI> urls, ServiceMethod<A, Q> method, Q message, long timeoutNs) {
+    return call(memberId, urls, method, message, null, timeoutNs);
+  }
+
   /** Sends a question of the console to a member, as {@link #ask} sends a request. */
   Future<String> inquire(long memberId, List<URI> urls, String question, long timeoutNs) {
     String greeting = Base64.getEncoder().encodeToString(self.greeting(memberId).toByteArray());

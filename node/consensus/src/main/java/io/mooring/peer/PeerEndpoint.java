@@ -2,6 +2,8 @@ package io.mooring.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.StringValue;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
@@ -9,6 +11,8 @@ import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.TimeoutPolicy;
@@ -34,6 +38,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +71,8 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     server.callHandler(PeerGrpc.joinServer(), this::join);
     server.callHandler(PeerGrpc.askServer(), this::ask);
     server.callHandler(PeerGrpc.inquireServer(), this::inquire);
+    server.callHandler(PeerGrpc.compareServer(), this::compare);
+    server.callHandler(PeerGrpc.repairServer(), this::repair);
   }
 
   /** See {@link PeerNetwork#receiveSnapshots}. */
@@ -95,7 +102,9 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   /** Handles a request that this endpoint {@link #serves}. */
   @Override
   public void handle(HttpServerRequest request) {
-    if (isUpgrade(request)) {
+    if (network.isRepairing() && !PeerGrpc.TRANSFER_PATH.equals(request.path())) {
+      request.connection().close(); // to all but a snapshot, this member is down
+    } else if (isUpgrade(request)) {
       upgrade(request);
     } else {
       call(server, request);
@@ -157,13 +166,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     long deadlineNs = deadlineNs(request);
     request
         .last()
-        .compose(
-            ask -> {
-              PeerWelcome welcome = network.check(ask.getGreeting());
-              return welcome.getRefusal() == Refusal.NONE
-                  ? requests.answer(ask, deadlineNs)
-                  : Future.failedFuture(new PeerUnavailableException(welcome.getText()));
-            })
+        .compose(ask -> admit(ask.getGreeting(), () -> requests.answer(ask, deadlineNs)))
         .onComplete(answer -> respond(request, answer));
   }
 
@@ -173,14 +176,45 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     request
         .last()
         .compose(
-            question -> {
-              PeerWelcome welcome = network.check(greeting);
-              return welcome.getRefusal() == Refusal.NONE
-                  ? requests.inquire(question.getValue(), deadlineNs)
-                  : Future.failedFuture(new PeerUnavailableException(welcome.getText()));
-            })
+            question -> admit(greeting, () -> requests.inquire(question.getValue(), deadlineNs)))
         .map(StringValue::of)
         .onComplete(answer -> respond(request, answer));
+  }
+
+  private void compare(GrpcServerRequest<CompareRequest, CompareAnswer> request) {
+    request
+        .last()
+        .compose(asked -> admit(asked.getGreeting(), () -> requests.compare(asked)))
+        .onComplete(answer -> respond(request, answer));
+  }
+
+  private void repair(GrpcServerRequest<RepairRequest, RepairAnswer> request) {
+    long deadlineNs = deadlineNs(request);
+    request
+        .last()
+        .compose(asked -> repair(asked, deadlineNs))
+        .onComplete(answer -> respond(request, answer));
+  }
+
+  /** A damaged member has no link on which it could learn why it is refused. */
+  private Future<RepairAnswer> repair(RepairRequest asked, long deadlineNs) {
+    PeerWelcome welcome = network.check(asked.getGreeting());
+    if (welcome.getRefusal() == Refusal.NONE) {
+      return requests.repair(asked, deadlineNs);
+    }
+    return Future.succeededFuture(
+        RepairAnswer.newBuilder()
+            .setObstacle(welcome.getText())
+            .setRemoved(welcome.getRefusal() == Refusal.REMOVED)
+            .build());
+  }
+
+  /** Answers a request if its greeting is accepted. */
+  private <A> Future<A> admit(PeerGreeting greeting, Supplier<Future<A>> answer) {
+    PeerWelcome welcome = network.check(greeting);
+    return welcome.getRefusal() == Refusal.NONE
+        ? answer.get()
+        : Future.failedFuture(new PeerUnavailableException(welcome.getText()));
   }
 
   /** A greeting that is absent or malformed counts as an empty one, which is refused. */

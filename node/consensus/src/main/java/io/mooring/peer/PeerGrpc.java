@@ -4,6 +4,8 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.InitAnswer;
 import io.mooring.api.internalpb.InitRequest;
@@ -11,6 +13,8 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.internalpb.TransferAnswer;
 import io.mooring.api.internalpb.TransferFrame;
 import io.vertx.core.Future;
@@ -39,6 +43,8 @@ final class PeerGrpc {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerGrpc.class);
   private static final ServiceName SERVICE = ServiceName.create("internalpb", "Peers");
+
+  static final String TRANSFER_PATH = SERVICE.pathOf("Transfer");
 
   /** The metadata with the greeting of a call whose message has none. */
   static final String GREETING = "greeting-bin";
@@ -128,6 +134,26 @@ final class PeerGrpc {
   /** A question of the console, as its server declares it. */
   static ServiceMethod<StringValue, StringValue> inquireServer() {
     return server("Inquire", StringValue.parser(), StringValue.getDefaultInstance());
+  }
+
+  /** The comparison of two states, as its client declares it. */
+  static ServiceMethod<CompareAnswer, CompareRequest> compareClient() {
+    return client("Compare", CompareAnswer.parser());
+  }
+
+  /** The comparison of two states, as its server declares it. */
+  static ServiceMethod<CompareRequest, CompareAnswer> compareServer() {
+    return server("Compare", CompareRequest.parser(), CompareRequest.getDefaultInstance());
+  }
+
+  /** The request of a damaged member, as its client declares it. */
+  static ServiceMethod<RepairAnswer, RepairRequest> repairClient() {
+    return client("Repair", RepairAnswer.parser());
+  }
+
+  /** The request of a damaged member, as its server declares it. */
+  static ServiceMethod<RepairRequest, RepairAnswer> repairServer() {
+    return server("Repair", RepairRequest.parser(), RepairRequest.getDefaultInstance());
   }
 
   /** The stream of a snapshot, as its client declares it. */

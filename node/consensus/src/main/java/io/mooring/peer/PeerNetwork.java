@@ -1,5 +1,7 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
@@ -7,6 +9,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -42,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  * of the cluster, and its current leader may not be one of them.
  */
 public final class PeerNetwork {
+
+  /** The term of a snapshot for a repair. No Raft accepts it, so its sender need not lead. */
+  static final long REPAIR_TERM = 0;
 
   /** Batches of messages that may wait for their links; one turn of Raft creates one batch. */
   private static final int MAILBOX_BATCHES = 4_096;
@@ -80,6 +87,7 @@ public final class PeerNetwork {
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
   private volatile LongPredicate isCut = memberId -> false;
   private volatile boolean closed;
+  private volatile boolean repairing;
 
   /**
    * Creates a network without any links.
@@ -150,6 +158,23 @@ public final class PeerNetwork {
     peerLoop.execute(() -> snapshots.send(memberId, term, source, ended));
   }
 
+  /**
+   * Sends a snapshot to a member that repairs itself, unless one is on its way. On the peer loop.
+   *
+   * @return false if the member is unknown, or a transfer to it has just failed
+   */
+  public boolean sendForRepair(long memberId, SnapshotSource source) {
+    return snapshots.sendForRepair(memberId, source);
+  }
+
+  /**
+   * Makes this the network of a damaged member: it calls others and receives snapshots, but has no
+   * links, so no member counts it as connected. To be called before anything is bound.
+   */
+  public void restrictToRepair() {
+    repairing = true;
+  }
+
   /** Cancels all outgoing snapshots, without calling their {@code ended}. Any thread. */
   public void cancelSnapshots(String reason) {
     peerLoop.execute(() -> snapshots.cancelAll(reason));
@@ -211,6 +236,26 @@ public final class PeerNetwork {
    */
   public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
     return call(caller, memberId, (own, urls) -> own.inquire(memberId, urls, question, timeoutNs));
+  }
+
+  /** Asks a member for its hash. Any thread; fails as {@link #ask} does. */
+  public Future<CompareAnswer> compare(
+      Loop caller, long memberId, CompareRequest request, long timeoutNs) {
+    CompareRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
+    return call(
+        caller,
+        memberId,
+        (own, urls) -> own.request(memberId, urls, PeerGrpc.compareClient(), greeted, timeoutNs));
+  }
+
+  /** Asks a member for help with a repair. Any thread; fails as {@link #ask} does. */
+  public Future<RepairAnswer> repair(
+      Loop caller, long memberId, RepairRequest request, long timeoutNs) {
+    RepairRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
+    return call(
+        caller,
+        memberId,
+        (own, urls) -> own.request(memberId, urls, PeerGrpc.repairClient(), greeted, timeoutNs));
   }
 
   private <T> Future<T> call(
@@ -283,7 +328,7 @@ public final class PeerNetwork {
   }
 
   private void updateLinks() {
-    if (closed) {
+    if (closed || repairing) {
       return;
     }
     PeerAddresses current = addresses;
@@ -379,6 +424,10 @@ public final class PeerNetwork {
     return config;
   }
 
+  boolean isRepairing() {
+    return repairing;
+  }
+
   Random random() {
     return random;
   }
@@ -398,7 +447,7 @@ public final class PeerNetwork {
     return directories.ids();
   }
 
-  /** Creates the greeting of a stream of Raft messages or of a snapshot. */
+  /** Creates a greeting with the ids of directories, for all that depends on a common history. */
   PeerGreeting streamGreeting(long to) {
     return self.greeting(to).toBuilder().setDirectories(directories.ids()).build();
   }

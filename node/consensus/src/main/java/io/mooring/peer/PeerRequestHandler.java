@@ -1,10 +1,14 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
 import io.vertx.core.Future;
 
 /** Answers the requests of other members. Called on the peer loop; never blocks. */
@@ -42,5 +46,15 @@ public interface PeerRequestHandler {
    */
   default Future<String> inquire(String question, long deadlineNs) {
     return Future.failedFuture("this member takes no inquiries");
+  }
+
+  /** Answers a member that compares its state with this one's, as {@link #inquire} does. */
+  default Future<CompareAnswer> compare(CompareRequest request) {
+    return Future.failedFuture("this member compares no states");
+  }
+
+  /** Answers a damaged member, as {@link #inquire} does. */
+  default Future<RepairAnswer> repair(RepairRequest request, long deadlineNs) {
+    return Future.failedFuture("this member helps with no repairs");
   }
 }

@@ -106,7 +106,7 @@ final class SnapshotReceiver {
     network.greeted(header.getGreeting());
     memberId = header.getGreeting().getFrom();
     Message message = network.decode(header.getSnapshot(), memberId);
-    if (!(message instanceof Message.InstallSnapshot snapshot) || !message.isWellFormed()) {
+    if (!(message instanceof Message.InstallSnapshot snapshot) || !isExpected(snapshot)) {
       refuse(Refusal.MALFORMED, "the header describes no snapshot for this member");
       return;
     }
@@ -133,6 +133,11 @@ final class SnapshotReceiver {
         snapshot.metadata().last(),
         loadedChunks);
     request.fetch(1);
+  }
+
+  private boolean isExpected(Message.InstallSnapshot snapshot) {
+    return snapshot.isWellFormed()
+        || (network.isRepairing() && snapshot.term() == PeerNetwork.REPAIR_TERM);
   }
 
   private void chunk(byte[] bytes) {

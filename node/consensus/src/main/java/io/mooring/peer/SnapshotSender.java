@@ -60,7 +60,7 @@ final class SnapshotSender {
 
   private boolean closed;
 
-  /** A snapshot that Raft has requested. There is at most one for each member. */
+  /** A snapshot that Raft or a repair has requested. There is at most one for each member. */
   private record Request(
       long memberId, long term, List<URI> urls, SnapshotSource source, Runnable ended) {}
 
@@ -82,6 +82,21 @@ final class SnapshotSender {
     cancel(memberId, "a newer snapshot replaces it");
     waiting.add(new Request(memberId, term, urls, source, ended));
     startWaiting();
+  }
+
+  /**
+   * See {@link PeerNetwork#sendForRepair}. It replaces no transfer, since Raft may wait for that.
+   */
+  boolean sendForRepair(long memberId, SnapshotSource source) {
+    if (!isSending(memberId) && !failed.containsKey(memberId)) {
+      send(memberId, PeerNetwork.REPAIR_TERM, source, () -> {});
+    }
+    return isSending(memberId);
+  }
+
+  private boolean isSending(long memberId) {
+    return running.containsKey(memberId)
+        || waiting.stream().anyMatch(request -> request.memberId == memberId);
   }
 
   /** Cancels the transfers to all other members than these. */

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class SegmentLogTest {
@@ -356,6 +357,14 @@ class SegmentLogTest {
     byte[] bytes = h.store.bytes(h.lastSegment());
     ByteBuffer.wrap(bytes).putInt(8, 9);
     h.store.put(h.lastSegment(), bytes);
-    assertThatThrownBy(h::open).hasMessageEndingWith("written by format 9, this is 1");
+    assertThatThrownBy(h::open).matches(e -> ((LogException) e).isDamage(), "a flipped bit");
+
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes, 0, Segment.HEADER_BYTES - 4);
+    ByteBuffer.wrap(bytes).putInt(Segment.HEADER_BYTES - 4, (int) checksum.getValue());
+    h.store.put(h.lastSegment(), bytes);
+    assertThatThrownBy(h::open)
+        .hasMessageEndingWith("written by format 9, this is 1")
+        .matches(e -> !((LogException) e).isDamage(), "no damage");
   }
 }

@@ -68,7 +68,7 @@ class WatchServiceTest {
         keys.alarms(),
         keys.members(),
         auth,
-        keys.hashCheckpoint());
+        keys.checkpoints());
   }
 
   @BeforeEach

@@ -15,7 +15,6 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.AuthCommand;
-import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.CheckpointLeases;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
@@ -42,7 +41,6 @@ import io.mooring.machine.mvcc.KeyWriter;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -148,7 +146,7 @@ public final class Machine {
         cluster.alarms(),
         cluster.members(),
         auth.table(),
-        hash.newestCheckpoint());
+        hash.checkpoints());
   }
 
   /** Returns the members that take part in consensus. */
@@ -238,7 +236,7 @@ public final class Machine {
       case REMOVE_MEMBER -> outcomeOf(cluster.remove(batch, command.getRemoveMember()));
       case UPDATE_MEMBER -> outcomeOf(cluster.update(batch, command.getUpdateMember()));
       case PROMOTE_MEMBER -> outcomeOf(cluster.promote(batch, command.getPromoteMember()));
-      case CHECK_STATE -> compare(command.getCheckState());
+      case CHECK_STATE -> Outcome.done(revision); // of an older leader, which may be wrong
       case AUTH -> authenticate(batch, index, command.getAuth(), effects);
       case BODY_NOT_SET ->
           throw new IllegalStateException("entry " + index + " holds an unknown command");
@@ -422,28 +420,6 @@ public final class Machine {
     return Outcome.done(revision);
   }
 
-  /**
-   * Compares this member's state hash with the leader's at the same index. This changes nothing, so
-   * a member may skip it if it has no hash for that index, or computes hashes in another way.
-   */
-  private Outcome compare(CheckState theirs) {
-    StateHash.Checkpoint ours = hash.checkpoint(theirs.getIndex());
-    if (ours == null || theirs.getConstruction() != StateHash.CONSTRUCTION) {
-      return Outcome.done(revision);
-    }
-    if (ours.hash() != theirs.getHash()) {
-      throw new StateDivergedException(
-          String.format(
-              Locale.ROOT,
-              "state diverged: at index %d this member hashes to %016x, leader %x to %016x",
-              theirs.getIndex(),
-              ours.hash(),
-              theirs.getMember(),
-              theirs.getHash()));
-    }
-    return Outcome.done(revision);
-  }
-
   private Outcome authenticate(WriteBatch batch, long index, AuthCommand command, Effects effects) {
     Result result = auth.apply(batch, index, command);
     if (command.hasIssueToken() && result.refusal() == null) {
@@ -470,18 +446,5 @@ public final class Machine {
 
   private Outcome done(MessageLite response) {
     return Outcome.done(revision, response);
-  }
-
-  /**
-   * This member's state differs from its leader's: one of them has lost or changed committed data.
-   * The member must stop, and must not serve its data any more.
-   */
-  public static final class StateDivergedException extends RuntimeException {
-
-    private static final long serialVersionUID = 1L;
-
-    StateDivergedException(String message) {
-      super(message);
-    }
   }
 }

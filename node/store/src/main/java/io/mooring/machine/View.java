@@ -7,6 +7,7 @@ import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.LeaseTable;
+import java.util.List;
 
 /**
  * The published state after a batch: immutable, and shared by all readers. It names a revision
@@ -22,7 +23,7 @@ import io.mooring.machine.lease.LeaseTable;
  * @param alarms active alarms
  * @param members the cluster's members
  * @param auth users, roles and permissions
- * @param hashCheckpoint the newest hash of the whole state that members can compare
+ * @param checkpoints recent hashes of the whole state, the oldest first, which members compare
  */
 public record View(
     long appliedIndex,
@@ -34,7 +35,7 @@ public record View(
     AlarmTable alarms,
     MemberTable members,
     AuthTable auth,
-    StateHash.Checkpoint hashCheckpoint) {
+    List<StateHash.Checkpoint> checkpoints) {
 
   /** Returns a view of an engine's newest commit, with empty small tables. */
   public static View of(MvccEngine engine) {
@@ -49,7 +50,14 @@ public record View(
         AlarmTable.EMPTY,
         MemberTable.EMPTY,
         AuthTable.OFF,
-        StateHash.Checkpoint.NONE);
+        List.of());
+  }
+
+  /** Returns the newest checkpoint, or {@link StateHash.Checkpoint#NONE} if there is none. */
+  public StateHash.Checkpoint hashCheckpoint() {
+    return checkpoints.isEmpty()
+        ? StateHash.Checkpoint.NONE
+        : checkpoints.get(checkpoints.size() - 1);
   }
 
   /** Returns the members that take part in consensus after {@link #appliedIndex}. */

@@ -339,6 +339,17 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return status.status().appliedIndex();
   }
 
+  /** Reads the term of an applied entry from the log; 0 if the log does not have such an entry. */
+  public Future<Long> appliedTerm(Loop caller, long index) {
+    Promise<Long> term = caller.promise();
+    log.readCommitted(
+        index - 1,
+        Math.min(index, view().appliedIndex()),
+        1,
+        part -> term.complete(part == null ? 0 : part.entries().get(0).term()));
+    return term.future();
+  }
+
   // Events from the network and from the apply thread. Any thread.
 
   /**

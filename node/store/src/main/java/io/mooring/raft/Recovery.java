@@ -1,5 +1,6 @@
 package io.mooring.raft;
 
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
 import io.mooring.log.LogException;
 import io.mooring.log.LogWriter;
@@ -26,25 +27,28 @@ public record Recovery(LogWriter log, View view, @Nullable Configuration joining
    * after it. Called before anything is written.
    *
    * @param log opened with the engine's applied index as its anchor
-   * @throws LogException naming both positions
+   * @throws LogException if the log has lost entries, naming both positions
+   * @throws EngineException if the store is older than the beginning of the log
    */
   public static void check(SegmentLog log, EngineState engine) {
     EntryId last = log.last();
     EntryId applied = new EntryId(engine.appliedIndex(), engine.appliedTerm());
     if (log.commitIndex() > last.index()) {
-      throw new LogException(
+      throw LogException.damaged(
           "log lost: index " + log.commitIndex() + " was committed, the log ends at " + last);
     }
     if (applied.index() > last.index()) {
-      throw new LogException(
+      throw LogException.damaged(
           "log lost: the engine has applied " + applied + ", the log ends at " + last);
     }
     if (applied.index() < log.previous().index()) {
-      throw new LogException(
-          "the engine has applied only " + applied + ", the log begins after " + log.previous());
+      throw new EngineException(
+          EngineException.Kind.CORRUPT,
+          "the engine has applied only " + applied + ", the log begins after " + log.previous(),
+          null);
     }
     if (!applied.equals(log.anchor())) {
-      throw new LogException(
+      throw LogException.damaged(
           "the engine has applied " + applied + ", but the log holds " + log.anchor() + " there");
     }
   }

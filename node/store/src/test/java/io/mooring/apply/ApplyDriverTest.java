@@ -102,10 +102,10 @@ class ApplyDriverTest {
     assertThat(restored.membership()).isEqualTo(fixture.driver.view().membership());
   }
 
-  /** A member whose state differs stops at the comparison, and applies no further entries. */
+  /** Such an entry is committed, so a member that stopped there would do so at each start. */
   @Test
-  @Covers({"P24", "P25"})
-  void aDivergedMemberStops() {
+  @Covers("P24")
+  void theWrongHashOfAnOlderLeaderStopsNoMember() {
     for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES; i++) {
       fixture.add(put("a", "1"));
     }
@@ -122,10 +122,8 @@ class ApplyDriverTest {
     fixture.add(Command.newBuilder().setCheckState(check).build());
     Future<Outcome> after = fixture.add(put("b", "1"));
     fixture.run();
-    assertThat(fixture.fatals).hasSize(1);
-    assertThat(fixture.fatals.get(0)).contains("state diverged: at index 1024", "leader 77");
-    assertThat(after.isComplete()).isFalse();
-    assertThat(fixture.driver.view().appliedIndex()).isEqualTo(checkpoint.index() + 1);
+    assertThat(fixture.fatals).isEmpty();
+    assertThat(after.succeeded()).isTrue();
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
-import io.mooring.api.internalpb.CheckState;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.MvccEngine;
@@ -289,25 +288,21 @@ class LargeDeleteTest {
     assertThat(fixture.engine.reclaimedRevision()).isEqualTo(FILLED + 2);
   }
 
-  /** The preview has no hash, so the comparison with the leader's is left to the real machine. */
+  /** The preview has no hash, so the checkpoints are left to the real machine. */
   @Test
   @Covers("P24")
-  void aDivergenceIsFoundInTheBackground() {
+  void checkpointsAreTakenInTheBackground() {
     fixture.add(deletePrefix("a/"));
     for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES; i++) {
       fixture.add(put("c", "v"));
     }
-    CheckState.Builder other =
-        CheckState.newBuilder()
-            .setIndex(StateHash.CHECKPOINT_ENTRIES)
-            .setConstruction(StateHash.CONSTRUCTION);
-    fixture.add(Command.newBuilder().setCheckState(other).build());
     fixture.run();
     assertThat(fixture.driver.view().hashCheckpoint()).isEqualTo(StateHash.Checkpoint.NONE);
     assertThat(fixture.fatals).isEmpty();
 
     finish();
 
-    assertThat(fixture.fatals).singleElement().asString().contains("state diverged");
+    assertThat(fixture.driver.view().hashCheckpoint().index())
+        .isEqualTo(StateHash.CHECKPOINT_ENTRIES);
   }
 }

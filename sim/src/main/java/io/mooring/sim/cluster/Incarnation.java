@@ -14,7 +14,6 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
-import io.mooring.background.CorruptionCheck;
 import io.mooring.background.PinExpiry;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
@@ -126,7 +125,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   KvService kv;
   LeaseService lease;
   private ServiceFactory services;
-  private CorruptionCheck corruption;
   private PinExpiry pinExpiry;
 
   /** Whether the process has applied every entry that was committed before it started. */
@@ -304,7 +302,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     proposer = core.proposer();
     kv = core.kv();
     lease = core.lease();
-    corruption = new CorruptionCheck(backgroundLoop, raft, member.id);
     pinExpiry = new PinExpiry(backgroundLoop, pins);
   }
 
@@ -371,7 +368,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     apply.addLeaseSink(leases);
     leases.start();
     capacity.measure();
-    corruption.start();
     pinExpiry.start();
     world.injector.serves(this);
   }
@@ -530,7 +526,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   Future<Void> stop(Loop caller) {
     stopping = true;
     leases.stop();
-    corruption.stop();
     pinExpiry.stop();
     return raft.stop(caller, 0)
         .compose(done -> apply.stop(caller))

@@ -10,9 +10,10 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -48,8 +49,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>At each applied index that is a multiple of {@link #CHECKPOINT_ENTRIES} the hash is remembered
- * as a {@link Checkpoint}. A leader sends its newest one through the log, and each member compares
- * it with its own. Apply thread.
+ * as a {@link Checkpoint}. Members compare those outside the log. Apply thread.
  */
 public final class StateHash {
 
@@ -59,10 +59,13 @@ public final class StateHash {
   /** Entries between two checkpoints. */
   public static final int CHECKPOINT_ENTRIES = 1_024;
 
+  /** Checkpoints that each commit stores, so that a member can be compared after a restart. */
+  static final int STORED_CHECKPOINTS = 16;
+
   /**
-   * Number of checkpoints remembered, and so how late a comparison may arrive: 16 × 1024 entries.
+   * Checkpoints in memory. A comparison comes seconds later, also at the highest rate of writes.
    */
-  static final int REMEMBERED_CHECKPOINTS = 16;
+  static final int REMEMBERED_CHECKPOINTS = 1_024;
 
   private static final byte[] ROW = "state-hash".getBytes(StandardCharsets.US_ASCII);
   private static final int HEAD_BYTES = 1 + 3 * Long.BYTES;
@@ -78,8 +81,8 @@ public final class StateHash {
   public record Sums(long live, long rows) {}
 
   private final Digest digest = new Digest();
-  private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
   private final boolean known;
+  private List<Checkpoint> checkpoints = List.of();
   private long writes;
   private long live;
   private long rows;
@@ -111,7 +114,7 @@ public final class StateHash {
     hash.live = fields.getLong();
     hash.rows = fields.getLong();
     while (fields.hasRemaining()) {
-      hash.checkpoints.addLast(new Checkpoint(fields.getLong(), fields.getLong()));
+      hash.remember(new Checkpoint(fields.getLong(), fields.getLong()));
     }
     return hash;
   }
@@ -239,27 +242,23 @@ public final class StateHash {
   /** Called after each applied entry; takes a checkpoint if one is due. */
   public void applied(long index, long revision, long compactRevision) {
     if (known && index % CHECKPOINT_ENTRIES == 0) {
-      checkpoints.addLast(new Checkpoint(index, value(revision, compactRevision)));
-      if (checkpoints.size() > REMEMBERED_CHECKPOINTS) {
-        checkpoints.removeFirst();
-      }
+      remember(new Checkpoint(index, value(revision, compactRevision)));
     }
   }
 
-  /** Returns the newest checkpoint, or {@link Checkpoint#NONE} before the first. */
-  public Checkpoint newestCheckpoint() {
-    Checkpoint last = checkpoints.peekLast();
-    return last == null ? Checkpoint.NONE : last;
+  /** Returns the checkpoints that are remembered, the oldest first. The list never changes. */
+  public List<Checkpoint> checkpoints() {
+    return checkpoints;
   }
 
-  /** Returns the checkpoint at an index, or null if there was none, or if it is not remembered. */
-  public @Nullable Checkpoint checkpoint(long index) {
-    for (Checkpoint checkpoint : checkpoints) {
-      if (checkpoint.index() == index) {
-        return checkpoint;
-      }
-    }
-    return null;
+  private void remember(Checkpoint checkpoint) {
+    List<Checkpoint> extended = new ArrayList<>(newest(REMEMBERED_CHECKPOINTS - 1));
+    extended.add(checkpoint);
+    checkpoints = Collections.unmodifiableList(extended);
+  }
+
+  private List<Checkpoint> newest(int count) {
+    return checkpoints.subList(Math.max(0, checkpoints.size() - count), checkpoints.size());
   }
 
   /** Writes the hash into a batch; must be the last write before the commit. */
@@ -267,9 +266,10 @@ public final class StateHash {
     if (!known) {
       return;
     }
-    ByteBuffer fields = ByteBuffer.allocate(HEAD_BYTES + checkpoints.size() * 2 * Long.BYTES);
+    List<Checkpoint> stored = newest(STORED_CHECKPOINTS);
+    ByteBuffer fields = ByteBuffer.allocate(HEAD_BYTES + stored.size() * 2 * Long.BYTES);
     fields.put((byte) CONSTRUCTION).putLong(writes).putLong(live).putLong(rows);
-    for (Checkpoint checkpoint : checkpoints) {
+    for (Checkpoint checkpoint : stored) {
       fields.putLong(checkpoint.index()).putLong(checkpoint.hash());
     }
     batch.tablePut(Table.META, ROW, fields.array());
@@ -321,7 +321,7 @@ public final class StateHash {
         writes,
         live,
         rows,
-        Arrays.toString(checkpoints.toArray()));
+        newest(STORED_CHECKPOINTS));
   }
 
   /**

@@ -1,0 +1,154 @@
+package io.mooring.damage;
+
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairRequest.Need;
+import io.mooring.base.LogThrottle;
+import io.mooring.base.StartException;
+import io.mooring.eventloop.Loop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the other members for what a marked member needs, round after round. In each round one of
+ * them is the helper, and the others only hear of the damage. A helper that does not help is
+ * followed by the next member. Confined to one loop, except where a method says otherwise.
+ */
+public final class RepairSearch {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RepairSearch.class);
+
+  /** The way to the other members. Its futures complete on the loop, within the timeout. */
+  public interface Calls {
+    /** Returns the ids of the other members, as far as any of them answers. Never fails. */
+    Future<List<Long>> members(long timeoutNs);
+
+    Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs);
+  }
+
+  private final Loop loop;
+  private final Calls calls;
+  private final RepairRequest request;
+  private final long intervalNs;
+  private final Promise<Void> outcome;
+  private final LogThrottle progressLines = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
+
+  private int helperTurn;
+  private volatile String progress = "looking for the other members";
+
+  /**
+   * Prepares a search.
+   *
+   * @param intervalNs between two rounds: an election timeout
+   */
+  public RepairSearch(Loop loop, Calls calls, RepairRequest request, long intervalNs) {
+    this.loop = loop;
+    this.calls = calls;
+    this.request = request;
+    this.intervalNs = intervalNs;
+    this.outcome = loop.promise();
+  }
+
+  /**
+   * Starts to ask. Any thread.
+   *
+   * @return completes when a quorum is proven, or after one round that reports the need of an
+   *     operator. A search for a store goes on until {@link #stop}. Fails with a {@link
+   *     StartException} if the cluster has removed this member, or with the proof of another
+   *     history
+   */
+  public Future<Void> start() {
+    loop.execute(this::round);
+    return outcome.future();
+  }
+
+  /** Stops asking. Any thread. */
+  public void stop() {
+    loop.execute(() -> outcome.tryFail("the search was stopped"));
+  }
+
+  /** Says what the member is waiting for. Any thread. */
+  public String progress() {
+    return progress;
+  }
+
+  private void round() {
+    if (outcome.future().isComplete()) {
+      return;
+    }
+    calls
+        .members(timeoutNs())
+        .compose(this::askAll)
+        .onComplete(
+            asked -> {
+              if (request.getNeed() == Need.OPERATOR) {
+                outcome.tryComplete();
+              } else if (!outcome.future().isComplete()) {
+                if (progressLines.tryAcquire(loop.nowNs())) {
+                  LOG.info("repair: {}", progress);
+                }
+                loop.timer(intervalNs, this::round);
+              }
+            });
+  }
+
+  private Future<?> askAll(List<Long> members) {
+    if (members.isEmpty() || outcome.future().isComplete()) {
+      progress = waiting("no other member answers");
+      return Future.succeededFuture();
+    }
+    long helperId = members.get(Math.floorMod(helperTurn, members.size()));
+    RepairRequest notice =
+        request.getNeed() == Need.OPERATOR ? request : RepairRequest.getDefaultInstance();
+    List<Future<RepairAnswer>> answers = new ArrayList<>();
+    for (long memberId : members) {
+      answers.add(
+          memberId == helperId ? askHelper(helperId) : calls.ask(memberId, notice, timeoutNs()));
+    }
+    return Future.join(answers);
+  }
+
+  private Future<RepairAnswer> askHelper(long helperId) {
+    return calls
+        .ask(helperId, request, timeoutNs())
+        .otherwise(
+            RepairAnswer.newBuilder()
+                .setObstacle("it does not answer in time, or runs an older release")
+                .build())
+        .onSuccess(answer -> answered("member " + Long.toHexString(helperId), answer));
+  }
+
+  private void answered(String helper, RepairAnswer answer) {
+    if (answer.getRemoved()) {
+      outcome.tryFail(
+          new StartException(
+              "the member has been permanently removed from the cluster; empty its data directory"));
+    } else if (answer.getOtherHistory()) {
+      outcome.tryFail(Damage.contradictedAt(request.getCommitted().getIndex()).exception());
+    } else if (!answer.getObstacle().isEmpty()) {
+      helperTurn++;
+      progress = waiting(helper + " cannot help, since " + answer.getObstacle());
+    } else if (request.getNeed() == Need.QUORUM) {
+      outcome.tryComplete();
+    } else {
+      progress = "fetching the store of " + helper;
+    }
+  }
+
+  private String waiting(String reason) {
+    String what =
+        request.getNeed() == Need.QUORUM
+            ? "the others to have a leader without this member"
+            : "a store";
+    return "waiting for " + what + ": " + reason + ". If this lasts, see docs/reference/damage.md";
+  }
+
+  private long timeoutNs() {
+    return 3 * intervalNs;
+  }
+}

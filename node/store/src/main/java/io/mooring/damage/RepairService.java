@@ -1,0 +1,121 @@
+package io.mooring.damage;
+
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.MemberLinks;
+import io.vertx.core.Future;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Helps damaged members, and remembers them for the operator: they serve no pages to clients. It
+ * needs no leader to send a store. Runs on the peer loop.
+ */
+public final class RepairService {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RepairService.class);
+
+  private final Loop loop;
+  private final Consensus consensus;
+  private final MemberLinks links;
+  private final BooleanSupplier disputed;
+  private final LongFunction<Future<Long>> appliedTerm;
+  private final LongPredicate sendStore;
+  private final Map<Long, State> damaged = new ConcurrentHashMap<>();
+
+  /** What a damaged member has last said about itself. */
+  public enum State {
+    REPAIRING,
+    STOPPED
+  }
+
+  /**
+   * Creates the service.
+   *
+   * @param disputed see {@link StateComparison#isDisputed}
+   * @param appliedTerm see {@code RaftDriver.appliedTerm}; completes on the loop
+   * @param sendStore sends a snapshot to a member unless one is on its way; false if it cannot now
+   */
+  public RepairService(
+      Loop loop,
+      Consensus consensus,
+      MemberLinks links,
+      BooleanSupplier disputed,
+      LongFunction<Future<Long>> appliedTerm,
+      LongPredicate sendStore) {
+    this.loop = loop;
+    this.consensus = consensus;
+    this.links = links;
+    this.disputed = disputed;
+    this.appliedTerm = appliedTerm;
+    this.sendStore = sendStore;
+  }
+
+  /** Answers a request whose greeting has been accepted. */
+  public Future<RepairAnswer> answer(RepairRequest request, long deadlineNs) {
+    long memberId = request.getGreeting().getFrom();
+    if (consensus.view().members().get(memberId) == null) {
+      return Future.succeededFuture(answer("it does not know this member"));
+    }
+    if (links.connectedNs(memberId) >= 0) {
+      return Future.succeededFuture(answer("it is connected to a process with this member's id"));
+    }
+    State state =
+        request.getNeed() == RepairRequest.Need.OPERATOR ? State.STOPPED : State.REPAIRING;
+    if (damaged.put(memberId, state) != state) {
+      LOG.warn(
+          "member {} is damaged, and {}",
+          Long.toHexString(memberId),
+          state == State.STOPPED ? "has stopped; see its log" : "repairs itself");
+    }
+    return switch (request.getNeed()) {
+      case STORE ->
+          appliedTerm
+              .apply(request.getCommitted().getIndex())
+              .map(term -> offerStore(request, term));
+      // A member may take itself for the leader after it has lost its quorum. A read proves one.
+      case QUORUM ->
+          consensus
+              .linearizable(loop, deadlineNs)
+              .map(answer(""))
+              .otherwise(answer("it has no leader"));
+      case NOTHING, OPERATOR -> Future.succeededFuture(answer(""));
+      case UNRECOGNIZED -> Future.succeededFuture(answer("it runs an older release"));
+    };
+  }
+
+  /** Returns the members that have reported damage, and have not returned since. Any thread. */
+  public Map<Long, State> damagedMembers() {
+    MemberTable members = consensus.view().members();
+    damaged.keySet().removeIf(id -> members.get(id) == null || links.connectedNs(id) >= 0);
+    return new TreeMap<>(damaged);
+  }
+
+  /** The term is that of the caller's last committed index in this member's log; 0 if unknown. */
+  private RepairAnswer offerStore(RepairRequest request, long term) {
+    if (term != 0 && term != request.getCommitted().getTerm()) {
+      return RepairAnswer.newBuilder().setOtherHistory(true).build();
+    }
+    if (consensus.view().appliedIndex() < request.getMinIndex()) {
+      return answer("it has not applied index " + request.getMinIndex() + " yet");
+    }
+    if (disputed.getAsBoolean()) {
+      return answer("its own state is disputed");
+    }
+    boolean sending = sendStore.test(request.getGreeting().getFrom());
+    return answer(sending ? "" : "its last transfer has failed; see its log");
+  }
+
+  private static RepairAnswer answer(String obstacle) {
+    return RepairAnswer.newBuilder().setObstacle(obstacle).build();
+  }
+}

@@ -1,0 +1,244 @@
+package io.mooring.damage;
+
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.damage.ComparisonDecision.Verdict;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
+import io.mooring.machine.View;
+import io.mooring.machine.hash.StateHash;
+import io.mooring.machine.hash.StateHash.Checkpoint;
+import io.mooring.raft.Consensus;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares this member's state with that of the others, outside the log, and carries out the {@link
+ * ComparisonDecision}. Each member asks for itself, and can only ever stop itself.
+ *
+ * <p>A round asks about the checkpoint that was the newest one a second ago, which the others have
+ * reached by now. A state that differs once differs at all later checkpoints, so skipping some
+ * hides nothing. Confined to the peer loop.
+ */
+public final class StateComparison {
+
+  private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
+
+  private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The way to the other members. */
+  public interface Calls {
+    /** Completes on the loop, or fails, within the timeout. */
+    Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs);
+  }
+
+  /** This member's store. No method blocks. */
+  public interface Store {
+    /** Verifies all of it, from now on. Completes on the loop; never succeeds if it is damaged. */
+    Future<Void> verify();
+
+    /** Whether it has come from another member, and has not been confirmed since. Durable. */
+    boolean isInherited();
+
+    /** Records that the cluster has confirmed it, unless it was inherited after this index. */
+    void confirm(long index);
+  }
+
+  private final Loop loop;
+  private final long memberId;
+  private final Consensus consensus;
+  private final Calls calls;
+  private final Store store;
+  private final FatalHandler fatal;
+  private final Periodic timer;
+
+  /** The members whose last known hash differs from this one's. */
+  private final Set<Long> dissenters = new HashSet<>();
+
+  /** Began when the newest dissenter appeared; null without one. */
+  private @Nullable Future<Void> verification;
+
+  private Verdict verdict = Verdict.UNOPPOSED;
+  private long nextIndex;
+  private long confirmedIndex;
+  private boolean asking;
+
+  /** Creates a comparison that answers at once, and asks after {@link #start}. */
+  public StateComparison(
+      Loop loop, long memberId, Consensus consensus, Calls calls, Store store, FatalHandler fatal) {
+    this.loop = loop;
+    this.memberId = memberId;
+    this.consensus = consensus;
+    this.calls = calls;
+    this.store = store;
+    this.fatal = fatal;
+    this.timer = new Periodic(loop, INTERVAL_NS, this::tick);
+  }
+
+  /** Starts to ask, once this member has replayed the older changes of members. Any thread. */
+  public void start() {
+    timer.start();
+  }
+
+  /** Stops asking. Any thread. */
+  public void stop() {
+    timer.stop();
+  }
+
+  /** Whether a running voter has another state, and no majority has confirmed this member's. */
+  public boolean isDisputed() {
+    return verdict != Verdict.CONFIRMED && verdict != Verdict.UNOPPOSED;
+  }
+
+  /** Answers another member. */
+  public CompareAnswer answer(CompareRequest request) {
+    Checkpoint own = checkpoint(request.getIndex());
+    if (own == null || request.getConstruction() != StateHash.CONSTRUCTION) {
+      return CompareAnswer.getDefaultInstance();
+    }
+    if (request.getHash() != own.hash()) {
+      noteDissent(request.getGreeting().getFrom(), own);
+    }
+    return vote(own);
+  }
+
+  private void tick() {
+    View view = consensus.view();
+    Checkpoint own = checkpoint(nextIndex);
+    nextIndex = view.hashCheckpoint().index();
+    dissenters.removeIf(id -> view.members().get(id) == null);
+    if (own != null && !asking && (own.index() > confirmedIndex || !dissenters.isEmpty())) {
+      ask(view.members().list(), own);
+    }
+  }
+
+  private void ask(List<Member> members, Checkpoint own) {
+    CompareRequest request =
+        CompareRequest.newBuilder()
+            .setConstruction(StateHash.CONSTRUCTION)
+            .setIndex(own.index())
+            .setHash(own.hash())
+            .build();
+    Map<Long, CompareAnswer> hashes = new TreeMap<>();
+    List<Future<CompareAnswer>> answers = new ArrayList<>();
+    asking = true;
+    for (Member member : members) {
+      long id = member.getID();
+      if (id != memberId) {
+        answers.add(
+            calls
+                .compare(id, request, 2 * INTERVAL_NS)
+                .onSuccess(answer -> hashes.put(id, answer)));
+      }
+    }
+    Future.join(answers)
+        .onComplete(
+            all -> {
+              asking = false;
+              hashes.values().removeIf(answer -> !answer.getKnown());
+              if (own.equals(checkpoint(own.index()))) { // a snapshot may have replaced the state
+                conclude(own, hashes);
+              }
+            });
+  }
+
+  private void conclude(Checkpoint own, Map<Long, CompareAnswer> hashes) {
+    hashes.forEach(
+        (id, answer) -> {
+          if (answer.getHash() == own.hash()) {
+            dissenters.remove(id);
+          } else {
+            noteDissent(id, own);
+          }
+        });
+    if (dissenters.isEmpty()) {
+      verification = null;
+    }
+    hashes.put(memberId, vote(own));
+    verdict = ComparisonDecision.decide(memberId, consensus.view().members().voters(), hashes);
+    switch (verdict) {
+      case CONFIRMED -> {
+        confirmedIndex = own.index();
+        store.confirm(own.index());
+      }
+      case OUTVOTED -> {
+        String finding = "state diverged: a majority has another state " + describe(own, hashes);
+        fatal.fatal("comparison", new Damage(Damage.Kind.OUTVOTED, finding).exception());
+      }
+      case NO_MAJORITY -> raiseAlarm(describe(own, hashes));
+      case UNOPPOSED, DISPUTED -> {}
+    }
+  }
+
+  private void noteDissent(long otherId, Checkpoint own) {
+    if (consensus.view().members().get(otherId) == null) {
+      return;
+    }
+    if (dissenters.add(otherId) || verification == null || verification.failed()) {
+      LOG.warn(
+          "member {} has another state at index {}; verifying this member's store",
+          Long.toHexString(otherId),
+          own.index());
+      verification = store.verify();
+    }
+  }
+
+  /** A proposal that fails is repeated by the next round. */
+  private void raiseAlarm(String hashes) {
+    if (consensus.view().alarms().corrupt() || consensus.status().leaderId() != memberId) {
+      return;
+    }
+    LOG.error(
+        "raising the alarm CORRUPT, since no state has a majority {}; see docs/reference/damage.md",
+        hashes);
+    AlarmRequest.Builder alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setMemberID(memberId)
+            .setAlarm(AlarmType.CORRUPT);
+    consensus.propose(
+        loop,
+        Command.newBuilder().setByMember(true).setAlarm(alarm).build(),
+        loop.nowNs() + INTERVAL_NS);
+  }
+
+  private CompareAnswer vote(Checkpoint own) {
+    return CompareAnswer.newBuilder()
+        .setKnown(true)
+        .setHash(own.hash())
+        .setVerified(verification != null && verification.succeeded())
+        .setInherited(store.isInherited())
+        .build();
+  }
+
+  private @Nullable Checkpoint checkpoint(long index) {
+    return consensus.view().checkpoints().stream()
+        .filter(it -> it.index() == index)
+        .findAny()
+        .orElse(null);
+  }
+
+  private static String describe(Checkpoint own, Map<Long, CompareAnswer> hashes) {
+    StringJoiner text = new StringJoiner(", ", "at index " + own.index() + " (", ")");
+    hashes.forEach(
+        (id, answer) ->
+            text.add(
+                "member " + Long.toHexString(id) + " has " + Long.toHexString(answer.getHash())));
+    return text.toString();
+  }
+}
