@@ -16,6 +16,7 @@ import io.mooring.base.StartException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.verify.Damage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -217,7 +218,8 @@ final class EngineConversion {
         ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged;"
                 + " with storage-engine %s the member serves it as before")
             .formatted(from, to(), explained ? cause.getMessage() : cause, from),
-        cause);
+        // The old store was verified, so damage is in the copy, and no proof against this member.
+        Damage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));
   }
 
   private String to() {

@@ -42,6 +42,7 @@ import java.util.concurrent.TimeUnit;
  *   prefetch      read keys ahead of the apply thread, only while the store is cold
  *   transfer      prepares snapshots for other members, and loads theirs
  *   range-reader  read the ranges of those snapshots, only while one is sent
+ *   verify        verifies the store
  *   resolver      look up host names, only while a connection is opened
  * </pre>
  *
@@ -63,6 +64,7 @@ public final class Loops {
   private final ThreadLoop apply;
   private final ThreadLoop delete;
   private final ThreadLoop transfer;
+  private final ThreadLoop verify;
   private final ThreadPoolExecutor prefetch;
   private final ThreadPoolExecutor rangeReaders;
   private final List<Thread> namedEventLoops = new CopyOnWriteArrayList<>();
@@ -85,6 +87,7 @@ public final class Loops {
     this.apply = new ThreadLoop(prefix + "apply", fatal);
     this.delete = new ThreadLoop(prefix + "delete", fatal);
     this.transfer = new ThreadLoop(prefix + "transfer", fatal);
+    this.verify = new ThreadLoop(prefix + "verify", fatal);
     this.prefetch =
         pool(
             prefix + "prefetch",
@@ -242,6 +245,10 @@ public final class Loops {
     return transfer;
   }
 
+  ThreadLoop verify() {
+    return verify;
+  }
+
   Executor rangeReaders() {
     return rangeReaders;
   }
@@ -249,6 +256,7 @@ public final class Loops {
   /** Ends the threads that use log and engine, after their remaining tasks. */
   void closeWriters() {
     prefetch.shutdown();
+    verify.close();
     transfer.close();
     rangeReaders.shutdown();
     delete.close();

@@ -43,6 +43,7 @@ import io.mooring.raft.Recovery;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.verify.Scrubber;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +74,7 @@ public final class MemberCore {
   private final Dangers dangers = new Dangers();
   private final RaftVerticle raft;
   private final ApplyDriver apply;
+  private final Scrubber scrubber;
   private Runnable undeployRaft = () -> {};
 
   // Set by build.
@@ -117,6 +119,9 @@ public final class MemberCore {
             info.memberId(), ledger.account(MemoryUse.REVISION).capacityBytes(), apply::view);
     disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
+    scrubber =
+        new Scrubber(
+            loops.verify(), () -> apply.view().engine(), storage.pins(), clock()::unixMs, fatal);
     storage.engineEvents().bind(apply);
     MemberMemory.lendIdleStore(ledger, apply::view);
     ServerMetrics.register(metrics, info, loops.acceptor());
@@ -216,6 +221,7 @@ public final class MemberCore {
     transfers.limitSendRate(config.limits().snapshotSendRateBytes());
     transfers.fitInto(host.resources());
     transfers.keepFree(disk::marginBytes);
+    transfers.whenRefused(scrubber::verifySoon);
     Recovery recovery =
         new Recovery(
             new LogWriter(raftLoop, loops.log(), storage.log(), disk::isLow),
@@ -256,6 +262,7 @@ public final class MemberCore {
             info.memberId(),
             minPauseNs);
     apply.start();
+    storage.verification().handOver(scrubber);
     FirstElection.hasten(this);
     RaftMetrics.register(metrics, info.memberId(), raft(), raft().links(), this::isLearner);
     PeerMetrics.register(metrics, info.memberId(), apply::view, network().meters());
@@ -296,6 +303,8 @@ public final class MemberCore {
    *     rest is closed nevertheless
    */
   void close(Runnable closeReaders) {
+    scrubber.stop();
+    loops.verify().close();
     if (!raft.isBuilt()) { // log and engine still belong to the storage
       new CloseSequence()
           .then("closing the readers", closeReaders)
@@ -424,6 +433,11 @@ public final class MemberCore {
   /** Takes the metrics of every part of the member. */
   Registrar metrics() {
     return metrics;
+  }
+
+  /** Verifies the live store. */
+  public Scrubber scrubber() {
+    return scrubber;
   }
 
   public ApplyDriver apply() {

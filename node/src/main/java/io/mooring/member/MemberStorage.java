@@ -60,6 +60,7 @@ public final class MemberStorage {
   private final ConfiguredEngine configured;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
+  private final StartVerification verification;
   private final PinRegistry pins = new PinRegistry();
 
   // Set by the steps of open.
@@ -89,6 +90,7 @@ public final class MemberStorage {
             held.format(bootstrap.identity()),
             config.disk().walDir(),
             Syncs.of(config.disk().syncs()));
+    this.verification = new StartVerification(directory.root(), host.closing());
   }
 
   /**
@@ -138,7 +140,7 @@ public final class MemberStorage {
         conversion = new EngineConversion(held.provider().name(), configured, host);
         probes = listenForProbes.apply(new StartProbes("storage", conversion::progress));
       }
-      storage.openEngineAndLog(held, files);
+      storage.openEngineAndLog(held, listenForProbes, files);
       if (conversion != null) {
         storage.convert(conversion);
       }
@@ -166,7 +168,9 @@ public final class MemberStorage {
     }
   }
 
-  private void openEngineAndLog(ConfiguredEngine held, Loop files) throws IOException {
+  private void openEngineAndLog(
+      ConfiguredEngine held, Function<StartProbes, InternalListeners> listenForProbes, Loop files)
+      throws IOException {
     SecureRandom random = new SecureRandom();
     LogConfig logConfig =
         LogConfig.of(identity().clusterId(), identity().memberId(), random::nextLong)
@@ -179,7 +183,11 @@ public final class MemberStorage {
     long storeBytes = directory.engines().liveBytes();
     long heapBytes = host.resources().heapBytes();
     Path live = directory.engines().live();
-    engine = held.open(EngineConfig.of(live, engineEvents, pins, storeBytes, heapBytes));
+    EngineConfig engineConfig = EngineConfig.of(live, engineEvents, pins, storeBytes, heapBytes);
+    engine =
+        held.equals(configured)
+            ? verification.open(held, engineConfig, storeBytes, listenForProbes)
+            : verification.openVerified(held, engineConfig); // a conversion must not copy damage
     log =
         directory.fresh() && !SegmentLog.exists(logFiles)
             ? SegmentLog.create(logFiles, logConfig, files)
@@ -277,6 +285,10 @@ public final class MemberStorage {
     return replayIndex;
   }
 
+  StartVerification verification() {
+    return verification;
+  }
+
   PinRegistry pins() {
     return pins;
   }
@@ -349,11 +361,12 @@ public final class MemberStorage {
     if (engine != null) {
       closing.then("closing the engine", engine::close);
     }
-    closing.then("releasing the data directory", directory::close);
+    closing.then("releasing the data directory", this::release);
   }
 
   /** Unlocks the directory, after the drivers of log and engine have closed them. */
   void release() {
+    verification.stopped();
     directory.close();
   }
 }

@@ -88,7 +88,7 @@ final class ImportRules {
       outage
       apply
       apply.largedelete
-      raft
+      raft   verify
       machine
       machine.auth
       machine.mvcc

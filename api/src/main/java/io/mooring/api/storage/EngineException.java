@@ -13,8 +13,8 @@ public final class EngineException extends RuntimeException {
   /** The kinds of fault; each calls for a different reaction. */
   public enum Kind {
     /**
-     * Stored bytes differ from what was written. Restore the member from another one or from a
-     * backup.
+     * Stored bytes differ from what was written, or are missing. A member takes this as a proof,
+     * and gives up the store.
      */
     CORRUPT,
     /** The operating system reported an error. */

@@ -1,5 +1,6 @@
 package io.mooring.api.storage;
 
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -45,6 +46,15 @@ public interface EngineProvider {
    */
   default int maxOpenFiles() {
     return 0;
+  }
+
+  /**
+   * Begins a check of a store that is not open, for an engine whose {@link #open} could crash on
+   * damaged files. A member completes it before it opens a store that it will verify. It changes no
+   * file, and an empty directory passes.
+   */
+  default FileCheck checkFiles(Path directory) {
+    return FileCheck.NONE;
   }
 
   /**

@@ -121,6 +121,13 @@ public interface MvccEngine extends AutoCloseable {
   default void defragment() {}
 
   /**
+   * Begins a check of the engine's files, beside its reads and writes. Any thread; never blocks.
+   */
+  default FileCheck checkFiles() {
+    return FileCheck.NONE;
+  }
+
+  /**
    * The version of the format in which the data is stored now, in the engine's own numbering; 0 if
    * the engine does not tell. The member logs it at the start, and after {@link
    * EngineListener#wrote} if it has changed. Never blocks.

@@ -428,6 +428,7 @@ final class SnapshotSender {
         } else if (answer.getInstalled()) {
           installed();
         } else {
+          request.source.refused();
           fail("it answered: " + answer.getText());
         }
       }

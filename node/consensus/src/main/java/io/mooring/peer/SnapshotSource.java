@@ -15,6 +15,9 @@ public interface SnapshotSource {
    */
   Future<Opened> open(Loop caller);
 
+  /** Called when a member has refused a snapshot, perhaps because it has found damage in it. */
+  default void refused() {}
+
   /** A snapshot that is being sent. It uses heap and disk of this member until it is closed. */
   interface Opened extends AutoCloseable {
 

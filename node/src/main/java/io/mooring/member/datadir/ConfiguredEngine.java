@@ -3,7 +3,11 @@ package io.mooring.member.datadir;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.snapshot.StandbyListener;
+import io.mooring.verify.StoreVerifier;
+import java.nio.file.Files;
 import java.util.Map;
 
 /**
@@ -26,6 +30,12 @@ public record ConfiguredEngine(
    * @throws EngineException also for whatever else the engine's code throws, and then names its jar
    */
   public MvccEngine open(EngineConfig config) {
+    if (Files.notExists(config.directory())) {
+      throw new EngineException(
+          EngineException.Kind.CORRUPT,
+          "the store is damaged: " + config.directory() + " is missing",
+          null);
+    }
     Thread thread = Thread.currentThread();
     ClassLoader previous = thread.getContextClassLoader();
     // Libraries such as JDBC drivers look there, and threads that the engine starts inherit it.
@@ -42,5 +52,43 @@ public record ConfiguredEngine(
     } finally {
       thread.setContextClassLoader(previous);
     }
+  }
+
+  /**
+   * Opens a store and verifies all of it. Blocks.
+   *
+   * @param afterStep runs every few milliseconds, and may throw to cancel the verification
+   * @throws EngineException of kind {@code CORRUPT} if the store is damaged. It is closed then, and
+   *     its listener has not been told
+   */
+  public MvccEngine openVerified(EngineConfig config, Runnable afterStep) {
+    FileCheck files = provider.checkFiles(config.directory());
+    while (files.step()) {
+      afterStep.run();
+    }
+    StandbyListener listener = new StandbyListener(config.listener());
+    MvccEngine engine =
+        open(
+            new EngineConfig(
+                config.directory(),
+                listener,
+                config.pins(),
+                config.cacheBytes(),
+                config.maxBacklogBytes(),
+                config.maxBacklogEntries(),
+                config.heapBytes(),
+                syncs,
+                options));
+    try (StoreVerifier verifier = new StoreVerifier(engine)) {
+      while (verifier.step()) {
+        afterStep.run();
+      }
+    } catch (RuntimeException e) {
+      try (engine) {
+        throw e;
+      }
+    }
+    listener.becomeLive();
+    return engine;
   }
 }

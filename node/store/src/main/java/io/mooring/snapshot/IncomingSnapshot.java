@@ -10,6 +10,7 @@ import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.verify.StoreVerifier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -20,9 +21,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives snapshots, one at a time. Each chunk is verified and loaded into a new engine at once,
- * so the disk holds the old state and the new one, and no file in between. The engine is synced
- * before Raft learns of the snapshot, and deleted unless Raft installs it. A load that the disk has
- * no space for is given up, see {@link SnapshotSpace}.
+ * so the disk holds the old state and the new one, and no file in between. The engine is synced and
+ * verified before Raft learns of the snapshot, and deleted unless Raft installs it. A load that the
+ * disk has no space for is given up, see {@link SnapshotSpace}.
  *
  * <p>When a stream breaks, the half-loaded engine waits for {@link #SUSPENDED_NS}, and a stream
  * with the same transfer id continues it. Any other snapshot replaces it at once: another leader
@@ -225,7 +226,8 @@ final class IncomingSnapshot implements SnapshotSink {
           if (e.kind() == EngineException.Kind.FULL) {
             throw space.exhausted(e.getMessage());
           }
-          throw e;
+          throw new IOException(
+              e.getMessage()); // without the cause: the live store is not affected
         }
       }
       return durable && number == loadedChunks - 1;
@@ -262,6 +264,7 @@ final class IncomingSnapshot implements SnapshotSink {
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
       meter.syncsNs().record(work.nowNs() - syncNs);
+      StoreVerifier.verify(engine);
       meter.savesNs().record(work.nowNs() - startedNs);
       durable = true;
     }

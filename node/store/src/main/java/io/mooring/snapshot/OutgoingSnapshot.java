@@ -53,6 +53,7 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final ApplyDriver apply;
   private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
   private volatile long readAheadBytes = Limits.READ_AHEAD_BYTES;
+  private volatile Runnable onRefusal = () -> {};
 
   /** When the rate allows the next chunk of any transfer. The transfer loop's. */
   private long nextChunkNs;
@@ -72,6 +73,16 @@ final class OutgoingSnapshot implements SnapshotSource {
   /** See {@link SnapshotService#limitSendRate}. */
   void limitRate(long newBytesPerSecond) {
     bytesPerSecond = newBytesPerSecond;
+  }
+
+  /** See {@link SnapshotService#whenRefused}. */
+  void whenRefused(Runnable action) {
+    onRefusal = action;
+  }
+
+  @Override
+  public void refused() {
+    onRefusal.run();
   }
 
   /** Charges a chunk to the rate, and returns how long it must wait. */

@@ -15,6 +15,7 @@ import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.verify.Damage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -134,6 +135,11 @@ public final class SnapshotService implements SnapshotTransport {
     outgoing.limitRate(bytesPerSecond);
   }
 
+  /** Sets what verifies this member's store when another member has refused a snapshot of it. */
+  public void whenRefused(Runnable verify) {
+    outgoing.whenRefused(verify);
+  }
+
   /** Lowers what an outgoing snapshot reads ahead if the heap is small. */
   public void fitInto(Resources resources) {
     outgoing.fitInto(resources);
@@ -199,6 +205,9 @@ public final class SnapshotService implements SnapshotTransport {
       return next;
     } catch (IOException | RuntimeException e) {
       next.delete();
+      if (Damage.proofIn(e) != null) {
+        throw new IOException(e.getMessage()); // without the cause: the live store is not affected
+      }
       throw e;
     }
   }

@@ -5,8 +5,6 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,61 +82,6 @@ final class StandbyEngine {
       directories.remove(directory);
     } catch (IOException e) {
       LOG.warn("deleting {} failed; the next start tries again: {}", directory, e.getMessage());
-    }
-  }
-
-  /**
-   * Forwards the events of an engine to the member once the engine is live. A fault before that
-   * ends only the loading, not the member.
-   */
-  private static final class StandbyListener implements EngineListener {
-    private final EngineListener member;
-    private final AtomicReference<@Nullable EngineException> unreported = new AtomicReference<>();
-    private volatile boolean live;
-
-    StandbyListener(EngineListener member) {
-      this.member = member;
-    }
-
-    void becomeLive() {
-      live = true;
-      reportFailure();
-    }
-
-    private void reportFailure() {
-      EngineException failure = unreported.getAndSet(null);
-      if (failure != null) {
-        member.failed(failure);
-      }
-    }
-
-    @Override
-    public void durable(long appliedIndex) {
-      if (live) {
-        member.durable(appliedIndex);
-      }
-    }
-
-    @Override
-    public void reclaimed(long revision) {
-      if (live) {
-        member.reclaimed(revision);
-      }
-    }
-
-    @Override
-    public void wrote(long tookNs) {
-      if (live) {
-        member.wrote(tookNs);
-      }
-    }
-
-    @Override
-    public void failed(EngineException cause) {
-      unreported.set(cause);
-      if (live) {
-        reportFailure();
-      }
     }
   }
 }

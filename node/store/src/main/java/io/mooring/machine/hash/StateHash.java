@@ -15,8 +15,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The chain proves that members did the same, the sums prove what is stored: {@link #content}
- * computes them from an engine by a full scan, to test an engine. {@code LEASE_KEY} rows are not
- * hashed, because they follow from the leases of live keys.
+ * computes them from an engine by a full scan, and the verifier in slices. {@code LEASE_KEY} rows
+ * are not hashed, because they follow from the leases of live keys.
  *
  * <p>The hash is part of each engine commit, in the row {@code state-hash} of {@link Table#META}:
  *
@@ -119,6 +117,18 @@ public final class StateHash {
     return hash;
   }
 
+  /** Returns whether a state has a hash, as each has to which an entry was applied. */
+  public static boolean isStored(VersionReader reader) {
+    return reader.tableGet(Table.META, ROW) != null;
+  }
+
+  /** Returns the sums that a state has stored; null without a hash of this construction. */
+  public static @Nullable Sums storedSums(VersionReader reader) {
+    byte[] row = reader.tableGet(Table.META, ROW);
+    boolean known = row != null && row.length >= HEAD_BYTES && row[0] == CONSTRUCTION;
+    return known ? restore(reader).sums() : null;
+  }
+
   /** Computes the sums of a reader's newest state by a scan of all of it. */
   public static Sums content(VersionReader reader) {
     Digest digest = new Digest();
@@ -127,25 +137,29 @@ public final class StateHash {
       while (at.next()) {
         byte[] key = new byte[at.key().remaining()];
         at.key().get(key);
-        live +=
-            versionDigest(
-                digest.of(key),
-                at.modRevision(),
-                at.modSub(),
-                at.createRevision(),
-                at.version(),
-                at.leaseId());
+        live += liveTerm(digest.of(key), at);
       }
     }
     long rows = 0;
     for (Table table : Table.values()) {
       try (TableCursor at = reader.tableScan(table, new byte[0], null)) {
         while (at.next()) {
-          rows += isHashed(table, at.key()) ? rowDigest(digest, table, at.key(), at.value()) : 0;
+          rows += rowTerm(digest, table, at);
         }
       }
     }
     return new Sums(live, rows);
+  }
+
+  /** Returns what the version at a cursor adds to {@link Sums#live}. */
+  public static long liveTerm(long keyDigest, VersionCursor at) {
+    return versionDigest(
+        keyDigest, at.modRevision(), at.modSub(), at.createRevision(), at.version(), at.leaseId());
+  }
+
+  /** Returns what the row at a cursor adds to {@link Sums#rows}. */
+  public static long rowTerm(Digest digest, Table table, TableCursor at) {
+    return isHashed(table, at.key()) ? rowDigest(digest, table, at.key(), at.value()) : 0;
   }
 
   /** Returns the current sums. */
@@ -322,44 +336,6 @@ public final class StateHash {
         live,
         rows,
         newest(STORED_CHECKPOINTS));
-  }
-
-  /**
-   * 64-bit digests of bytes and numbers. They detect accidental differences between members, and
-   * are no protection against an attacker. Two checksums side by side detect every change of up to
-   * 32 neighbouring bits. The final mix spreads their bits, so that sums of digests are as good as
-   * single digests.
-   */
-  private static final class Digest {
-
-    private static final long ODD = 0x9e3779b97f4a7c15L;
-
-    private final CRC32 first = new CRC32();
-    private final CRC32C second = new CRC32C();
-
-    /** Returns the digest of bytes. */
-    long of(byte[] bytes) {
-      first.reset();
-      second.reset();
-      first.update(bytes);
-      second.update(bytes);
-      return mix((first.getValue() << 32 | second.getValue()) + ODD * bytes.length);
-    }
-
-    /**
-     * Continues a digest with another number. This is one to one in each argument: different
-     * digests stay different as long as the numbers that follow are equal.
-     */
-    static long chain(long digest, long next) {
-      return mix(digest + ODD * next);
-    }
-
-    /** The final mix of SplitMix64: one to one, and every input bit influences every output bit. */
-    private static long mix(long value) {
-      long z = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
-      z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
-      return z ^ (z >>> 31);
-    }
   }
 
   /**

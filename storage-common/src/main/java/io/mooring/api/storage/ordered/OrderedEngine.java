@@ -4,6 +4,7 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.EngineStats;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.Snapshot;
@@ -513,6 +514,11 @@ public final class OrderedEngine implements MvccEngine {
     backlog.awaitSettled();
     checkOpen();
     store.defragment();
+  }
+
+  @Override
+  public FileCheck checkFiles() {
+    return store.checkFiles();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.FileCheck;
 
 /**
  * An ordered byte store with atomic transactions and consistent read views. This is all that {@code
@@ -75,6 +76,11 @@ public interface OrderedStore extends AutoCloseable {
    * disk has the space. Any thread; blocks.
    */
   default void defragment() {}
+
+  /** Serves {@link io.mooring.api.storage.MvccEngine#checkFiles}. Any thread; never blocks. */
+  default FileCheck checkFiles() {
+    return FileCheck.NONE;
+  }
 
   /**
    * Closes the store. It waits a limited time for open views. A view that stays open longer keeps

@@ -1,0 +1,124 @@
+package io.mooring.member;
+
+import io.mooring.api.os.FileModes;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.base.Limits;
+import io.mooring.base.StartException;
+import io.mooring.eventloop.Futures;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartProbes;
+import io.mooring.verify.Scrubber;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the store of a starting member, and verifies it before it serves: a small store always, a
+ * large one after a crash in native code and on {@link #request}. The scrubber verifies any other
+ * in the background. All methods block.
+ */
+final class StartVerification {
+
+  private static final Logger LOG = LoggerFactory.getLogger(StartVerification.class);
+
+  /** An empty file in the data directory, so that a full disk can take it. */
+  private static final String REQUEST = "VERIFY";
+
+  private final Path root;
+  private final BooleanSupplier closing;
+  private final RunRecord runs;
+  private boolean verified;
+
+  /**
+   * Prepares the start of a locked data directory.
+   *
+   * @param closing whether the start is no longer wanted
+   */
+  StartVerification(Path root, BooleanSupplier closing) {
+    this.root = root;
+    this.closing = closing;
+    this.runs = new RunRecord(root);
+  }
+
+  /** Makes the next start of a data directory verify all of its store. Any thread; never throws. */
+  static void request(Path root) {
+    try {
+      if (!Files.exists(root.resolve(REQUEST))) {
+        Files.createFile(root.resolve(REQUEST), FileModes.privateFile());
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot request a verification of the store at the next start: {}", e.toString());
+    }
+  }
+
+  /**
+   * Opens the store, and verifies it if that is due.
+   *
+   * @param fileBytes size of its files
+   * @param listenForProbes listens on the metrics URLs, while a large store is verified
+   * @throws EngineException of kind {@code CORRUPT} if it is damaged. It is closed then, and its
+   *     listener has not been told
+   */
+  MvccEngine open(
+      ConfiguredEngine engine,
+      EngineConfig config,
+      long fileBytes,
+      Function<StartProbes, InternalListeners> listenForProbes)
+      throws IOException {
+    if (fileBytes <= Limits.START_VERIFICATION_BYTES) {
+      return openVerified(engine, config);
+    }
+    String reason =
+        Files.exists(root.resolve(REQUEST))
+            ? "the last run has met a defect"
+            : runs.suspectedCrash();
+    if (reason == null) {
+      runs.started();
+      return engine.open(config);
+    }
+    LOG.warn("verifying the whole store before it serves: {}", reason);
+    InternalListeners probes =
+        listenForProbes.apply(new StartProbes("storage", () -> "verifying the store"));
+    try {
+      return openVerified(engine, config);
+    } finally {
+      Futures.await(probes.close(), "closing the listeners for probes");
+    }
+  }
+
+  /** Opens the store and verifies it, whatever its size. It throws as {@link #open} does. */
+  MvccEngine openVerified(ConfiguredEngine engine, EngineConfig config) throws IOException {
+    MvccEngine opened = engine.openVerified(config, this::checkWanted);
+    verified = true;
+    runs.verified();
+    try {
+      Files.deleteIfExists(root.resolve(REQUEST));
+    } catch (IOException e) {
+      opened.close();
+      throw e;
+    }
+    return opened;
+  }
+
+  /** Leaves all further verifications to the scrubber. */
+  void handOver(Scrubber scrubber) {
+    scrubber.start(verified, runs::verified);
+  }
+
+  /** Records that the store was closed, and the process has not crashed. */
+  void stopped() {
+    runs.stopped();
+  }
+
+  private void checkWanted() {
+    if (closing.getAsBoolean()) {
+      throw new StartException("the member was closed while it verified its store");
+    }
+  }
+}

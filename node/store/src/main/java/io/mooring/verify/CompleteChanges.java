@@ -1,0 +1,121 @@
+package io.mooring.verify;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.VersionReader;
+import java.nio.ByteBuffer;
+
+/**
+ * A cursor over changes that fails rather than skip a lost one. Above the compact revision, each
+ * revision has a change, and the changes of a revision are numbered from 0 without a gap. The
+ * compact revision itself may lack any: etcd removes some, and a bumped revision has none.
+ *
+ * <p>Numbers cannot show that only the last changes of a revision are lost. The engines' checks of
+ * pages and blocks find that, and so does {@link ContentCheck}.
+ */
+public final class CompleteChanges implements ChangeCursor {
+
+  private final ChangeCursor changes;
+  private final long toMain;
+  private final long gapsThrough;
+
+  // The next change has this revision, or is the first of the next main revision.
+  private long main;
+  private int sub;
+
+  private CompleteChanges(ChangeCursor changes, Revision from, long toMain, long gapsThrough) {
+    this.changes = changes;
+    this.toMain = toMain;
+    this.gapsThrough = gapsThrough;
+    this.main = from.main();
+    this.sub = from.sub();
+  }
+
+  /**
+   * Opens {@link VersionReader#changes}; {@link #next} throws a proof of {@link Damage} at a gap.
+   *
+   * @param toMain at most the reader's revision
+   * @param oldest the compact revision, or a lower one whose pin was intact after the reader was
+   *     opened
+   */
+  public static ChangeCursor of(VersionReader reader, Revision from, long toMain, long oldest) {
+    return new CompleteChanges(reader.changes(from, toMain), from, toMain, Math.max(1, oldest));
+  }
+
+  @Override
+  public boolean next() {
+    if (!changes.next()) {
+      if (lastMain() < toMain) {
+        throw Damage.found("its history lacks the revisions after " + lastMain());
+      }
+      return false;
+    }
+    long foundMain = changes.modRevision();
+    int foundSub = changes.modSub();
+    if (!mayFollow(foundMain, foundSub)) {
+      throw Damage.found(
+          "its history continues at revision %s.%s instead of %s.%s"
+              .formatted(foundMain, foundSub, main, sub));
+    }
+    main = foundMain;
+    sub = foundSub + 1;
+    return true;
+  }
+
+  private boolean mayFollow(long foundMain, int foundSub) {
+    if (foundMain <= gapsThrough) {
+      return foundMain == main ? foundSub >= sub : foundMain > main;
+    }
+    return foundMain == main ? foundSub == sub : foundMain - 1 == lastMain() && foundSub == 0;
+  }
+
+  /** The highest main revision that needs no further change. */
+  private long lastMain() {
+    return Math.max(gapsThrough, sub == 0 ? main - 1 : main);
+  }
+
+  @Override
+  public boolean tombstone() {
+    return changes.tombstone();
+  }
+
+  @Override
+  public ByteBuffer key() {
+    return changes.key();
+  }
+
+  @Override
+  public long createRevision() {
+    return changes.createRevision();
+  }
+
+  @Override
+  public long modRevision() {
+    return changes.modRevision();
+  }
+
+  @Override
+  public int modSub() {
+    return changes.modSub();
+  }
+
+  @Override
+  public long version() {
+    return changes.version();
+  }
+
+  @Override
+  public long leaseId() {
+    return changes.leaseId();
+  }
+
+  @Override
+  public ByteBuffer payload() {
+    return changes.payload();
+  }
+
+  @Override
+  public void close() {
+    changes.close();
+  }
+}

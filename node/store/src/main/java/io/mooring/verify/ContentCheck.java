@@ -1,0 +1,273 @@
+package io.mooring.verify;
+
+import io.mooring.api.storage.ChangeCursor;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Table;
+import io.mooring.api.storage.TableCursor;
+import io.mooring.api.storage.Version;
+import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.storage.VersionCursor.Step;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.hash.Digest;
+import io.mooring.machine.hash.StateHash;
+import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.KeyRange;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks one state of any engine, in slices. It reads every record with its value, which makes the
+ * engine verify its checksums. Sums of digests then show records that are missing or outdated:
+ *
+ * <pre>
+ *   rows of the small tables                        = the stored sum "rows"
+ *   live keys                                       = the stored sum "live", and the stored count
+ *   live keys with a lease                          = rows of LEASE_KEY
+ *   keys at the compact revision + later changes    = live keys
+ * </pre>
+ *
+ * <p>In the last one a put adds its version and subtracts the one before it, and a delete subtracts
+ * the version that the store returns for the revision before. So memory is constant, and only
+ * deletes need a lookup.
+ */
+final class ContentCheck {
+
+  /** A slice takes about a millisecond. */
+  private static final int SLICE_RECORDS = 1_000;
+
+  private static final int SLICE_BYTES = 1 << 20;
+  private static final Table[] TABLES = Table.values();
+  private static final byte[] FIRST = {};
+
+  private enum Part {
+    TABLES,
+    OLDEST_KEYS,
+    CHANGES,
+    LIVE_KEYS,
+    DONE
+  }
+
+  private final EngineState state;
+  private final long oldest;
+  private final StateHash.@Nullable Sums stored;
+  private final boolean mayBeRestored;
+  private final Digest digest = new Digest();
+
+  // Where the next slice begins.
+  private Part part = Part.TABLES;
+  private int tableIndex;
+  private byte[] fromKey = FIRST;
+  private Revision fromChange;
+
+  private int sliceRecords;
+  private long sliceBytes;
+
+  private long rowSum;
+  private long liveSum;
+  private long liveKeys;
+
+  // Each of these is 0 at the end.
+  private long historyBalance;
+  private long leaseBalance;
+  private long unattachedKeys;
+
+  /** The puts of the current revision, whose keys the same transaction may delete. */
+  private Map<ByteBuffer, Long> putTerms = new HashMap<>();
+
+  /**
+   * Begins with the state of a snapshot.
+   *
+   * @param compactRevision from which the history must be complete
+   */
+  ContentCheck(Snapshot snapshot, long compactRevision) {
+    state = snapshot.state();
+    oldest = Math.max(1, compactRevision);
+    fromChange = new Revision(oldest, 0);
+    if (state.appliedIndex() > 0 && !StateHash.isStored(snapshot)) {
+      throw Damage.found("it lacks its state hash");
+    }
+    stored = StateHash.storedSums(snapshot);
+    mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
+  }
+
+  /** Small tables have no revisions, so their slices must come from the first snapshot. */
+  boolean needsFirstSnapshot() {
+    return part == Part.TABLES;
+  }
+
+  /** Checks the next slice, and returns whether there is another. */
+  boolean step(Snapshot snapshot) {
+    sliceRecords = 0;
+    sliceBytes = 0;
+    boolean hasOldKeys = oldest > 1 && oldest < state.revision();
+    Part afterTables = hasOldKeys ? Part.OLDEST_KEYS : Part.CHANGES;
+    part =
+        switch (part) {
+          case TABLES -> readTables(snapshot) ? afterTables : part;
+          case OLDEST_KEYS -> readKeys(snapshot, oldest, this::addOldKey) ? Part.CHANGES : part;
+          case CHANGES -> readChanges(snapshot) ? Part.LIVE_KEYS : part;
+          case LIVE_KEYS ->
+              readKeys(snapshot, state.revision(), this::addLiveKey) ? Part.DONE : part;
+          case DONE -> part;
+        };
+    if (part == Part.DONE) {
+      compareSums();
+    }
+    return part != Part.DONE;
+  }
+
+  /** Returns whether it has reached the end, like the other reads. */
+  private boolean readTables(Snapshot snapshot) {
+    for (; tableIndex < TABLES.length; tableIndex++) {
+      Table table = TABLES[tableIndex];
+      try (TableCursor at = snapshot.tableScan(table, fromKey, null)) {
+        while (at.next()) {
+          pass(at.key());
+          addRow(table, at);
+          if (fillsSlice(at.key().length + at.value().length)) {
+            return false;
+          }
+        }
+      }
+      fromKey = FIRST;
+    }
+    return true;
+  }
+
+  private void addRow(Table table, TableCursor at) {
+    rowSum += StateHash.rowTerm(digest, table, at);
+    if (table == Table.LEASE_KEY) {
+      leaseBalance -= digest.of(at.key());
+      unattachedKeys--;
+    }
+  }
+
+  private boolean readKeys(
+      Snapshot snapshot, long revision, BiConsumer<byte[], VersionCursor> sink) {
+    try (VersionCursor at = snapshot.range(fromKey, null, revision)) {
+      for (Step step = at.step(); step != Step.END; step = at.step()) {
+        byte[] key = keyOf(at);
+        pass(key);
+        int bytes = key.length;
+        if (step == Step.VERSION) {
+          sink.accept(key, at);
+          bytes += at.payload().remaining();
+        }
+        if (fillsSlice(bytes)) {
+          return false;
+        }
+      }
+    }
+    fromKey = FIRST;
+    return true;
+  }
+
+  private void addOldKey(byte[] key, VersionCursor at) {
+    historyBalance += term(digest.of(key), at.createRevision(), at.version());
+  }
+
+  private void addLiveKey(byte[] key, VersionCursor at) {
+    long keyDigest = digest.of(key);
+    liveSum += StateHash.liveTerm(keyDigest, at);
+    liveKeys++;
+    historyBalance -= term(keyDigest, at.createRevision(), at.version());
+    if (at.leaseId() != 0) {
+      leaseBalance += digest.of(LeaseRows.attachment(at.leaseId(), key));
+      unattachedKeys++;
+    }
+  }
+
+  private boolean readChanges(Snapshot snapshot) {
+    try (ChangeCursor at = CompleteChanges.of(snapshot, fromChange, state.revision(), oldest)) {
+      while (at.next()) {
+        byte[] key = keyOf(at);
+        int bytes = key.length + at.payload().remaining();
+        fromChange = new Revision(at.modRevision(), at.modSub() + 1);
+        if (at.modRevision() > oldest) {
+          addChange(snapshot, key, at);
+        }
+        if (fillsSlice(bytes)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private void addChange(Snapshot snapshot, byte[] key, ChangeCursor at) {
+    if (at.modSub() == 0) {
+      putTerms = new HashMap<>();
+    }
+    if (at.tombstone()) {
+      Long justPut = putTerms.remove(ByteBuffer.wrap(key));
+      historyBalance -= justPut != null ? justPut : deletedTerm(snapshot, key, at.modRevision());
+      return;
+    }
+    long keyDigest = digest.of(key);
+    long written = term(keyDigest, at.createRevision(), at.version());
+    putTerms.put(ByteBuffer.wrap(key), written);
+    historyBalance += written;
+    if (at.version() > 1) {
+      historyBalance -= term(keyDigest, at.createRevision(), at.version() - 1);
+    }
+  }
+
+  private long deletedTerm(Snapshot snapshot, byte[] key, long deletedAt) {
+    Version deleted = snapshot.get(key, deletedAt - 1, false);
+    if (deleted == null) {
+      throw Damage.found("it lacks the past of a key that revision " + deletedAt + " has deleted");
+    }
+    return term(digest.of(key), deleted.createRevision(), deleted.version());
+  }
+
+  private void compareSums() {
+    if (liveKeys != state.keyCount()) {
+      throw Damage.found("it has %s keys instead of %s".formatted(liveKeys, state.keyCount()));
+    }
+    if (stored != null && liveSum != stored.live()) {
+      throw Damage.found("its keys do not match their stored sum");
+    }
+    if (stored != null && rowSum != stored.rows()) {
+      throw Damage.found("its leases, members, users and alarms do not match their stored sum");
+    }
+    if (oldest < state.revision() && historyBalance != 0) {
+      throw Damage.found("its history from revision " + oldest + " does not lead to its keys");
+    }
+    // A backup of etcd may have keys whose lease is gone. They get no row, not even when that id is
+    // granted again. The only trace of a restore is that it writes the state of authentication.
+    if (leaseBalance != 0 && !(mayBeRestored && unattachedKeys > 0)) {
+      throw Damage.found("the keys that its leases list are not the keys that have a lease");
+    }
+  }
+
+  /** Moves the position past a key. Keys out of order could make the slices repeat for ever. */
+  private void pass(byte[] key) {
+    if (Arrays.compareUnsigned(key, fromKey) < 0) {
+      throw Damage.found("its keys are out of order");
+    }
+    fromKey = KeyRange.successor(key);
+  }
+
+  private boolean fillsSlice(int recordBytes) {
+    sliceRecords++;
+    sliceBytes += recordBytes;
+    return sliceRecords >= SLICE_RECORDS || sliceBytes >= SLICE_BYTES;
+  }
+
+  private static long term(long keyDigest, long createRevision, long version) {
+    return Digest.chain(Digest.chain(keyDigest, createRevision), version);
+  }
+
+  private static byte[] keyOf(VersionCursor at) {
+    ByteBuffer borrowed = at.key();
+    byte[] key = new byte[borrowed.remaining()];
+    borrowed.get(borrowed.position(), key);
+    return key;
+  }
+}

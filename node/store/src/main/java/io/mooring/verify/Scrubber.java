@@ -1,0 +1,222 @@
+package io.mooring.verify;
+
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Loop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies the live store in the background: once a day, and on request. Damage goes to the {@link
+ * FatalHandler}. A pass that fails in any other way is repeated, and one whose engine a snapshot
+ * has replaced begins again with the new engine.
+ *
+ * <p>Any thread may call it; its state is confined to its loop.
+ */
+public final class Scrubber {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+
+  /** From the end of a pass to the start of the next. */
+  static final long INTERVAL_NS = TimeUnit.DAYS.toNanos(1);
+
+  static final long RETRY_NS = TimeUnit.MINUTES.toNanos(1);
+
+  /** A pause is so many times as long as the step before it, which leaves 2.5 % of one thread. */
+  private static final int PAUSE_FACTOR = 39;
+
+  /**
+   * Applies instead while the store grows because of the pass, see {@link
+   * StoreVerifier#holdsSpace}.
+   */
+  private static final int SHORT_PAUSE_FACTOR = 3;
+
+  /** A step may have included a pause of the whole process. */
+  private static final long MAX_PAUSE_NS = TimeUnit.SECONDS.toNanos(5);
+
+  private final Loop loop;
+  private final Supplier<MvccEngine> live;
+  private final PinRegistry pins;
+  private final LongSupplier unixMs;
+  private final FatalHandler fatal;
+
+  /** The callers that the running pass answers, and those that came after its start. */
+  private final List<Promise<Void>> served = new ArrayList<>();
+
+  private final List<Promise<Void>> waiting = new ArrayList<>();
+
+  private Runnable completed = () -> {};
+  private @Nullable StoreVerifier pass;
+  private long beganNs;
+  private Loop.Timer next = () -> {};
+
+  /** Why no pass runs any more. */
+  private @Nullable Throwable ended;
+
+  private volatile long lastCompletedUnixMs;
+
+  /**
+   * Creates a scrubber; nothing runs yet.
+   *
+   * @param loop its tasks may block
+   * @param live the engine of the newest view
+   */
+  public Scrubber(
+      Loop loop,
+      Supplier<MvccEngine> live,
+      PinRegistry pins,
+      LongSupplier unixMs,
+      FatalHandler fatal) {
+    this.loop = loop;
+    this.live = live;
+    this.pins = pins;
+    this.unixMs = unixMs;
+    this.fatal = fatal;
+  }
+
+  /**
+   * Starts the daily passes. Requests work without them.
+   *
+   * @param verified whether the start has just verified the store; otherwise a pass begins now
+   * @param afterPass runs on the loop after each complete pass
+   */
+  public void start(boolean verified, Runnable afterPass) {
+    if (verified) {
+      lastCompletedUnixMs = unixMs.getAsLong();
+    }
+    loop.execute(
+        () -> {
+          completed = afterPass;
+          if (pass == null && waiting.isEmpty()) {
+            schedule(verified ? INTERVAL_NS : 0);
+          }
+        });
+  }
+
+  /**
+   * Verifies the store without pauses, in a complete pass that begins after this call.
+   *
+   * @param caller the loop on which the future completes
+   * @return succeeds if the store is sound; fails after damage was reported, and after {@link
+   *     #stop}
+   */
+  public Future<Void> verifyNow(Loop caller) {
+    Promise<Void> promise = caller.promise();
+    loop.execute(
+        () -> {
+          if (ended != null) {
+            promise.fail(ended);
+            return;
+          }
+          waiting.add(promise);
+          if (served.isEmpty()) {
+            closePass();
+            schedule(0);
+          }
+        });
+    return promise.future();
+  }
+
+  /** Begins a throttled pass, unless one is running. */
+  public void verifySoon() {
+    loop.execute(
+        () -> {
+          if (pass == null) {
+            schedule(0);
+          }
+        });
+  }
+
+  /** When the last complete verification has ended, that of the start included; 0 for none. */
+  public long lastCompletedUnixMs() {
+    return lastCompletedUnixMs;
+  }
+
+  /** Stops after the current step, and releases what the pass holds. */
+  public void stop() {
+    loop.execute(() -> end(new CancellationException("this member stops")));
+  }
+
+  private void schedule(long delayNs) {
+    next.cancel();
+    if (ended == null) {
+      next = loop.timer(delayNs, this::step);
+    }
+  }
+
+  private void step() {
+    StoreVerifier verifier = pass != null && pass.isOf(live.get()) ? pass : begin();
+    long stepBeganNs = loop.nowNs();
+    try {
+      if (verifier.step() || !verifier.isOf(live.get())) {
+        schedule(pauseNs(verifier, loop.nowNs() - stepBeganNs));
+      } else {
+        complete();
+      }
+    } catch (RuntimeException e) {
+      failed(verifier, e);
+    }
+  }
+
+  private StoreVerifier begin() {
+    closePass();
+    served.addAll(waiting);
+    waiting.clear();
+    beganNs = loop.nowNs();
+    pass = new StoreVerifier(live.get(), pins, loop::nowNs);
+    return pass;
+  }
+
+  private long pauseNs(StoreVerifier verifier, long stepNs) {
+    int factor = verifier.holdsSpace() ? SHORT_PAUSE_FACTOR : PAUSE_FACTOR;
+    return served.isEmpty() ? Math.min(MAX_PAUSE_NS, factor * stepNs) : 0;
+  }
+
+  private void complete() {
+    closePass();
+    LOG.info("verified the store in {} ms", TimeUnit.NANOSECONDS.toMillis(loop.nowNs() - beganNs));
+    completed.run();
+    lastCompletedUnixMs = unixMs.getAsLong();
+    served.forEach(Promise::complete);
+    served.clear();
+    schedule(waiting.isEmpty() ? INTERVAL_NS : 0);
+  }
+
+  private void failed(StoreVerifier verifier, RuntimeException cause) {
+    closePass();
+    if (!verifier.isOf(live.get())) {
+      schedule(0);
+    } else if (Damage.proofIn(cause) != null) {
+      fatal.fatal("verification", cause);
+      end(cause);
+    } else {
+      LOG.warn("verifying the store failed; trying again in a minute", cause);
+      schedule(RETRY_NS);
+    }
+  }
+
+  private void end(Throwable reason) {
+    ended = reason;
+    next.cancel();
+    closePass();
+    served.forEach(promise -> promise.tryFail(reason));
+    waiting.forEach(promise -> promise.tryFail(reason));
+  }
+
+  private void closePass() {
+    if (pass != null) {
+      pass.close();
+      pass = null;
+    }
+  }
+}
