@@ -225,6 +225,13 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: {{ $labels.instance }} reports the danger {{ $labels.danger }}'
           description: 'The overview of the console, and the line "danger {{ $labels.danger }}" in the log of the member, say what to do.'
+      - alert: MooringClientsNearCapacity
+        expr: mooring_client_share_held{job=~".*(mooring|etcd).*"} / mooring_client_share_capacity > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: clients hold {{ $value | humanizePercentage }} of the {{ $labels.resource }} that {{ $labels.instance }} has for them'
+          description: 'At the limit the largest holder loses watchers and connections. The line "clients hold" in the log names it. Mend its leak, or raise the heap or max-connections.'
       - alert: MooringProbesHeld
         expr: mooring_health_checks_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}

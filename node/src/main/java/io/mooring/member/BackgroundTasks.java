@@ -15,7 +15,9 @@ import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Dependents;
 import io.mooring.config.NodeConfig;
 import io.mooring.dialect.Dialect;
+import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
 import io.mooring.lease.GuardSettings;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
@@ -123,8 +125,11 @@ final class BackgroundTasks {
         new LeaseExpiry(
             loop, core.clock(), raft, admission, memberId, timing, core.apply().meter()::expiryNs);
     enableGuard(loop, leases);
+    Periodic shares =
+        new Periodic(loop, ClientShares.CHECK_NS, () -> core.shares().check(loop.nowNs()));
     List<Task> always =
         List.of(
+            new Task(shares::start, shares::stop),
             new Task(reporter::start, reporter::stop),
             new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
     return new LeaseVerticle.Tasks(leases, always, whileServing);

@@ -222,7 +222,6 @@ final class ClientApi {
       new JsonGateway(
               grpc.calls(),
               core.ledger().account(MemoryUse.GATEWAY_REQUESTS),
-              core.ledger().account(MemoryUse.WATCHERS),
               () -> consensus.view().auth().enabled())
           .addTo(router);
     }

@@ -18,6 +18,7 @@ import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
@@ -67,6 +68,7 @@ public final class MemberCore {
   private final MemberInfo info;
   private final SpaceQuota quota;
   private final MemoryLedger ledger;
+  private final ClientShares shares;
   private final ClusterCapacity capacity;
   private final DiskSpace disk;
   private final MemberNames names;
@@ -79,7 +81,7 @@ public final class MemberCore {
 
   // Set by build.
   private @Nullable ClusterNetwork network;
-  private @Nullable SnapshotService snapshots;
+  private volatile @Nullable SnapshotService snapshots;
 
   // Set by start.
   private @Nullable Outages outages;
@@ -109,21 +111,24 @@ public final class MemberCore {
             Version.MOORING,
             storage.engineName());
     quota = storage.quota(config.limits().quotaBytes());
-    ledger = MemberMemory.ledger(config, host.resources(), storage);
+    ledger = storage.memory().ledger();
+    shares = new ClientShares(ledger, loops.connections()::maxConnections);
     raft = new RaftVerticle(fatal, this::build);
     apply =
         new ApplyDriver(
             applySettings(), loops.apply(), storage.engine(), storage.pins(), raft, fatal);
     capacity =
         new ClusterCapacity(
-            info.memberId(), ledger.account(MemoryUse.REVISION).capacityBytes(), apply::view);
+            info.memberId(),
+            MemoryUse.REVISION.limitBytes(host.resources().heapBytes()),
+            apply::view);
     disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
     scrubber =
         new Scrubber(
             loops.verify(), () -> apply.view().engine(), storage.pins(), clock()::unixMs, fatal);
     storage.engineEvents().bind(apply);
-    MemberMemory.lendIdleStore(ledger, apply::view);
+    storage.memory().lendIdleStore(apply::view, this::standbyHeapBytes);
     ServerMetrics.register(metrics, info, loops.acceptor());
     ServerMetrics.registerDangers(metrics, dangers);
     ServerMetrics.registerCertificates(metrics, tls.clients()::expiry, tls.peers()::expiry);
@@ -135,18 +140,23 @@ public final class MemberCore {
         storage.pins());
     StoreMetrics.registerDisk(metrics, disk);
     MemoryMetrics.register(metrics, ledger);
+    MemoryMetrics.registerShares(metrics, shares);
     ApplyMetrics.register(metrics, apply);
     LeaseMetrics.registerApplied(metrics, apply);
   }
 
+  private long standbyHeapBytes() {
+    SnapshotService transfers = snapshots;
+    return transfers == null ? 0 : transfers.standbyHeapBytes();
+  }
+
   private ApplyDriver.Settings applySettings() {
-    long maxPreviewBytes =
-        host.resources().smaller(Limits.LARGE_DELETE_BYTES, Limits.LARGE_DELETE_BYTES_HEAP_PART);
     return new ApplyDriver.Settings(
         config.logs().slow().applyNs(),
-        host.resources(),
+        ledger.account(MemoryUse.PREVIOUS_VALUES),
         loops.prefetch(),
-        new LargeDeleteDriver.Config(loops.delete(), Limits.LARGE_DELETE_KEYS, maxPreviewBytes));
+        new LargeDeleteDriver.Config(
+            loops.delete(), Limits.LARGE_DELETE_KEYS, ledger.account(MemoryUse.DELETE_PREVIEW)));
   }
 
   /** What this member has on its disks. Asked only after {@link #start}. */
@@ -219,7 +229,7 @@ public final class MemberCore {
             storage.engineEvents(),
             peers);
     transfers.limitSendRate(config.limits().snapshotSendRateBytes());
-    transfers.fitInto(host.resources());
+    transfers.fitInto(ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD));
     transfers.keepFree(disk::marginBytes);
     transfers.whenRefused(scrubber::verifySoon);
     Recovery recovery =
@@ -358,6 +368,10 @@ public final class MemberCore {
   /** The member's share of the process. */
   MemoryLedger ledger() {
     return ledger;
+  }
+
+  ClientShares shares() {
+    return shares;
   }
 
   Resources resources() {

@@ -57,6 +57,7 @@ public final class MemberStorage {
 
   private final NodeConfig config;
   private final Host host;
+  private final MemberMemory memory;
   private final ConfiguredEngine configured;
   private final DataDirectory directory;
   private final EngineEvents engineEvents;
@@ -75,13 +76,14 @@ public final class MemberStorage {
   private MemberStorage(
       NodeConfig config,
       Host host,
-      ConfiguredEngine configured,
+      MemberMemory memory,
       ConfiguredEngine held,
       Bootstrap bootstrap,
       FatalHandler fatal) {
     this.config = config;
     this.host = host;
-    this.configured = configured;
+    this.memory = memory;
+    this.configured = memory.engine();
     this.bootstrap = bootstrap;
     this.engineEvents = new EngineEvents(fatal);
     this.directory =
@@ -117,10 +119,15 @@ public final class MemberStorage {
     FormatFile stored = MemberFolder.format(given.dataDir());
     EtcdDirectory.check(given, stored == null);
     Engines engines = Engines.find();
-    ConfiguredEngine configured = engines.configure(given);
+    MemberMemory memory = MemberMemory.of(given, host.resources(), engines.configure(given));
+    ConfiguredEngine configured = memory.engine();
     boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
     ConfiguredEngine held =
-        stored != null && converts ? engines.configureFormer(stored.engine(), given) : configured;
+        stored != null && converts
+            ? MemberMemory.of(
+                    given, host.resources(), engines.configureFormer(stored.engine(), given))
+                .engine()
+            : configured;
 
     // Only a first start takes the identity from the settings; later the directory has it.
     Identity owner = stored == null ? null : stored.identity();
@@ -132,7 +139,7 @@ public final class MemberStorage {
       bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
     }
 
-    MemberStorage storage = new MemberStorage(config, host, configured, held, bootstrap, fatal);
+    MemberStorage storage = new MemberStorage(config, host, memory, held, bootstrap, fatal);
     InternalListeners probes = null;
     try {
       EngineConversion conversion = null;
@@ -287,6 +294,10 @@ public final class MemberStorage {
 
   StartVerification verification() {
     return verification;
+  }
+
+  MemberMemory memory() {
+    return memory;
   }
 
   PinRegistry pins() {

@@ -232,13 +232,7 @@ final class RegistryParts {
         dialect,
         loop,
         new RegistryAccess.Shared(
-            core.raft(),
-            core.outages(),
-            catalogue,
-            policy,
-            undrainers,
-            readers,
-            core.loops().connections()::maxConnections),
+            core.raft(), core.outages(), catalogue, policy, undrainers, readers),
         catalogueService(hub, own),
         registrar(loop),
         new StoreAccess(

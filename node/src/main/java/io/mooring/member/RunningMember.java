@@ -293,10 +293,7 @@ public final class RunningMember implements AutoCloseable {
   private void listenForClients(ClientApi api) {
     List<ClientListener> listeners = clientListeners();
     loops.connections().limitFiles(reservedFiles());
-    loops
-        .connections()
-        .limitMemory(
-            core.ledger().account(MemoryUse.CONNECTIONS), core.ledger().account(MemoryUse.CALLS));
+    loops.connections().countIn(core.shares());
     // Already now: after a restart all clients connect as soon as the first loop listens.
     loops.connections().guard(listeners.stream().map(each -> each.address().port()).toList());
     ClientServer clients =
@@ -347,7 +344,7 @@ public final class RunningMember implements AutoCloseable {
         new Catalogue(
             new Catalogue.Settings(
                 settings.sources(),
-                settings.maxBytes(core.resources()),
+                core.ledger().account(MemoryUse.CATALOGUE).capacityBytes(),
                 settings.orphanRetentionNs()),
             core.ledger().account(MemoryUse.EVENTS),
             core.apply()::view,

@@ -2,11 +2,14 @@ package io.mooring.metrics;
 
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares;
+import io.mooring.eventloop.ClientShares.Resource;
 
 /** The accounts of the member's heap. */
 public final class MemoryMetrics {
 
   private static final String[] ACCOUNT = {"account"};
+  private static final String[] RESOURCE = {"resource"};
 
   private MemoryMetrics() {}
 
@@ -37,6 +40,37 @@ public final class MemoryMetrics {
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
             series.show(ledger.account(use).refusals(), use.label());
+          }
+        });
+  }
+
+  /** Registers what clients hold for long. */
+  public static void registerShares(Registrar metrics, ClientShares shares) {
+    metrics.gauges(
+        "mooring_client_share_held",
+        "What all clients hold of a resource.",
+        RESOURCE,
+        series -> {
+          for (Resource resource : Resource.values()) {
+            series.show(shares.of(resource).usage().held(), resource.label());
+          }
+        });
+    metrics.gauges(
+        "mooring_client_share_capacity",
+        "What clients may hold before the largest holder gives way.",
+        RESOURCE,
+        series -> {
+          for (Resource resource : Resource.values()) {
+            series.show(shares.of(resource).usage().capacity(), resource.label());
+          }
+        });
+    metrics.counters(
+        "mooring_client_share_evictions_total",
+        "Watchers, calls and connections that their holders have lost.",
+        RESOURCE,
+        series -> {
+          for (Resource resource : Resource.values()) {
+            series.show(shares.of(resource).usage().evictions(), resource.label());
           }
         });
   }

@@ -3,13 +3,20 @@ package io.mooring.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryUse;
+import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.raft.core.RaftLimits;
+import io.mooring.storage.lmdb.LmdbEngineProvider;
 import io.mooring.storage.memory.MemoryEngineProvider;
+import io.mooring.storage.rocksdb.RocksEngineProvider;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -27,12 +34,36 @@ class MemberMemoryTest {
 
   @ParameterizedTest
   @MethodSource("heaps")
-  void theAccountsLeaveASixteenthOfTheHeapWithEveryEngine(long heap) {
-    long catalogueBytes = MemoryUse.CATALOGUE.limitBytes(heap);
-    for (long quotaBytes : new long[] {0, new MemoryEngineProvider().defaultQuotaBytes(heap)}) {
-      assertThat(MemberMemory.ledger(heap, catalogueBytes, quotaBytes).totalBytes())
-          .isEqualTo(heap - heap / 16);
+  void theAccountsLeaveASixteenthOfTheHeapWithEveryEngineAndSetting(long heap) {
+    for (EngineProvider engine :
+        List.of(new MemoryEngineProvider(), new LmdbEngineProvider(), new RocksEngineProvider())) {
+      for (long catalogueBytes : new long[] {MemoryUse.CATALOGUE.limitBytes(heap), heap}) {
+        for (String cache : List.of("1MiB", "1TiB")) {
+          assertThat(fit(heap, catalogueBytes, engine, cache).ledger().totalBytes())
+              .isEqualTo(heap - heap / 16);
+        }
+      }
     }
+  }
+
+  private static MemberMemory fit(
+      long heap, long catalogueBytes, EngineProvider engine, String cache) {
+    return new MemberMemory(
+        heap,
+        catalogueBytes,
+        1 << 20,
+        new ConfiguredEngine(engine, Map.of("cache-bytes", cache), true));
+  }
+
+  @Test
+  void theEngineGetsTheCacheThatTheLedgerHasSetAside() {
+    MemberMemory fitting = fit(256 << 20, 32 << 20, new LmdbEngineProvider(), "32MiB");
+    MemberMemory lowered = fit(256 << 20, 32 << 20, new LmdbEngineProvider(), "128MiB");
+
+    assertThat(fitting.engine().options()).containsEntry("cache-bytes", "33554432");
+    assertThat(Long.parseLong(lowered.engine().options().get("cache-bytes")))
+        .isLessThan(128 << 20)
+        .isEqualTo(2 * lowered.ledger().usedBytes(MemoryUse.STORE_CACHE));
   }
 
   @ParameterizedTest

@@ -114,21 +114,28 @@ class LimitsTest {
   void theSizesOfTheManualFollowFromTheLedger() {
     List<MemoryLedger> ledgers =
         Stream.of(256L << 20, 1L << 30, 4L << 30).map(MemoryLedger::new).toList();
-    assertThat(Sources.read(Sources.root().resolve("docs/reference/sizing.md")))
+    String page = Sources.read(Sources.root().resolve("docs/reference/sizing.md"));
+    assertThat(page)
         .contains(
-            cells("the pool", ledgers, MemoryLedger::poolBytes),
             cells(
                 "one revision",
                 ledgers,
                 ledger -> ledger.account(MemoryUse.REVISION).capacityBytes()),
             cells(
-                "watchers alone, at about 450 bytes each",
+                "clients, beside a large store and a full catalogue",
                 ledgers,
-                ledger -> ledger.account(MemoryUse.WATCHERS).capacityBytes()),
+                MemoryLedger::lastingCapacityBytes));
+    ledgers.forEach(ledger -> ledger.lendIdle(MemoryUse.CATALOGUE, () -> 0));
+    assertThat(page)
+        .contains(
+            cells("clients, beside a large store", ledgers, MemoryLedger::lastingCapacityBytes));
+    ledgers.forEach(ledger -> ledger.lendIdle(MemoryUse.REVISION, () -> 0));
+    assertThat(page)
+        .contains(
             cells(
-                "connections alone, at 8 KiB each",
+                "clients, beside a small store and catalogue",
                 ledgers,
-                ledger -> ledger.account(MemoryUse.CONNECTIONS).capacityBytes()));
+                MemoryLedger::lastingCapacityBytes));
   }
 
   private static String cells(

@@ -31,7 +31,8 @@ public interface EngineProvider {
   default void warmUp() {}
 
   /**
-   * The quota when the user sets none, in the unit of {@link EngineStats#heapBytes}.
+   * The size at which a store on the heap is full, in the unit of {@link EngineStats#heapBytes}. A
+   * quota of the user can only lower it.
    *
    * @param maxHeapBytes the heap that the member may use, see {@link EngineConfig#heapBytes}
    * @return the quota, or 0 when the heap does not limit the store

@@ -37,7 +37,6 @@ import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.WebApi;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Serves Consul's clients: it puts the parts of the dialect together, once for each loop. */
 public final class ConsulDialect implements Dialect {
@@ -50,8 +49,7 @@ public final class ConsulDialect implements Dialect {
       CatalogRoutes.Caches caches,
       JsonParts json,
       HttpMemory budget,
-      AgentTable agents,
-      AtomicInteger waitingQueries) {}
+      AgentTable agents) {}
 
   @Override
   public String name() {
@@ -84,13 +82,12 @@ public final class ConsulDialect implements Dialect {
             new CatalogRoutes.Caches(flags.memory()),
             new JsonParts(flags.memory()),
             flags.memory(),
-            new AgentTable(),
-            new AtomicInteger());
+            new AgentTable());
     return (registry, loop) -> createApi(registry, loop, shared);
   }
 
   private static WebApi createApi(RegistryAccess registry, DialectLoop loop, Shared shared) {
-    IndexedReads indexed = new IndexedReads(registry, loop, shared.waitingQueries());
+    IndexedReads indexed = new IndexedReads(registry, loop);
     AgentIndex agents = new AgentIndex(registry, loop, shared.agents());
     RecentNotes notes = new RecentNotes(shared.budget());
     KvWriter kv = new KvWriter(registry.store().transactions());

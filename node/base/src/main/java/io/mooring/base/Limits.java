@@ -229,12 +229,6 @@ public final class Limits {
    */
   public static final long HELD_LOG_BYTES = 1L << 30;
 
-  /** Records that one outgoing snapshot has read and not sent yet. */
-  public static final long READ_AHEAD_BYTES = 64L << 20;
-
-  /** A small heap lowers {@link #READ_AHEAD_BYTES} to this part of it. */
-  public static final int READ_AHEAD_BYTES_HEAP_PART = 64;
-
   /** Bytes of snapshots that a leader sends to members in a second: half of a gigabit link. */
   public static final long SNAPSHOT_SEND_RATE_BYTES = 64L << 20;
 
@@ -258,14 +252,6 @@ public final class Limits {
    * background. Smaller ones are left to the apply thread.
    */
   public static final int LARGE_DELETE_KEYS = 4_096;
-
-  /**
-   * Heap for the writes that are applied while such a delete runs. Further ones wait for its end.
-   */
-  public static final long LARGE_DELETE_BYTES = 256L << 20;
-
-  /** See {@link #LARGE_DELETE_BYTES}. */
-  public static final int LARGE_DELETE_BYTES_HEAP_PART = 16;
 
   // DNS
 

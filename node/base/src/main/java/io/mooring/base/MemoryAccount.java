@@ -107,6 +107,11 @@ public final class MemoryAccount {
     return add(bytes);
   }
 
+  /** Sets what the account holds, for its only user. */
+  public void resize(long bytes) {
+    add(bytes - usedBytes.get());
+  }
+
   /** Returns bytes that were acquired. */
   public void release(long bytes) {
     long leftBytes = add(-bytes);
@@ -182,6 +187,11 @@ public final class MemoryAccount {
 
   public long usedBytes() {
     return usedBytes.get();
+  }
+
+  /** Counts a request that was refused before it reached the account. */
+  public void countRefusal() {
+    refusals.incrementAndGet();
   }
 
   /** Returns how often bytes did not fit. */

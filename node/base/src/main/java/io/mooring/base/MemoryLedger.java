@@ -14,6 +14,10 @@ import java.util.stream.Stream;
  *   | set aside | guaranteed parts | the pool | 1/16 for the member's code and the collector |
  * </pre>
  *
+ * <p>What is set aside for the store, for a revision and for the catalogue enlarges the pool while
+ * these are small. As they grow, the pool shrinks, and with it {@link #lastingCapacityBytes}; the
+ * fair shares of the clients follow that. The store never waits for its memory.
+ *
  * <p>An account that needs more than its guaranteed part borrows from the pool, up to its limit.
  * When the pool is empty, the caches shrink. If that is not enough, the request is refused or
  * waits, and the accounts that have borrowed learn of the shortage and close their slow readers.
@@ -28,8 +32,18 @@ public final class MemoryLedger {
   /** Only {@link Kind#ESSENTIAL} accounts get this last part of the pool. */
   private static final int ESSENTIAL_POOL_PART = 16;
 
-  /** Settings that set aside too much still leave a pool, or the member could serve no client. */
+  /** A store above its limit still leaves a pool, or no client could delete from it. */
   private static final int MIN_POOL_HEAP_PART = 32;
+
+  /** A lender keeps this part of its limit, into which it grows until borrowers have given way. */
+  private static final int HEADROOM_PART = 16;
+
+  /** What is held for long takes at most this part of the heap. */
+  private static final int LASTING_HEAP_PART = 2;
+
+  // It leaves the smaller of these parts to transient accounts.
+  private static final int TRANSIENT_HEAP_PART = 16;
+  private static final int TRANSIENT_POOL_PART = 4;
 
   /** An account that is set aside, and lends what it does not use. */
   private record Lender(MemoryUse use, LongSupplier usedBytes) {}
@@ -72,11 +86,17 @@ public final class MemoryLedger {
     return accounts.get(uses.indexOf(use));
   }
 
+  /** Returns the size of the pool while all that is set aside is in use. */
   public long poolBytes() {
     return poolBytes;
   }
 
-  /** Returns what all accounts may hold together. Only settings can raise it above the heap. */
+  /** Returns how much more the member's settings may set aside. */
+  public long spareBytes() {
+    return poolBytes - heapBytes / MIN_POOL_HEAP_PART;
+  }
+
+  /** Returns what all accounts may hold together. */
   public long totalBytes() {
     return guaranteedBytes() + poolBytes;
   }
@@ -84,7 +104,8 @@ public final class MemoryLedger {
   /**
    * Lends the idle part of an account that is set aside. Called while the member starts.
    *
-   * @param usedBytes measures the account; it is cheap, and runs on any thread
+   * @param usedBytes measures what the account needs, which may exceed its limit; it is cheap, and
+   *     runs on any thread
    */
   public void lendIdle(MemoryUse use, LongSupplier usedBytes) {
     Check.that(use.kind() == Kind.SET_ASIDE, "only what is set aside is measured");
@@ -101,12 +122,61 @@ public final class MemoryLedger {
     return use.kind() == Kind.SET_ASIDE ? account(use).limitBytes() : account(use).usedBytes();
   }
 
-  private long idleBytes() {
-    long idleBytes = 0;
-    for (Lender lender : lenders) {
-      idleBytes += Math.max(0, account(lender.use).limitBytes() - lender.usedBytes.getAsLong());
+  /** Returns what the essential and the lasting accounts may hold together at the moment. */
+  public long lastingCapacityBytes() {
+    long bytes = currentPoolBytes();
+    long transientBytes = Math.min(heapBytes / TRANSIENT_HEAP_PART, bytes / TRANSIENT_POOL_PART);
+    return Math.min(heapBytes / LASTING_HEAP_PART, bytes - transientBytes);
+  }
+
+  /** Returns what the essential and the lasting accounts hold. */
+  public long lastingBytes() {
+    long bytes = 0;
+    for (int i = 0; i < uses.size(); i++) {
+      Kind kind = uses.get(i).kind();
+      bytes += kind == Kind.ESSENTIAL || kind == Kind.LASTING ? accounts.get(i).usedBytes() : 0;
     }
-    return idleBytes;
+    return bytes;
+  }
+
+  /** Takes memory back from caches and slow readers, if the pool has shrunk below its loans. */
+  public void reclaim() {
+    while (borrowedBytes() > currentPoolBytes()) {
+      if (!shrinkCaches()) {
+        reportShortage();
+        return;
+      }
+    }
+  }
+
+  private long borrowedBytes() {
+    return accounts.stream().mapToLong(MemoryAccount::borrowedBytes).sum();
+  }
+
+  private long currentPoolBytes() {
+    long bytes = poolBytes;
+    for (Lender lender : lenders) {
+      long limitBytes = account(lender.use).limitBytes();
+      long idleBytes = limitBytes - lender.usedBytes.getAsLong();
+      bytes += idleBytes < 0 ? idleBytes : Math.max(0, idleBytes - limitBytes / HEADROOM_PART);
+    }
+    return Math.max(bytes, heapBytes / MIN_POOL_HEAP_PART);
+  }
+
+  private boolean shrinkCaches() {
+    boolean freed = false;
+    for (MemoryAccount each : accounts) {
+      freed |= each.shrink();
+    }
+    return freed;
+  }
+
+  private void reportShortage() {
+    for (MemoryAccount each : accounts) {
+      if (each.borrowedBytes() > 0) {
+        each.countShortage();
+      }
+    }
   }
 
   /** The pool as one account sees it. */
@@ -120,56 +190,31 @@ public final class MemoryLedger {
 
     /** Returns what the account may borrow in all, beside what the others have borrowed. */
     long creditBytes() {
-      long lastingBytes = 0;
-      long transientBytes = 0;
+      long othersBytes = 0;
       for (int i = 0; i < uses.size(); i++) {
-        MemoryUse use = uses.get(i);
-        long borrowedBytes = use == borrower ? 0 : accounts.get(i).borrowedBytes();
-        if (use.kind() == Kind.TRANSIENT) {
-          transientBytes += borrowedBytes;
-        } else {
-          lastingBytes += borrowedBytes;
-        }
+        othersBytes += uses.get(i) == borrower ? 0 : accounts.get(i).borrowedBytes();
       }
-      return creditBytes(lastingBytes, transientBytes);
+      return Math.max(0, maxCreditBytes() - othersBytes);
     }
 
     /** Returns what the account may borrow while no other does. */
     long maxCreditBytes() {
-      return creditBytes(0, 0);
-    }
-
-    private long creditBytes(long lastingBytes, long transientBytes) {
-      long freeBytes = poolBytes - lastingBytes;
-      long essentialBytes = poolBytes / ESSENTIAL_POOL_PART;
-      // Transient accounts use what is idle first. If this is negative, they also use the pool.
-      long idleLeftBytes = idleBytes() - transientBytes;
-      long creditBytes =
-          switch (borrower.kind()) {
-            case SET_ASIDE -> 0;
-            case ESSENTIAL -> freeBytes + Math.min(0, idleLeftBytes);
-            case LASTING -> freeBytes - essentialBytes + Math.min(0, idleLeftBytes);
-            case TRANSIENT -> Math.max(0, freeBytes - essentialBytes) + idleLeftBytes;
-          };
-      return Math.max(0, creditBytes);
+      long bytes = currentPoolBytes();
+      return switch (borrower.kind()) {
+        case SET_ASIDE -> 0;
+        case ESSENTIAL -> bytes;
+        case LASTING, TRANSIENT -> bytes - Math.min(bytes, poolBytes) / ESSENTIAL_POOL_PART;
+      };
     }
 
     /** Shrinks the caches that have borrowed; returns whether that has freed anything. */
     boolean shrinkCaches() {
-      boolean freed = false;
-      for (MemoryAccount account : accounts) {
-        freed |= account.shrink();
-      }
-      return freed;
+      return MemoryLedger.this.shrinkCaches();
     }
 
     /** Tells the accounts that have borrowed that another needs the memory. */
     void reportShortage() {
-      for (MemoryAccount account : accounts) {
-        if (account.borrowedBytes() > 0) {
-          account.countShortage();
-        }
-      }
+      MemoryLedger.this.reportShortage();
     }
   }
 }

@@ -27,19 +27,22 @@ public enum MemoryUse {
   CATALOGUE(Kind.SET_ASIDE, 0, 8, 0),
 
   /** Connections of clients. */
-  CONNECTIONS(Kind.ESSENTIAL, 512, 4, 0),
+  CONNECTIONS(Kind.ESSENTIAL, 512, 2, 0),
 
   /** Open calls over HTTP/2. */
-  CALLS(Kind.ESSENTIAL, 512, 4, 0),
+  CALLS(Kind.ESSENTIAL, 512, 2, 0),
 
   /** Watchers with their keys. */
-  WATCHERS(Kind.LASTING, 1024, 4, 0),
+  WATCHERS(Kind.LASTING, 1024, 2, 0),
 
   /** Consul's blocking queries, with their filters and the results that they compare. */
-  WAITING_QUERIES(Kind.LASTING, 1024, 4, 0),
+  WAITING_QUERIES(Kind.LASTING, 1024, 2, 0),
 
   /** Simple tokens, or the cache of verified JWTs. */
   TOKENS(Kind.LASTING, 512, 16, 0),
+
+  /** The index of instances by their nodes, which the size of the catalogue bounds. */
+  NODE_INDEX(Kind.LASTING, 1024, 8, 0),
 
   /**
    * Request messages above 16 KiB, as they are received and as they are parsed. The limit admits
@@ -92,12 +95,21 @@ public enum MemoryUse {
   /** What backups and hashes sort. */
   STORE_SCANS(Kind.TRANSIENT, 1024, 8, 128),
 
+  /** Records of outgoing snapshots that are read and not sent yet. */
+  SNAPSHOT_READ_AHEAD(Kind.TRANSIENT, 1024, 64, 64),
+
+  /** Writes that are applied beside a large delete. */
+  DELETE_PREVIEW(Kind.TRANSIENT, 1024, 16, 256),
+
+  /** Previous values that the apply thread collects for watchers. */
+  PREVIOUS_VALUES(Kind.TRANSIENT, 1024, 32, 16),
+
   /** Lines that wait for the disk of the audit log. */
   AUDIT(Kind.TRANSIENT, 512, 8, 4);
 
   /** How an account gets its memory. */
   public enum Kind {
-    /** It always has its whole limit, since the member cannot refuse what it holds. */
+    /** It gets its limit whenever it needs it, since the member cannot refuse what it holds. */
     SET_ASIDE,
 
     /** It may borrow all of the pool, so that clients reach a member that is short of memory. */
@@ -106,10 +118,7 @@ public enum MemoryUse {
     /** It borrows from the pool, for as long as a client likes. */
     LASTING,
 
-    /**
-     * It returns its memory within seconds, if need be by closing slow readers. So it may also
-     * borrow what is set aside and idle.
-     */
+    /** It returns its memory within seconds, if need be by closing slow readers. */
     TRANSIENT
   }
 

@@ -76,9 +76,10 @@ class MemoryLedgerTest {
   }
 
   @Test
-  void fromThreeGibibytesOnEachAccountAloneReachesItsLimit() {
+  void fromThreeGibibytesOnEachTransientAccountAloneReachesItsLimit() {
     for (long heap = 3L << 30; heap <= 64L << 30; heap *= 2) {
-      for (MemoryUse use : BORROWERS) {
+      for (MemoryUse use :
+          BORROWERS.stream().filter(use -> use.kind() == Kind.TRANSIENT).toList()) {
         assertThat(new MemoryLedger(heap).account(use).tryAcquire(use.limitBytes(heap)))
             .as("%s of %d", use, heap)
             .isTrue();
@@ -87,15 +88,39 @@ class MemoryLedgerTest {
   }
 
   @Test
-  void whatIsSetAsideIsLentOnlyToAccountsThatReturnIt() {
-    long watchers = ledger.account(MemoryUse.WATCHERS).capacityBytes();
-    long replies = ledger.account(MemoryUse.REPLIES).capacityBytes();
+  void whatIsSetAsideIsLentWhileItIsIdle() {
+    MemoryAccount watchers = ledger.account(MemoryUse.WATCHERS);
+    long withoutLoan = watchers.capacityBytes();
     AtomicLong catalogueBytes = new AtomicLong();
     ledger.lendIdle(MemoryUse.CATALOGUE, catalogueBytes::get);
-    assertThat(ledger.account(MemoryUse.WATCHERS).capacityBytes()).isEqualTo(watchers);
-    assertThat(ledger.account(MemoryUse.REPLIES).capacityBytes()).isGreaterThan(replies + 16 * MIB);
+
+    assertThat(watchers.capacityBytes()).isEqualTo(withoutLoan + 30 * MIB);
     catalogueBytes.set(32 * MIB);
-    assertThat(ledger.account(MemoryUse.REPLIES).capacityBytes()).isEqualTo(replies);
+    assertThat(watchers.capacityBytes()).isEqualTo(withoutLoan);
+    catalogueBytes.set(1024 * MIB);
+    assertThat(watchers.capacityBytes())
+        .as("beside a lender above its limit")
+        .isBetween(MIB, 8 * MIB);
+  }
+
+  @Test
+  void aLenderThatGrowsShrinksCachesAndClosesSlowReaders() {
+    AtomicLong revisionBytes = new AtomicLong();
+    ledger.lendIdle(MemoryUse.REVISION, revisionBytes::get);
+    BoundedCache cache = new BoundedCache(ledger.account(MemoryUse.HTTP_CACHE));
+    for (int i = 0; i < 20; i++) {
+      cache.put(i, i, MIB);
+    }
+    MemoryAccount replies = ledger.account(MemoryUse.REPLIES);
+    assertThat(replies.tryAcquire(60 * MIB)).isTrue();
+    ledger.reclaim();
+    assertThat(replies.shortages()).isZero();
+
+    revisionBytes.set(85 * MIB);
+    ledger.reclaim();
+
+    assertThat(cache.bytes()).isLessThan(MIB);
+    assertThat(replies.shortages()).isOne();
   }
 
   @Test

@@ -33,6 +33,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeIndex {
 
+  /** A node with its name, its key and its tree, apart from their characters. */
+  private static final int NODE_BYTES = 256;
+
+  /** The slots of an instance in the tree of its node; the key is that of the catalogue. */
+  private static final int INSTANCE_BYTES = 24;
+
   /** How a protocol names nodes. Any thread. */
   public record Naming(Function<Instance, String> ofInstance, Function<Instance, String> ofRecord) {
 
@@ -156,6 +162,7 @@ public final class NodeIndex {
   private PersistentTree<Long> namespaces = PersistentTree.empty();
   private PersistentTree<Long> nodesOfServices = PersistentTree.empty();
   private long otherRevision;
+  private long heapBytes;
 
   /** Indexes a view that is loaded, which takes long; later ones come from a new cursor. */
   public NodeIndex(Naming naming, CatalogueCursor cursor, CatalogueView view) {
@@ -188,6 +195,11 @@ public final class NodeIndex {
       }
     }
     return snapshotOf(view);
+  }
+
+  /** Estimates the heap that it adds to the catalogue. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /** Returns the snapshot of the view that it has last seen. */
@@ -250,14 +262,21 @@ public final class NodeIndex {
   /** The changes of nodes come after those of instances, so a revision may be an older one. */
   private void put(NodeName name, PersistentTree<ServiceName> instances, long revision) {
     byte[] key = name.key();
+    Node old = nodes.get(key);
+    heapBytes += heapOf(key, instances) - (old == null ? 0 : heapOf(key, old.instances));
     if (instances.isEmpty()) {
       nodes = nodes.remove(key);
       otherRevision = Math.max(otherRevision, revision);
       return;
     }
-    Node old = nodes.get(key);
     long newest = old == null ? revision : Math.max(old.revision, revision);
     nodes = nodes.put(key, new Node(name, instances, newest));
+  }
+
+  private static long heapOf(byte[] key, PersistentTree<ServiceName> instances) {
+    return instances.isEmpty()
+        ? 0
+        : NODE_BYTES + 2L * key.length + (long) INSTANCE_BYTES * instances.size();
   }
 
   private void touch(Namespace namespace, long revision) {

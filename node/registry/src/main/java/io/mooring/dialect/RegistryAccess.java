@@ -4,7 +4,6 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
@@ -32,7 +31,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,8 +49,7 @@ public final class RegistryAccess {
       Catalogue catalogue,
       ProbePolicy policy,
       Map<String, ControlKeys.Undrainer> undrainers,
-      ReaderPool readers,
-      IntSupplier maxConnections) {
+      ReaderPool readers) {
 
     boolean hasLostLeader() {
       return consensus.leaderlessNs() >= TimeUnit.SECONDS.toNanos(DialectLimits.LEADERLESS_SECONDS);
@@ -203,12 +200,6 @@ public final class RegistryAccess {
   /** Returns the time on the clock of the catalogue's changes. Any thread. */
   public long unixMs() {
     return member.catalogue.unixMs();
-  }
-
-  /** Returns how many requests may wait for a change: a quarter of the connections stays free. */
-  public int maxWaiting() {
-    int connections = member.maxConnections.getAsInt();
-    return Math.min(Limits.DIALECT_WAITING, connections - connections / 4);
   }
 
   /** Returns 0 while this member knows no leader. */

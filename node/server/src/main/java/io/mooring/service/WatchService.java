@@ -182,7 +182,7 @@ public final class WatchService {
               request.getProgressNotify(),
               request.getFragment());
       if (!access.enabled()) {
-        session.create(spec);
+        session.create(spec, context.holder());
         return;
       }
       Future<Caller> allowed = access.callerWith(context, consensus.view(), Access.reading(range));
@@ -198,7 +198,7 @@ public final class WatchService {
             }
             if (done.succeeded()) {
               user = done.result().user();
-              session.create(spec);
+              session.create(spec, context.holder());
             } else {
               session.reject(refusalText(done.cause()));
             }

@@ -4,6 +4,7 @@ import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import java.util.Map;
@@ -46,6 +47,9 @@ public final class ClusterCapacity {
           .setDiskIndex(Long.MAX_VALUE)
           .setCopiesBelow(Long.MAX_VALUE)
           .build();
+
+  /** Even the fullest heap takes a delete of this size. */
+  private static final long MIN_REVISION_BYTES = 1 << 20;
 
   private final long memberId;
   private final long revisionBytes;
@@ -128,10 +132,18 @@ public final class ClusterCapacity {
 
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
     MvccEngine engine = view.get().engine().base();
+    // Deleting all keys may double a store on the heap. One that is too large for that limits
+    // deletes like a store on disk, to the heap that it has left.
+    long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
+    long leftBytes = HeapLimit.PROCESS.maxBytes() - storeBytes;
+    boolean oversized = storeBytes > leftBytes;
     MemberCapacity.Builder own =
         MemberCapacity.newBuilder()
-            .setRevisionBytes(revisionBytes)
-            .setHeapResident(engine.heapResident())
+            .setRevisionBytes(
+                oversized
+                    ? Math.min(revisionBytes, Math.max(MIN_REVISION_BYTES, leftBytes))
+                    : revisionBytes)
+            .setHeapResident(engine.heapResident() && !oversized)
             .setDiskBytes(diskBytes)
             .setDiskFull(full)
             .setDiskIndex(appliedIndex)

@@ -29,7 +29,7 @@ import java.util.List;
  *
  * <p>An estimate reads keys until a limit is exceeded, so it runs on a reader thread.
  */
-final class Estimate {
+public final class Estimate {
 
   /** Heap of the row that detaches a key from its lease, without the key. */
   private static final int ATTACHMENT_BYTES = 140;
@@ -72,7 +72,7 @@ final class Estimate {
   }
 
   /** Heap that no command exceeds, apart from the size of its request. Reads nothing. */
-  static long mostHeapBytes(EngineState state) {
+  public static long mostHeapBytes(EngineState state) {
     return state.keyCount() * (Footprint.CHANGE_BYTES + ATTACHMENT_BYTES)
         + 2 * state.logicalBytes();
   }

@@ -9,30 +9,42 @@ import io.mooring.read.StoreFigures;
  * The space that this member's store may use.
  *
  * <p>A quota set by the user counts live bytes, which are keys and values alone, on every engine.
- * By default an engine that keeps its data on the heap gets a quota of heap, overhead included, so
- * that it refuses writes long before the JVM runs out of memory.
+ * An engine that keeps its data on the heap also has a limit of heap, overhead included, which no
+ * setting raises. The store is full when it reaches either.
  *
- * @param bytes 0 for no quota
- * @param ofHeap whether the quota counts heap instead of live bytes
+ * @param liveBytes the user's quota; 0 for none
+ * @param heapBytes the limit of heap; 0 for none
  */
-public record SpaceQuota(long bytes, boolean ofHeap) {
+public record SpaceQuota(long liveBytes, long heapBytes) {
 
   /** No quota. */
-  public static final SpaceQuota NONE = new SpaceQuota(0, false);
+  public static final SpaceQuota NONE = new SpaceQuota(0, 0);
 
   /**
    * Returns the quota in force.
    *
-   * @param setBytes the user's setting: 0 for the default, negative for no quota
+   * @param setBytes the user's setting: 0 or negative for none
    */
   public static SpaceQuota of(long setBytes, EngineProvider engine, Resources resources) {
-    return setBytes == 0
-        ? new SpaceQuota(engine.defaultQuotaBytes(resources.heapBytes()), true)
-        : new SpaceQuota(Math.max(0, setBytes), false);
+    return new SpaceQuota(Math.max(0, setBytes), engine.defaultQuotaBytes(resources.heapBytes()));
   }
 
-  /** Returns the bytes that count towards the quota now. Any thread, never blocks. */
+  /** Returns the lower of the limits; 0 if there is none. */
+  public long bytes() {
+    return liveBytes == 0 || heapBytes == 0
+        ? Math.max(liveBytes, heapBytes)
+        : Math.min(liveBytes, heapBytes);
+  }
+
+  /** Returns {@link #bytes} less what is free below the nearer limit. Any thread, never blocks. */
   public long usedBytes(View view) {
-    return ofHeap ? view.engine().stats().heapBytes() : StoreFigures.liveBytes(view);
+    if (heapBytes == 0) {
+      return StoreFigures.liveBytes(view);
+    }
+    long freeBytes = heapBytes - view.engine().stats().heapBytes();
+    if (liveBytes > 0) {
+      freeBytes = Math.min(freeBytes, liveBytes - StoreFigures.liveBytes(view));
+    }
+    return bytes() - freeBytes;
   }
 }

@@ -11,7 +11,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Check;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -97,12 +97,12 @@ public final class ApplyDriver implements Applier {
    *
    * @param slowNs duration above which a command is logged and counted as slow; most such commands
    *     delete very many keys
-   * @param resources a small heap lowers what a batch collects for watchers
+   * @param previousMemory counts the previous values that a batch collects for watchers
    * @param prefetchThreads see {@link Prefetcher}
    */
   public record Settings(
       long slowNs,
-      Resources resources,
+      MemoryAccount previousMemory,
       Executor prefetchThreads,
       LargeDeleteDriver.Config largeDeletes) {}
 
@@ -158,7 +158,7 @@ public final class ApplyDriver implements Applier {
     this.listener = listener;
     this.fatal = fatal;
     slowNs = settings.slowNs();
-    effects = new EffectsRecorder(settings.resources());
+    effects = new EffectsRecorder(settings.previousMemory());
     prefetcher = new Prefetcher(settings.prefetchThreads());
     largeDeletes =
         new LargeDeleteDriver(settings.largeDeletes(), loop, new LargeDeleteWriter(), fatal);

@@ -1,7 +1,7 @@
 package io.mooring.apply;
 
 import io.mooring.api.internalpb.IssueToken;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.machine.Effects;
 import io.mooring.machine.Footprint;
 import java.util.ArrayList;
@@ -15,23 +15,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectsRecorder implements Effects {
 
-  private static final long MAX_PREVIOUS_BYTES = 16 << 20;
-  private static final int PREVIOUS_BYTES_HEAP_PART = 32;
+  private final MemoryAccount previousMemory;
 
   /** Bytes of previous values after which a batch collects no more of them. */
-  private final long maxPreviousBytes;
+  private long maxPreviousBytes;
 
   private List<RevisionEvents> revisions = new ArrayList<>();
   private List<ChangeEvent> current = new ArrayList<>();
   private long currentRevision;
   private List<LeaseDelta.Change> leaseChanges = new ArrayList<>();
-  private boolean wantsPrevious;
-  private long previousBytes;
   private long changeBytes;
   private volatile TokenSink tokens = (index, token, authRevision) -> {};
 
-  EffectsRecorder(Resources resources) {
-    maxPreviousBytes = resources.smaller(MAX_PREVIOUS_BYTES, PREVIOUS_BYTES_HEAP_PART);
+  EffectsRecorder(MemoryAccount previousMemory) {
+    this.previousMemory = previousMemory;
   }
 
   /**
@@ -40,8 +37,7 @@ final class EffectsRecorder implements Effects {
    * @param withPrevious whether some watcher wants previous values
    */
   void begin(boolean withPrevious) {
-    wantsPrevious = withPrevious;
-    previousBytes = 0;
+    maxPreviousBytes = withPrevious ? previousMemory.capacityBytes() : 0;
     changeBytes = 0;
     currentRevision = 0;
   }
@@ -53,6 +49,8 @@ final class EffectsRecorder implements Effects {
 
   /** Returns the events of the batch by revision, and forgets them. */
   List<RevisionEvents> takeRevisions() {
+    previousMemory.resize(0); // the queues of events count them from here on
+
     endRevision();
     if (revisions.isEmpty()) {
       return List.of();
@@ -74,7 +72,7 @@ final class EffectsRecorder implements Effects {
 
   @Override
   public boolean wantsPrevious() {
-    return wantsPrevious && previousBytes < maxPreviousBytes;
+    return previousMemory.usedBytes() < maxPreviousBytes;
   }
 
   @Override
@@ -97,7 +95,9 @@ final class EffectsRecorder implements Effects {
   }
 
   private void countPrevious(byte @Nullable [] previous) {
-    previousBytes += previous == null ? 0 : previous.length;
+    if (previous != null) {
+      previousMemory.acquire(previous.length);
+    }
   }
 
   @Override

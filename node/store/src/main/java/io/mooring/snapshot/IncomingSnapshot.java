@@ -116,6 +116,11 @@ final class IncomingSnapshot implements SnapshotSink {
     return loading != null || offeredIndex > appliedIndex;
   }
 
+  /** Whether a second engine is open. Any thread. */
+  boolean isLoading() {
+    return loading != null;
+  }
+
   /** Deletes the engine of a snapshot that has not been handed over. On the transfer loop. */
   void stop() {
     if (loading != null) {

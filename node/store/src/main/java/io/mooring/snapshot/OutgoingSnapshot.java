@@ -6,6 +6,8 @@ import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ViewSnapshot;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
@@ -52,8 +54,9 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final Executor readers;
   private final ApplyDriver apply;
   private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
-  private volatile long readAheadBytes = Limits.READ_AHEAD_BYTES;
   private volatile Runnable onRefusal = () -> {};
+  private volatile MemoryAccount readAhead =
+      new MemoryAccount(MemoryUse.SNAPSHOT_READ_AHEAD.limitBytes(Resources.PROCESS.heapBytes()));
 
   /** When the rate allows the next chunk of any transfer. The transfer loop's. */
   private long nextChunkNs;
@@ -66,8 +69,8 @@ final class OutgoingSnapshot implements SnapshotSource {
   }
 
   /** See {@link SnapshotService#fitInto}. */
-  void fitInto(Resources resources) {
-    readAheadBytes = resources.smaller(Limits.READ_AHEAD_BYTES, Limits.READ_AHEAD_BYTES_HEAP_PART);
+  void fitInto(MemoryAccount memory) {
+    readAhead = memory;
   }
 
   /** See {@link SnapshotService#limitSendRate}. */
@@ -150,7 +153,7 @@ final class OutgoingSnapshot implements SnapshotSource {
               new Configuration(members.voters(), List.of(), members.learners()));
       // All data is sent, and a few bytes more with each record.
       this.leastBytes = frozen.snapshot().state().logicalBytes();
-      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, readAheadBytes);
+      this.ranges = new ReadAhead(work, readers, frozen.snapshot(), pin, readAhead);
       this.deadlineNs = work.nowNs() + PIN_NS;
       work.timer(PIN_NS, this::checkDeadline);
     }

@@ -5,6 +5,7 @@ import io.mooring.api.storage.PinRegistry.Pin;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.api.storage.transfer.RecordRange;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -41,8 +42,7 @@ final class ReadAhead {
   private final Executor readers;
   private final Pin pin;
 
-  /** A range is read no further while this many of its bytes wait. */
-  private final long maxWaitingBytes;
+  private final MemoryAccount memory;
 
   private final ArrayDeque<RecordRange> notBegun;
   private final ArrayDeque<Reading> begun = new ArrayDeque<>();
@@ -58,13 +58,14 @@ final class ReadAhead {
    *
    * @param readers runs tasks that wait for the disk
    * @param pin holds the compact revision of the state; both belong to this object from now on
-   * @param maxBytes heap for the records that wait; each range may exceed its part by one chunk
+   * @param memory counts the records that wait, in all transfers; each range may exceed its part by
+   *     one chunk
    */
-  ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, long maxBytes) {
+  ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, MemoryAccount memory) {
     this.work = work;
     this.readers = readers;
     this.pin = pin;
-    this.maxWaitingBytes = maxBytes / SnapshotService.PARALLEL_RANGES;
+    this.memory = memory;
     this.notBegun = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
     begun.add(new Reading(notBegun.remove(), state));
   }
@@ -91,6 +92,7 @@ final class ReadAhead {
     }
     ended = reason;
     begun.forEach(Reading::release);
+    begun.forEach(reading -> reading.count(-reading.waitingBytes));
     begun.clear();
     notBegun.clear();
     unpinIfIdle();
@@ -147,12 +149,23 @@ final class ReadAhead {
 
     @Nullable RecordBuffer take() {
       RecordBuffer records = waiting.poll();
-      waitingBytes -= records == null ? 0 : records.heapBytes();
+      count(records == null ? 0 : -records.heapBytes());
       return records;
     }
 
+    void count(long bytes) {
+      waitingBytes += bytes;
+      memory.acquire(bytes);
+    }
+
+    private boolean hasCapacity() {
+      long capacityBytes = memory.capacityBytes();
+      return waitingBytes < capacityBytes / SnapshotService.PARALLEL_RANGES
+          && memory.usedBytes() < capacityBytes;
+    }
+
     void readOn() {
-      if (!inFlight && !complete && waitingBytes < maxWaitingBytes) {
+      if (!inFlight && !complete && (waiting.isEmpty() || hasCapacity())) {
         inFlight = true;
         readsInFlight++;
         readers.execute(this::read);
@@ -189,7 +202,7 @@ final class ReadAhead {
         end(new CancellationException("the pin of the snapshot has expired"));
       } else if (ended == null) {
         waiting.add(records);
-        waitingBytes += records.heapBytes();
+        count(records.heapBytes());
         advance();
       }
     }

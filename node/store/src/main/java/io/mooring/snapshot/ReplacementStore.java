@@ -45,7 +45,8 @@ public final class ReplacementStore {
     this.directories = directories;
     this.opener = opener;
     this.installer = installer;
-    SnapshotSpace space = new SnapshotSpace(work, directories, () -> oldBytes, () -> marginBytes);
+    SnapshotSpace space =
+        new SnapshotSpace(work, directories, () -> oldBytes, () -> marginBytes, () -> 0);
     this.incoming =
         new IncomingSnapshot(work, this::openStandby, space, this::received, new InstallMeter());
   }

@@ -4,7 +4,7 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.base.Check;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Machine;
 import io.mooring.machine.Membership;
@@ -112,7 +112,11 @@ public final class SnapshotService implements SnapshotTransport {
     this.outgoing = new OutgoingSnapshot(work, readers, apply);
     this.space =
         new SnapshotSpace(
-            work, directories, () -> live.stats().diskBytes(), () -> marginBytes.getAsLong());
+            work,
+            directories,
+            () -> live.stats().diskBytes(),
+            () -> marginBytes.getAsLong(),
+            () -> live.stats().heapBytes());
     this.incoming = new IncomingSnapshot(work, this::openStandby, space, carrier::received, meter);
   }
 
@@ -140,9 +144,14 @@ public final class SnapshotService implements SnapshotTransport {
     outgoing.whenRefused(verify);
   }
 
-  /** Lowers what an outgoing snapshot reads ahead if the heap is small. */
-  public void fitInto(Resources resources) {
-    outgoing.fitInto(resources);
+  /** Counts what outgoing snapshots read ahead in an account. */
+  public void fitInto(MemoryAccount memory) {
+    outgoing.fitInto(memory);
+  }
+
+  /** Returns the size of a second store on the heap, while a snapshot arrives. Never blocks. */
+  public long standbyHeapBytes() {
+    return incoming.isLoading() ? space.loadedHeapBytes() : 0;
   }
 
   /** Counters and times of installed snapshots, for metrics. */

@@ -1,6 +1,7 @@
 package io.mooring.snapshot;
 
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.eventloop.Loop;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -8,8 +9,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the disk can hold a received snapshot beside the live engine. A member that lacks
- * the space, as {@link StandbySpace} counts it, stays behind and lets the others go on.
+ * Decides whether disk and heap can hold a received snapshot beside the live engine. A member that
+ * lacks the space, as {@link StandbySpace} counts it, stays behind and lets the others go on.
  *
  * <p>The sender knows only the size of keys and values, and an engine may need several times that.
  * A load that runs out of space shows how much is too little. Further snapshots are refused at
@@ -28,8 +29,21 @@ final class SnapshotSpace {
 
   private static final long MEBIBYTE = 1L << 20;
 
+  /** The heap that one batch of a load takes, with the smallest keys. */
+  private static final long BATCH_HEAP_BYTES = 10 * MEBIBYTE;
+
   private final Loop work;
   private final StandbySpace space;
+  private final LongSupplier liveHeapBytes;
+
+  /** What the current load has on the heap. Read by any thread. */
+  private volatile long loadedHeapBytes;
+
+  /** Keys and values of the current load. */
+  private long admittedBytes;
+
+  /** Heap for each byte of them in the last load that did not fit it; 0 for none. */
+  private double failedHeapRatio;
 
   /** Space for each byte of keys and values when the current load began. */
   private double admittedRatio;
@@ -44,9 +58,15 @@ final class SnapshotSpace {
    *
    * @param liveBytes size of the live engine's files
    * @param marginBytes free space with which the disk does not count as full
+   * @param liveHeapBytes size of the live store, if that is on the heap
    */
   SnapshotSpace(
-      Loop work, EngineDirectories directories, LongSupplier liveBytes, LongSupplier marginBytes) {
+      Loop work,
+      EngineDirectories directories,
+      LongSupplier liveBytes,
+      LongSupplier marginBytes,
+      LongSupplier liveHeapBytes) {
+    this.liveHeapBytes = liveHeapBytes;
     this.work = work;
     this.space = new StandbySpace(directories::freeBytes, liveBytes, marginBytes);
   }
@@ -60,6 +80,11 @@ final class SnapshotSpace {
   void admit(long leastBytes) throws IOException {
     long usableBytes = space.usableBytes();
     boolean failedLately = work.nowNs() - failedNs < RETRY_NS;
+    admittedBytes = Math.max(1, leastBytes);
+    long heapBytes = failedLately ? (long) (failedHeapRatio * admittedBytes) : 0;
+    if (heapBytes > 0 && !heapHolds(heapBytes)) {
+      throw heapTooSmall(heapBytes);
+    }
     double ratio = Math.max(1, failedLately ? failedRatio * RETRY_FACTOR : 0);
     long neededBytes = (long) (ratio * Math.max(1, leastBytes));
     if (usableBytes < neededBytes) {
@@ -75,9 +100,43 @@ final class SnapshotSpace {
    * @throws IOException when the load must be given up
    */
   void check(MvccEngine loading, boolean durable) throws IOException {
+    if (loading.heapResident()) {
+      loadedHeapBytes = loading.stats().heapBytes();
+      if (!heapHolds(Math.max(loadedHeapBytes, admittedBytes))) {
+        throw heapExhausted(loading);
+      }
+    }
     if (!space.holds(loading, durable)) {
       throw exhausted("it does not fit beside this member's own state");
     }
+  }
+
+  /** The engine counts a batch only at its commit, so one more must fit. */
+  private boolean heapHolds(long loadBytes) {
+    long maxBytes = HeapLimit.PROCESS.maxBytes();
+    return loadBytes + Math.max(liveHeapBytes.getAsLong(), Math.min(BATCH_HEAP_BYTES, maxBytes / 4))
+        <= maxBytes;
+  }
+
+  private IOException heapExhausted(MvccEngine loading) {
+    long loadedBytes = Math.min(admittedBytes, loading.state().logicalBytes());
+    failedHeapRatio =
+        loadedBytes == 0
+            ? Math.max(1, (double) loadedHeapBytes / admittedBytes)
+            : (double) loadedHeapBytes / loadedBytes;
+    failedNs = work.nowNs();
+    return heapTooSmall((long) (failedHeapRatio * admittedBytes));
+  }
+
+  private static IOException heapTooSmall(long loadBytes) {
+    return new IOException(
+        "the snapshot does not fit the heap beside this member's own state: "
+            + HeapLimit.PROCESS.exceededBy(loadBytes).getMessage());
+  }
+
+  /** Returns the heap of the current load, if its engine keeps the store there. Any thread. */
+  long loadedHeapBytes() {
+    return loadedHeapBytes;
   }
 
   /** Records that the current load has run out of space, and returns the reason to give it up. */

@@ -487,7 +487,7 @@ public final class WatchHub implements EventSink {
   /** Removes a watcher that is about to close. */
   void watcherClosing(Watcher watcher) {
     removeFromTree(watcher);
-    limits.watcherMemory().release(watcher.spec().heapBytes());
+    watcher.memory().close();
     watcherCount.decrementAndGet();
     if (watcher.spec().prevKv()) {
       prevKvCount.decrementAndGet();

@@ -2,11 +2,14 @@ package io.mooring.watch;
 
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.Check;
+import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.mvcc.KeyRange;
 import it.unimi.dsi.fastutil.longs.Long2ObjectLinkedOpenHashMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchSession {
 
+  private static final String TOO_MANY = "mvcc: too many watchers on this member";
+
   private final WatchHub hub;
+  private final Executor loop;
   private final Outbox outbox;
   private final WatchResponses responses;
   private final Long2ObjectLinkedOpenHashMap<Watcher> watchers =
@@ -36,29 +42,48 @@ public final class WatchSession {
   WatchSession(
       WatchHub hub, WatchStream stream, WatchResponses responses, long progressIntervalNs) {
     this.hub = hub;
+    this.loop = hub.loop()::execute;
     this.outbox = new Outbox(hub, stream, responses, this::drained);
     this.responses = responses;
     this.progressIntervalNs = progressIntervalNs;
   }
 
+  /** Creates a watcher of the member itself. */
+  public void create(WatchSpec spec) {
+    create(spec, Holder.MEMBER);
+  }
+
   /**
    * Creates a watcher, or refuses it with a reason for the client. The stream stays open in both
    * cases. The response is written before any event.
+   *
+   * <p>A holder that must give way loses single watchers, and keeps its stream. After a reset,
+   * etcd's Go client would create all watchers again, and lose arbitrary ones.
    */
-  public void create(WatchSpec spec) {
+  public void create(WatchSpec spec, Holder holder) {
     Check.that(!closed, "a watcher was created on a closed stream");
     String refusal = refusal(spec);
-    if (refusal == null && !hub.limits().watcherMemory().tryAcquire(spec.heapBytes())) {
-      refusal = "mvcc: too many watchers on this member";
-    }
     if (refusal != null) {
       reject(refusal);
       return;
     }
     long id = spec.watchId() == 0 ? nextFreeId() : spec.watchId();
+    Hold memory =
+        holder.tryHold(
+            hub.limits().watcherMemory(),
+            spec.heapBytes(),
+            loop,
+            () -> cancel(watchers.get(id), TOO_MANY));
+    if (memory == null) {
+      reject(TOO_MANY);
+      return;
+    }
+    if (spec.watchId() == 0) {
+      nextId++;
+    }
     long current = hub.currentRevision();
     long start = spec.startRevision();
-    Watcher watcher = new Watcher(this, id, spec, start == 0 ? current + 1 : start);
+    Watcher watcher = new Watcher(this, id, spec, memory, start == 0 ? current + 1 : start);
     watchers.put(id, watcher);
     hub.watcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
@@ -92,7 +117,7 @@ public final class WatchSession {
     while (watchers.containsKey(nextId)) {
       nextId++;
     }
-    return nextId++;
+    return nextId;
   }
 
   /**

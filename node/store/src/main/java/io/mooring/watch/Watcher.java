@@ -2,6 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.apply.ChangeEvent;
 import io.mooring.base.Check;
+import io.mooring.eventloop.Hold;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class Watcher {
   private final WatchSession session;
   private final long id;
   private final WatchSpec spec;
+  private final Hold memory;
   private final ArrayList<SharedEvent> pending = new ArrayList<>(1);
   private State state = State.CLOSED;
   private long minRevision;
@@ -52,7 +54,8 @@ final class Watcher {
   private KeyRangeTree.@Nullable Entry<Watcher> treeEntry;
   private CatchUp.@Nullable Group group;
 
-  Watcher(WatchSession session, long id, WatchSpec spec, long minRevision) {
+  Watcher(WatchSession session, long id, WatchSpec spec, Hold memory, long minRevision) {
+    this.memory = memory;
     this.session = session;
     this.id = id;
     this.spec = spec;
@@ -69,6 +72,10 @@ final class Watcher {
 
   WatchSpec spec() {
     return spec;
+  }
+
+  Hold memory() {
+    return memory;
   }
 
   State state() {

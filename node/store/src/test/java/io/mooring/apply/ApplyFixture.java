@@ -7,7 +7,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.base.Limits;
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.Commands;
@@ -70,9 +70,10 @@ public final class ApplyFixture {
   public static ApplyDriver.Settings settings(Loop deleteLoop, int largeDeleteKeys) {
     return new ApplyDriver.Settings(
         100_000_000,
-        Resources.PROCESS,
+        new MemoryAccount(16 << 20),
         Runnable::run,
-        new LargeDeleteDriver.Config(deleteLoop, largeDeleteKeys, PREVIEW_BYTES));
+        new LargeDeleteDriver.Config(
+            deleteLoop, largeDeleteKeys, new MemoryAccount(PREVIEW_BYTES)));
   }
 
   /** Returns a driver that restores its state from the engine. */

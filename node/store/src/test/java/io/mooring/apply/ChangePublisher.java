@@ -1,6 +1,6 @@
 package io.mooring.apply;
 
-import io.mooring.base.Resources;
+import io.mooring.base.MemoryAccount;
 import io.mooring.machine.Effects;
 import io.mooring.machine.View;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Sends the changes of commands to event sinks as the apply driver does. */
 public final class ChangePublisher {
 
-  private final EffectsRecorder recorder = new EffectsRecorder(Resources.PROCESS);
+  private final EffectsRecorder recorder = new EffectsRecorder(new MemoryAccount(16 << 20));
   private final List<EventSink> sinks = new CopyOnWriteArrayList<>();
 
   /** Adds a receiver of events. Any thread. */

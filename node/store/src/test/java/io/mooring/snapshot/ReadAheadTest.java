@@ -10,6 +10,7 @@ import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.api.storage.transfer.TransferWriter;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
 import io.vertx.core.Future;
@@ -36,6 +37,7 @@ class ReadAheadTest {
   @TempDir private Path directory;
   private final List<Runnable> tasks = new ArrayList<>();
   private ApplyFixture member;
+  private final MemoryAccount memory = new MemoryAccount(MAX_BYTES);
   private ReadAhead ranges;
 
   @BeforeEach
@@ -49,7 +51,7 @@ class ReadAheadTest {
     member.run();
     Pin pin = Check.present(member.pins.tryPin(member.engine, 1, "transfer", 0), "no pin");
     Loop work = member.scheduler.loop("transfer");
-    ranges = new ReadAhead(work, tasks::add, member.engine.snapshot(), pin, MAX_BYTES);
+    ranges = new ReadAhead(work, tasks::add, member.engine.snapshot(), pin, memory);
   }
 
   @AfterEach

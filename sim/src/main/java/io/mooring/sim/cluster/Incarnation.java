@@ -159,9 +159,11 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     MvccEngine engine = openStores();
     // In most lives one key is large already. About twenty writes are applied while it is deleted.
     LargeDeleteDriver.Config largeDeletes =
-        new LargeDeleteDriver.Config(deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, 10_000);
+        new LargeDeleteDriver.Config(
+            deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, new MemoryAccount(10_000));
     ApplyDriver.Settings applySettings =
-        new ApplyDriver.Settings(100 * Settings.MS, Resources.PROCESS, task -> {}, largeDeletes);
+        new ApplyDriver.Settings(
+            100 * Settings.MS, ledger.account(MemoryUse.PREVIOUS_VALUES), task -> {}, largeDeletes);
     apply = new ApplyDriver(applySettings, applyLoop, engine, pins, this, this::fatal);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
     world.reference.published(member.id, apply.view());

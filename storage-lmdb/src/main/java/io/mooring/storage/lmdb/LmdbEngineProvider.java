@@ -15,8 +15,8 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final int FORMAT_VERSION = 1;
 
   /**
-   * The caches use at most 1/8 of the heap: LMDB's own cache is the page cache of the operating
-   * system.
+   * The overlay gets 1/8 of the heap, and the caches at most half as much: LMDB's own cache is the
+   * page cache of the operating system.
    */
   private static final int HEAP_SHARE = 8;
 
@@ -64,7 +64,7 @@ public final class LmdbEngineProvider implements EngineProvider {
         OrderedProfile.lazy(
             config
                 .option(OrderedProfile.CACHE_BYTES)
-                .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare)),
+                .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare / 2)),
             Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
     LmdbStore store =
         LmdbStore.open(

@@ -7,6 +7,7 @@ import io.mooring.api.storage.Table;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.heap.ReaderEpoch;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import io.mooring.api.storage.tree.TreeReader;
@@ -148,6 +149,17 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     rows++;
     logicalBytes += row.logicalBytes();
     writtenBytes += row.logicalBytes();
+    if (loading() || !row.tombstone()) {
+      checkHeap();
+    }
+  }
+
+  /** Every load and every replay passes here. A delete is not refused, since it leads to space. */
+  private void checkHeap() {
+    long bytes = new Root.HeapUse(rows, tableRows, tableBytes).bytes(logicalBytes);
+    if (bytes > HeapLimit.PROCESS.maxBytes()) {
+      throw HeapLimit.PROCESS.exceededBy(bytes);
+    }
   }
 
   @Override
@@ -162,6 +174,9 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
       tableBytes -= before.length;
     }
     writtenBytes += key.length + (long) value.length;
+    if (loading()) {
+      checkHeap();
+    }
   }
 
   @Override

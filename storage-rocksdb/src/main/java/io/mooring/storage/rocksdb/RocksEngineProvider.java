@@ -19,6 +19,9 @@ public final class RocksEngineProvider implements EngineProvider {
   /** The heap gets 1/4 of the configured cache, and RocksDB 3/8. */
   private static final int HEAP_SHARE = 4;
 
+  /** The limit of that share in a small heap, for which a member sets no more aside. */
+  private static final int CACHE_HEAP_PART = 16;
+
   /**
    * Changes wait in the overlay and are merged in key order. A busy key is then written once for
    * many changes, and a flushed file covers only a part of the keys, which makes compactions small.
@@ -65,7 +68,9 @@ public final class RocksEngineProvider implements EngineProvider {
     long heapBytes = config.cacheBytes() / HEAP_SHARE;
     OrderedProfile profile =
         OrderedProfile.lazy(
-            config.option(OrderedProfile.CACHE_BYTES).orElse(heapBytes),
+            config
+                .option(OrderedProfile.CACHE_BYTES)
+                .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_PART)),
             Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
     RocksTuning tuning =
         RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, (config.cacheBytes() - heapBytes) / 2))

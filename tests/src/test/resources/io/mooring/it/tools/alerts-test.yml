@@ -199,3 +199,20 @@ tests:
             value: 1
           - labels: ALERTS{alertname="MooringProbesHeld", alertstate="firing", severity="critical", job="mooring", instance="a"}
             value: 1
+  - name: a client leaks watchers on one member, and a burst of calls passes on another
+    interval: 1m
+    input_series:
+      - series: mooring_client_share_held{job="mooring", instance="a", resource="memory"}
+        values: 10+5x20
+      - series: mooring_client_share_held{job="mooring", instance="b", resource="memory"}
+        values: 10x15 99 10x3
+      - series: mooring_client_share_capacity{job="mooring", instance="a", resource="memory"}
+        values: 100x20
+      - series: mooring_client_share_capacity{job="mooring", instance="b", resource="memory"}
+        values: 100x20
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 16m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringClientsNearCapacity", alertstate="firing", severity="warning", job="mooring", instance="a", resource="memory"}
+            value: 1

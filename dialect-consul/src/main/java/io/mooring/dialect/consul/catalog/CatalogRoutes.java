@@ -68,12 +68,13 @@ public final class CatalogRoutes {
   /** What all loops of a member share. */
   public static final class Caches {
     private final FoldedNames names = new FoldedNames();
-    final SharedNodeIndex nodes = new SharedNodeIndex(CatalogFeeds.NAMING);
+    final SharedNodeIndex nodes;
 
     /** What a service adds to a reply, as {@link JsonParts} takes it. */
     private final Encodings<byte[]> parts;
 
     public Caches(HttpMemory budget) {
+      this.nodes = new SharedNodeIndex(CatalogFeeds.NAMING, budget::resizeNodeIndex);
       this.parts = new Encodings<>(budget, part -> part.length);
     }
   }

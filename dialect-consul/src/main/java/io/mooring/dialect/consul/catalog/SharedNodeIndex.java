@@ -7,6 +7,7 @@ import io.mooring.dialect.NodeIndex;
 import io.mooring.dialect.NodeIndex.Snapshot;
 import io.vertx.core.Future;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +17,15 @@ import org.jspecify.annotations.Nullable;
 final class SharedNodeIndex {
 
   private final NodeIndex.Naming naming;
+  private final LongConsumer heapBytes;
   private @Nullable NodeIndex index;
 
   /** Null unless an index is being built. */
   private @Nullable CompletableFuture<Snapshot> building;
 
-  SharedNodeIndex(NodeIndex.Naming naming) {
+  /** Creates an index that reports its size to {@code heapBytes}. */
+  SharedNodeIndex(NodeIndex.Naming naming, LongConsumer heapBytes) {
+    this.heapBytes = heapBytes;
     this.naming = naming;
   }
 
@@ -36,6 +40,7 @@ final class SharedNodeIndex {
     boolean builds;
     synchronized (this) {
       Snapshot current = index == null ? null : index.catchUp();
+      reportSize();
       if (current != null) {
         return Future.succeededFuture(current);
       }
@@ -66,5 +71,10 @@ final class SharedNodeIndex {
   private synchronized void install(@Nullable NodeIndex built) {
     index = built;
     building = null;
+    reportSize();
+  }
+
+  private void reportSize() {
+    heapBytes.accept(index == null ? 0 : index.heapBytes());
   }
 }

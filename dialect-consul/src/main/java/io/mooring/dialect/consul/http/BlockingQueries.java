@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Lets a read wait until its result differs from the one that the client has.
@@ -75,9 +74,6 @@ public final class BlockingQueries {
 
     /** Returns for how long the member has known no leader; 0 while it knows one. */
     long leaderlessNs();
-
-    /** Returns how many requests may wait on all loops together. */
-    int maxWaiting();
   }
 
   /** The data that a query selects. */
@@ -125,7 +121,6 @@ public final class BlockingQueries {
   }
 
   private final Member member;
-  private final AtomicInteger waitingOnAllLoops;
   private final Map<TopicKey, Topic> topics = new HashMap<>();
 
   /** The waiters that are not {@code ?stale}. A timer checks for the leader while there are any. */
@@ -134,9 +129,8 @@ public final class BlockingQueries {
   private boolean checkingLeader;
   private boolean closed;
 
-  BlockingQueries(Member member, AtomicInteger waitingOnAllLoops) {
+  BlockingQueries(Member member) {
     this.member = member;
-    this.waitingOnAllLoops = waitingOnAllLoops;
   }
 
   /** Returns whether a client with an index, or 0, must wait, or else gets its first answer. */
@@ -148,13 +142,8 @@ public final class BlockingQueries {
    * Begins the wait of a request that {@link #mustWait}.
    *
    * @param first what the request has read
-   * @throws io.mooring.api.error.EtcdException if too many requests wait
    */
   Waiter add(Request request, Answer first, Source source) {
-    if (waitingOnAllLoops.incrementAndGet() > member.maxWaiting()) {
-      waitingOnAllLoops.decrementAndGet();
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
-    }
     Topic topic =
         topics.computeIfAbsent(
             new TopicKey(request.topic(), request.mode()), key -> new Topic(key, source, first));
@@ -294,7 +283,6 @@ public final class BlockingQueries {
         return false;
       }
       relyingOnLeader.remove(this);
-      waitingOnAllLoops.decrementAndGet();
       cancelTimeout.run();
       return true;
     }

@@ -17,7 +17,6 @@ import io.vertx.core.json.JsonArray;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -44,10 +43,10 @@ public final class IndexedReads {
   private final BlockingQueries blocking;
   private final SplittableRandom jitter;
 
-  public IndexedReads(RegistryAccess registry, DialectLoop loop, AtomicInteger waitingOnAllLoops) {
+  public IndexedReads(RegistryAccess registry, DialectLoop loop) {
     this.registry = registry;
     this.loop = loop;
-    this.blocking = new BlockingQueries(new ThisMember(), waitingOnAllLoops);
+    this.blocking = new BlockingQueries(new ThisMember());
     this.jitter = new SplittableRandom(loop.nowNs());
     loop.onStop(blocking::close);
   }
@@ -96,7 +95,7 @@ public final class IndexedReads {
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {
-      call.exchange().hold(call.namespace().name(), waiter.sharedReply(), waiter::cancel);
+      call.exchange().hold(waiter.sharedReply(), waiter::cancel);
     } catch (EtcdException noMemory) {
       waiter.cancel();
       throw noMemory;
@@ -168,11 +167,6 @@ public final class IndexedReads {
     @Override
     public long leaderlessNs() {
       return registry.leaderlessNs();
-    }
-
-    @Override
-    public int maxWaiting() {
-      return registry.maxWaiting();
     }
   }
 

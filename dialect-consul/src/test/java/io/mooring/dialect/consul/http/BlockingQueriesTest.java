@@ -2,7 +2,6 @@ package io.mooring.dialect.consul.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
@@ -18,7 +17,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** The contract of a blocking query, with a clock and a source that the test drives. */
@@ -28,8 +26,7 @@ class BlockingQueriesTest {
 
   private final FakeMember member = new FakeMember();
   private final FakeSource source = new FakeSource();
-  private final AtomicInteger waiting = new AtomicInteger();
-  private final BlockingQueries queries = new BlockingQueries(member, waiting);
+  private final BlockingQueries queries = new BlockingQueries(member);
 
   private static Answer answer(String content, long index, long revision) {
     return new Answer(HttpReply.text(200, content), index, revision);
@@ -66,7 +63,6 @@ class BlockingQueriesTest {
     assertThat(List.of(one.result(), two.result())).containsOnly("b@10");
     assertThat(source.readCount).isOne();
     assertThat(source.subscribers).isEmpty();
-    assertThat(waiting).hasValue(0);
     member.advanceSeconds(1);
     assertThat(member.timers).isEmpty();
   }
@@ -186,7 +182,7 @@ class BlockingQueriesTest {
     member.advanceSeconds(2); // an election
     member.leaderlessSinceNs = Long.MAX_VALUE;
     member.advanceSeconds(10);
-    assertThat(waiting).hasValue(3);
+    assertThat(List.of(consistent, byDefault, stale)).noneMatch(Future::isComplete);
 
     member.leaderlessSinceNs = member.nowNs;
     member.advanceSeconds(4);
@@ -225,14 +221,6 @@ class BlockingQueriesTest {
     member.advanceSeconds(WAIT_SECONDS);
     source.reads.remove().fail(EtcdError.NO_LEADER.exception());
     assertThat(cutOff.failed()).isTrue();
-  }
-
-  @Test
-  void theWaitersOfAllLoopsShareOneLimit() {
-    waiting.set(member.maxWaiting());
-    assertThatThrownBy(() -> block(5, answer("a", 5, 9))).hasMessageContaining("too many requests");
-    assertThat(waiting).hasValue(member.maxWaiting());
-    assertThat(source.subscribers).isEmpty();
   }
 
   private static final class FakeMember implements BlockingQueries.Member {
@@ -277,11 +265,6 @@ class BlockingQueriesTest {
     @Override
     public long leaderlessNs() {
       return Math.max(0, nowNs - leaderlessSinceNs);
-    }
-
-    @Override
-    public int maxWaiting() {
-      return 10;
     }
   }
 

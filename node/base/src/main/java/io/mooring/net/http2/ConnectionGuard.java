@@ -31,7 +31,7 @@ public interface ConnectionGuard {
   void ping(boolean hasStream, boolean responded) throws Http2Exception;
 
   /** Returns whether there is memory for one more stream than those that are open. */
-  boolean admitStream(int openStreams);
+  boolean admitStream(int id, CharSequence path, int openStreams);
 
   /** Called when a stream has closed, with the number of those that are left. */
   void streamClosed(int openStreams);

@@ -29,6 +29,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import it.unimi.dsi.fastutil.objects.ObjectLinkedOpenHashSet;
 import java.net.InetSocketAddress;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -233,7 +234,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         resetMalformed(id, PROTOCOL_ERROR);
       } else if ((state != State.OPEN && state != State.ANNOUNCED)
           || streams.size() >= settings.maxStreams()
-          || !guard.admitStream(streams.size())) {
+          || !guard.admitStream(id, headers.path(), streams.size())) {
         controlFrame().reset(id, REFUSED_STREAM.code());
       } else {
         open(id, headers, last);
@@ -435,7 +436,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
     controlFrame().ping(0, false);
   }
 
-  /** Returns whether the socket takes more. Writes what is collected if that is much. */
+  public Channel channel() {
+    return channel;
+  }
+
   /** Returns the IP address of the client; empty over a Unix socket. */
   public String clientAddress() {
     return channel.remoteAddress() instanceof InetSocketAddress from
@@ -443,6 +447,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         : "";
   }
 
+  /** Returns whether the socket takes more. Writes what is collected if that is much. */
   boolean writable() {
     if (frames.size() >= WRITE_BYTES) {
       writeFrames();
@@ -556,6 +561,19 @@ public final class ServerConnection extends ByteToMessageDecoder {
     if (state == State.DRAINING) {
       scheduleSend();
     }
+  }
+
+  /** Resets the newest streams until so many are left. The one with {@code sparedId} goes last. */
+  public void shedStreams(int kept, int sparedId) {
+    streams.values().stream()
+        .sorted(Comparator.comparingInt(stream -> stream.id() == sparedId ? 0 : stream.id()))
+        .skip(kept)
+        .toList()
+        .forEach(
+            stream -> {
+              controlFrame().reset(stream.id(), ENHANCE_YOUR_CALM.code());
+              stream.abort();
+            });
   }
 
   /** Sends the client away, and closes the connection when it has read all responses. */

@@ -1,11 +1,13 @@
 package io.mooring.registry.api;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
+import io.mooring.eventloop.ClientShares.Resource;
+import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
@@ -174,26 +176,29 @@ public final class CatalogueApi {
                     .compose(
                         view -> {
                           if (!context.isAbandoned()) {
-                            admit(stream, routing);
+                            admit(context.holder(), stream, routing);
                             stream.start(view, continues);
                           }
                           return Future.succeededFuture();
                         }));
   }
 
-  private void admit(ChangeStream stream, RoutingContext routing) {
+  private void admit(Holder holder, ChangeStream stream, RoutingContext routing) {
     if (stopping) {
       throw EtcdError.STOPPED.exception();
     }
-    if (shared.streams().incrementAndGet() > Limits.CATALOGUE_STREAMS) {
-      shared.streams().decrementAndGet();
+    Runnable evict = () -> stream.end(EtcdError.TOO_MANY_REQUESTS);
+    Hold place = holder.tryHold(Resource.CATALOGUE_STREAMS, loop::execute, evict);
+    if (place == null) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
+    shared.streams().incrementAndGet();
     streams.add(stream);
     routing.addEndHandler(
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
+            place.close();
             shared.streams().decrementAndGet();
           }
         });

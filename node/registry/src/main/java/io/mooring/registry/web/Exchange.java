@@ -199,17 +199,14 @@ public final class Exchange {
 
   /**
    * Lets the request wait beyond its deadline. Meanwhile all that it holds counts against the share
-   * of a namespace.
+   * of its client.
    *
    * @param kept a reply that stays in memory while it waits
-   * @param onDisconnect runs if the caller disconnects before the reply
+   * @param onDisconnect runs if the caller disconnects before the reply, or must give way
    * @throws EtcdException "too many requests" if the share is used up
    */
-  public void hold(String namespace, HttpReply kept, Runnable onDisconnect) {
-    if (!call.reservation.tryWait(namespace, kept.body())) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
-    }
-    call.hold(onDisconnect);
+  public void hold(HttpReply kept, Runnable onDisconnect) {
+    call.hold(kept, onDisconnect);
   }
 
   /**

@@ -4,12 +4,15 @@ import io.mooring.base.BoundedCache;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares.Resource;
+import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.Holder;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -35,25 +38,15 @@ public final class HttpMemory {
   /** The objects of a query that waits: its request, its timer and its subscription. */
   private static final int WAITING_QUERY_BYTES = 1 << 10;
 
-  /** The waiting queries of a namespace leave the others one byte for so many that they hold. */
-  private static final int HELD_PER_FREE_BYTE = 3;
-
   private final MemoryAccount small;
   private final MemoryAccount large;
   private final MemoryAccount waiting;
   private final SharedParts smallParts;
   private final SharedParts largeParts;
+  private final SharedParts waitingParts;
+  private final MemoryAccount nodeIndex;
   private final BoundedCache cache;
   private final AtomicLong refusals = new AtomicLong();
-
-  /** The namespaces that have a waiting query. */
-  private final Map<String, NamespaceShare> shares = new ConcurrentHashMap<>();
-
-  /** What the waiting queries of a namespace hold. Changed only within the map's compute. */
-  private final class NamespaceShare {
-    final SharedParts parts = new SharedParts(waiting);
-    long heldBytes;
-  }
 
   public HttpMemory(MemoryLedger ledger) {
     this.small = ledger.account(MemoryUse.SMALL_HTTP);
@@ -61,12 +54,19 @@ public final class HttpMemory {
     this.waiting = ledger.account(MemoryUse.WAITING_QUERIES);
     this.smallParts = new SharedParts(small);
     this.largeParts = new SharedParts(large);
+    this.waitingParts = new SharedParts(waiting);
+    this.nodeIndex = ledger.account(MemoryUse.NODE_INDEX);
     this.cache = new BoundedCache(ledger.account(MemoryUse.HTTP_CACHE));
   }
 
   /** Returns the one cache of all APIs. */
   public BoundedCache cache() {
     return cache;
+  }
+
+  /** Enters the present size of the index of nodes. One thread at a time. */
+  public void resizeNodeIndex(long bytes) {
+    nodeIndex.resize(bytes);
   }
 
   /** Returns the bytes that requests hold, without the cache. */
@@ -87,36 +87,6 @@ public final class HttpMemory {
   private boolean refuse() {
     refusals.incrementAndGet();
     return false;
-  }
-
-  /** Counts a waiting query, unless its namespace would exceed its share. */
-  private boolean tryEnter(String namespace, long ownBytes, List<byte[]> body) {
-    AtomicBoolean entered = new AtomicBoolean();
-    shares.compute(
-        namespace,
-        (same, known) -> {
-          NamespaceShare share = known == null ? new NamespaceShare() : known;
-          long newBytes = share.parts.missingBytes(body);
-          long bytes = ownBytes + newBytes;
-          long leftToOthersBytes = (share.heldBytes + bytes) / HELD_PER_FREE_BYTE;
-          if (!waiting.requestCapacity(bytes + leftToOthersBytes) || !waiting.tryAcquire(bytes)) {
-            return known;
-          }
-          share.heldBytes += ownBytes + share.parts.hold(body, newBytes);
-          entered.set(true);
-          return share;
-        });
-    return entered.get();
-  }
-
-  private void leave(String namespace, long ownBytes, List<byte[]> body) {
-    shares.computeIfPresent(
-        namespace,
-        (same, share) -> {
-          waiting.release(ownBytes);
-          share.heldBytes -= ownBytes + share.parts.release(body);
-          return share.heldBytes == 0 ? null : share;
-        });
   }
 
   /** The parts of replies that count in one account, each with the number of its holders. */
@@ -167,8 +137,7 @@ public final class HttpMemory {
       return bytes;
     }
 
-    /** Releases parts, and returns the size of those that no request holds any more. */
-    long release(List<byte[]> body) {
+    void release(List<byte[]> body) {
       long bytes = 0;
       for (byte[] part : body) {
         Integer left =
@@ -176,7 +145,6 @@ public final class HttpMemory {
         bytes += left == null ? sizeOf(part) : 0;
       }
       account.release(bytes);
-      return bytes;
     }
   }
 
@@ -249,16 +217,33 @@ public final class HttpMemory {
     }
 
     /**
-     * Moves what the request has reserved to the share of a namespace, and adds the parts of a
+     * Moves what the request has reserved to the share of its client, and adds the parts of a
      * reply, until it is closed. Returns false if they do not fit.
      */
-    boolean tryWait(String namespace, List<byte[]> body) {
-      long bytes = WAITING_QUERY_BYTES + freeBytes.get() + ownBytes();
-      if (!tryEnter(namespace, bytes, body)) {
+    boolean tryWait(Holder holder, List<byte[]> body, Executor loop, Runnable evict) {
+      Hold place = holder.tryHold(Resource.WAITING_QUERIES, loop, evict);
+      if (place == null) {
         return refuse();
       }
+      long newBytes = waitingParts.missingBytes(body);
+      long bytes = WAITING_QUERY_BYTES + freeBytes.get() + ownBytes() + newBytes;
+      Hold memory = holder.tryHold(waiting, bytes, loop, evict);
+      if (memory == null) {
+        place.close();
+        return refuse();
+      }
+      // Another loop may have added some of the parts meanwhile.
+      long coveredBytes = Math.min(newBytes, waitingParts.hold(body, 0));
+      waiting.release(coveredBytes);
       releaseAll();
-      releases.add(() -> leave(namespace, bytes, body));
+      releases.add(
+          () -> {
+            // Parts that other queries still hold stay in the account, outside any share.
+            waiting.acquire(coveredBytes);
+            waitingParts.release(body);
+            memory.close();
+            place.close();
+          });
       return isStillOpen();
     }
 

@@ -4,10 +4,12 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.audit.Auditor;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.grpc.ClientAddress;
+import io.mooring.net.grpc.Holders;
 import io.mooring.net.grpc.StatusMapper;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
@@ -106,11 +108,13 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     /** Null unless a reply is being written in several steps. */
     private @Nullable ReplyWriter writer;
 
+    private Holder holder;
     private boolean replied;
 
     private Call(RoutingContext routing) {
       this.routing = routing;
       this.request = routing.request();
+      this.holder = Holders.of(request);
       this.path = api.routedPath(Objects.requireNonNullElse(request.path(), ""));
       this.route = routes.find(request.method().name(), path);
       this.deadline = parts.loop.timer(api.timeoutNs(), this::expire);
@@ -175,12 +179,30 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     @Override
+    public Holder holder() {
+      return holder;
+    }
+
+    @Override
+    public void authenticated(String user) {
+      holder = holder.as(user);
+    }
+
+    @Override
     public Credentials credentials() {
       return context == null ? Credentials.NONE : context.credentials();
     }
 
     /** See {@link Exchange#hold}. */
-    void hold(Runnable whenDisconnected) {
+    void hold(HttpReply kept, Runnable whenDisconnected) {
+      Runnable evict =
+          () -> {
+            refuse(EtcdError.TOO_MANY_REQUESTS);
+            whenDisconnected.run();
+          };
+      if (!reservation.tryWait(holder, kept.body(), parts.loop::execute, evict)) {
+        throw EtcdError.TOO_MANY_REQUESTS.exception();
+      }
       deadline.cancel();
       onDisconnect = whenDisconnected;
       if (replied) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
@@ -21,19 +22,24 @@ class HttpMemoryTest {
   private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;
 
-  private final HttpMemory budget =
-      new HttpMemory(
-          new MemoryLedger(
-              1L << 30,
-              Map.of(
-                  MemoryUse.SMALL_HTTP,
-                  2L * MIB,
-                  MemoryUse.LARGE_HTTP,
-                  6L * MIB,
-                  MemoryUse.WAITING_QUERIES,
-                  4L * MIB,
-                  MemoryUse.HTTP_CACHE,
-                  8L * MIB)));
+  private final MemoryLedger ledger =
+      new MemoryLedger(
+          1L << 30,
+          Map.of(
+              MemoryUse.SMALL_HTTP,
+              2L * MIB,
+              MemoryUse.LARGE_HTTP,
+              6L * MIB,
+              MemoryUse.WAITING_QUERIES,
+              4L * MIB,
+              MemoryUse.HTTP_CACHE,
+              8L * MIB));
+  private final HttpMemory budget = new HttpMemory(ledger);
+  private final ClientShares shares = new ClientShares(ledger, () -> 40);
+
+  private boolean tryWait(HttpMemory.Reservation query, String address, byte[]... parts) {
+    return query.tryWait(shares.connect(address, 1), List.of(parts), Runnable::run, query::close);
+  }
 
   @Test
   void largeRequestsLeaveMemoryForSmallOnes() {
@@ -74,15 +80,15 @@ class HttpMemoryTest {
 
   @Test
   @Covers("G9")
-  void theWaitingQueriesOfANamespaceLeaveMemoryForOtherQueriesAndForLists() {
+  void theWaitingQueriesOfOneClientLeavePlacesForOtherQueriesAndForLists() {
     List<HttpMemory.Reservation> blue = Stream.generate(budget::open).limit(100).toList();
     long waiting =
-        blue.stream().filter(query -> query.tryWait("blue", List.of(new byte[100 * KIB]))).count();
-    assertThat(waiting).as("three quarters").isEqualTo(30);
+        blue.stream().filter(query -> tryWait(query, "blue", new byte[100 * KIB])).count();
+    assertThat(waiting).as("three quarters of the connections").isEqualTo(30);
 
     HttpMemory.Reservation shop = budget.open();
     HttpMemory.Reservation list = budget.open();
-    assertThat(shop.tryWait("shop", List.of(new byte[500 * KIB]))).isTrue();
+    assertThat(tryWait(shop, "shop", new byte[500 * KIB])).isTrue();
     assertThat(list.tryRetain(List.of(new byte[5 * MIB]))).isTrue();
 
     Stream.concat(blue.stream(), Stream.of(shop, list)).forEach(HttpMemory.Reservation::close);
@@ -90,12 +96,26 @@ class HttpMemoryTest {
   }
 
   @Test
-  void whatAQueryHasReservedCountsForItsNamespaceWhileItWaits() {
+  void whatAQueryHasReservedCountsForItsClientWhileItWaits() {
     HttpMemory.Reservation filtered = budget.open();
     assertThat(filtered.tryReserve(2 * MIB)).isTrue();
-    assertThat(filtered.tryWait("blue", List.of())).isTrue();
-    assertThat(budget.open().tryWait("blue", List.of(new byte[MIB]))).isFalse();
+    assertThat(tryWait(filtered, "blue")).isTrue();
+    assertThat(shares.of(ClientShares.Resource.MEMORY).usage().held()).isGreaterThan(2L * MIB);
     assertThat(budget.open().tryReserve(6 * MIB)).isTrue();
+  }
+
+  @Test
+  void aSharedResultCountsOnceUntilItsLastQueryHasLeft() {
+    byte[] result = new byte[3 * MIB];
+    HttpMemory.Reservation first = budget.open();
+    HttpMemory.Reservation second = budget.open();
+    assertThat(tryWait(first, "blue", result)).isTrue();
+    assertThat(tryWait(second, "shop", result)).isTrue();
+
+    first.close();
+    assertThat(budget.requestBytes()).isBetween(3L * MIB, 4L * MIB);
+    second.close();
+    assertThat(budget.requestBytes()).isZero();
   }
 
   @Test

@@ -4,15 +4,16 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.Holder;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.net.grpc.Holders;
 import io.mooring.net.tls.CertificateUser;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -44,32 +45,21 @@ public final class JsonGateway {
           "CommonName of client sending a request against gateway will be ignored and not used as"
               + " expected");
 
-  private static final WireError NO_WATCHER_FITS =
-      new TransportError(Code.RESOURCE_EXHAUSTED, "mvcc: too many watchers on this member");
-
-  /** What must be left for watchers, so that a watch stream may begin: as much as a connection. */
-  private static final int WATCH_STREAM_BYTES = 8 << 10;
-
   private final CallDispatcher calls;
   private final MemoryAccount memory;
-  private final MemoryAccount watcherMemory;
+
   private final BooleanSupplier authEnabled;
 
   /**
    * Creates the gateway of a loop.
    *
    * @param memory counts the requests of all loops
-   * @param watcherMemory counts the watchers of the member
    * @param authEnabled whether calls need a user now; must not block
    */
-  public JsonGateway(
-      CallDispatcher calls,
-      MemoryAccount memory,
-      MemoryAccount watcherMemory,
-      BooleanSupplier authEnabled) {
+  public JsonGateway(CallDispatcher calls, MemoryAccount memory, BooleanSupplier authEnabled) {
+
     this.calls = calls;
     this.memory = memory;
-    this.watcherMemory = watcherMemory;
     this.authEnabled = authEnabled;
   }
 
@@ -102,6 +92,7 @@ public final class JsonGateway {
   private void serve(HttpServerRequest request, Route route) {
     boolean webSocket = "websocket".equalsIgnoreCase(request.getHeader(HttpHeaders.UPGRADE));
     String timeout = request.getHeader("Grpc-Timeout");
+    Holder holder = Holders.of(request);
     int maxTextBytes = JsonTransport.maxTextBytes(calls);
     CallMetadata metadata = CallMetadata.of(key -> metadata(request, key.toString(), webSocket));
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
@@ -113,10 +104,6 @@ public final class JsonGateway {
       refuse(request, 400, new TransportError(Code.INVALID_ARGUMENT, text));
     } else if (metadata.token() == null && reliesOnCertificate(request, route)) {
       refuse(request, 400, CERTIFICATE_IGNORED);
-    } else if (route.method().name().equals("Watch")
-        && request.version() != HttpVersion.HTTP_2
-        && !watcherMemory.requestCapacity(WATCH_STREAM_BYTES)) {
-      refuseWatchStream(request);
     } else if (webSocket) {
       SocketAddress client = request.remoteAddress();
       request
@@ -124,7 +111,13 @@ public final class JsonGateway {
           .onSuccess(
               socket ->
                   new JsonTransport(
-                          calls, memory, route, metadata, new WebSocketChannel(socket), client)
+                          calls,
+                          memory,
+                          route,
+                          metadata,
+                          new WebSocketChannel(socket),
+                          client,
+                          holder)
                       .start())
           .onFailure(cause -> LOG.debug("a WebSocket could not be opened", cause));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
@@ -132,7 +125,13 @@ public final class JsonGateway {
       refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));
     } else {
       new JsonTransport(
-              calls, memory, route, metadata, new HttpChannel(request), request.remoteAddress())
+              calls,
+              memory,
+              route,
+              metadata,
+              new HttpChannel(request),
+              request.remoteAddress(),
+              holder)
           .start();
     }
   }
@@ -149,17 +148,6 @@ public final class JsonGateway {
 
   private static void refuse(HttpServerRequest request, int status, WireError error) {
     new HttpChannel(request).refuse(status, error, JsonErrors.ofUnary(error));
-  }
-
-  /**
-   * Refuses a stream and closes its connection. Otherwise streams without watchers would keep the
-   * connections that are left for other clients.
-   */
-  private static void refuseWatchStream(HttpServerRequest request) {
-    request.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
-    new HttpChannel(request)
-        .refuse(429, NO_WATCHER_FITS, JsonErrors.ofStream(NO_WATCHER_FITS))
-        .onComplete(sent -> request.connection().close());
   }
 
   /** Returns the length of the body if the client announces it, otherwise 0. */

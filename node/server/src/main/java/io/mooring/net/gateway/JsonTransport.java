@@ -9,6 +9,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.Call;
@@ -70,6 +71,7 @@ final class JsonTransport implements CallTransport {
   private final Route route;
   private final TextChannel channel;
   private final @Nullable SocketAddress client;
+  private final Holder holder;
   private final int maxMessageBytes;
   private final Call<?> call;
 
@@ -115,7 +117,9 @@ final class JsonTransport implements CallTransport {
       Route route,
       CallMetadata metadata,
       TextChannel channel,
-      @Nullable SocketAddress client) {
+      @Nullable SocketAddress client,
+      Holder holder) {
+    this.holder = holder;
     this.client = client;
     this.memory = memory;
     this.slowClients = calls.slowReaders();
@@ -133,6 +137,11 @@ final class JsonTransport implements CallTransport {
   /** Returns the longest text of a message. Base64 takes a third more than the bytes. */
   static int maxTextBytes(CallDispatcher calls) {
     return Math.toIntExact(Math.min(Integer.MAX_VALUE, 2L * calls.maxMessageBytes()));
+  }
+
+  @Override
+  public Holder holder() {
+    return holder;
   }
 
   @Override

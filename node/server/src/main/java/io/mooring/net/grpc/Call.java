@@ -6,6 +6,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.Limits;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.read.ReplyBuffer;
@@ -44,6 +45,7 @@ public abstract class Call<Q extends MessageLite> implements Origin {
   private final CallTransport transport;
   private final CallContext context;
   private @Nullable WireError refusal;
+  private Holder holder;
 
   /** Not null while the {@link LeaderGate} holds the call. */
   private LeaderGate.@Nullable Waiter held;
@@ -66,6 +68,7 @@ public abstract class Call<Q extends MessageLite> implements Origin {
     this.calls = calls;
     this.route = route;
     this.transport = transport;
+    this.holder = transport.holder();
     this.context = context;
     this.refusal = refusal;
     this.stats = calls.stats().method(route.method());
@@ -80,6 +83,16 @@ public abstract class Call<Q extends MessageLite> implements Origin {
   @Override
   public final String clientAddress() {
     return transport.clientAddress();
+  }
+
+  @Override
+  public final Holder holder() {
+    return holder;
+  }
+
+  @Override
+  public final void authenticated(String user) {
+    holder = holder.as(user);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.mooring.net.grpc;
 
 import io.mooring.api.error.WireError;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ public interface CallTransport {
   default String clientAddress() {
     return "";
   }
+
+  /** Returns the holder of the connection. */
+  Holder holder();
 
   /** Whether the transport has {@link #writePart}. */
   default boolean writesParts() {

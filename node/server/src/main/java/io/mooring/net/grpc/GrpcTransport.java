@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.StatusMapper.Ending;
 import io.mooring.net.http2.HeaderBlock;
@@ -144,6 +145,11 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public String clientAddress() {
     return stream.connection().clientAddress();
+  }
+
+  @Override
+  public Holder holder() {
+    return Holders.of(stream.connection().channel());
   }
 
   @Override

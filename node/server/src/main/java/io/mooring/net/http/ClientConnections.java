@@ -3,12 +3,22 @@ package io.mooring.net.http;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
+import io.mooring.base.Resources;
+import io.mooring.eventloop.ClientShares;
+import io.mooring.eventloop.ClientShares.Resource;
+import io.mooring.eventloop.FairShares.Margin;
+import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.Holder;
+import io.mooring.net.grpc.Holders;
 import io.mooring.net.http2.ServerConnection;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.EnumMap;
@@ -17,6 +27,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -31,7 +42,7 @@ import org.slf4j.event.Level;
  * The client connections of a member: how many there may be, and which ones the server ends.
  *
  * <pre>
- *   accepted       {@link #admit} counts it, or closes it when there are too many
+ *   accepted       {@link #admit} counts it in its client's share, or closes it
  *   first request  must come within 10 s; then one of these follows
  *   HTTP/2         {@link Http2Guard} against floods of frames, {@link Keepalive} against clients
  *                  that have vanished
@@ -45,24 +56,25 @@ public final class ClientConnections {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
 
-  /** Heap that an idle connection takes, and an open call. */
-  private static final int CONNECTION_BYTES = 8 << 10;
+  /** Evicted connections keep their descriptors until their loops have closed them. */
+  private static final int MAX_CLOSING = Limits.RESERVED_FILES / 2;
 
+  /** Heap that an open call takes. */
   static final int STREAM_BYTES = 6 << 10;
 
   private static final String FIRST_REQUEST = "first-request";
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
-  private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+  private final Map<Channel, List<Hold>> channels = new ConcurrentHashMap<>();
 
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
 
   private volatile int maxConnections;
 
-  // Unlimited until the member has its ledger, which is before it listens.
-  private volatile MemoryAccount connectionMemory = new MemoryAccount(Long.MAX_VALUE);
-  private volatile MemoryAccount callMemory = new MemoryAccount(Long.MAX_VALUE);
+  /** Replaced when the member has its ledger, which is before it listens. */
+  private volatile ClientShares shares =
+      new ClientShares(new MemoryLedger(Resources.PROCESS.heapBytes()), this::maxConnections);
 
   private volatile boolean listening;
 
@@ -93,6 +105,7 @@ public final class ClientConnections {
   /** Why the server has ended or refused a connection. */
   public enum Reason {
     TOO_MANY("there are too many connections", true),
+    EVICTED("its client holds more than its share", false),
     NO_REQUEST("no request has come", false),
     IDLE("it was idle", false),
     VANISHED("the client does not answer pings", false),
@@ -137,28 +150,24 @@ public final class ClientConnections {
    */
   public void limitFiles(long reservedFiles) {
     long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
-    lowerTo(
-        OpenFiles.LIMIT - ownFiles,
-        "the limit on open files (ulimit -n), of which the member needs " + ownFiles);
+    if (OpenFiles.LIMIT - ownFiles < maxConnections) {
+      maxConnections = (int) Math.max(1, OpenFiles.LIMIT - ownFiles);
+      LOG.info(
+          "at most {} client connections, because of the limit on open files (ulimit -n),"
+              + " of which the member needs {}",
+          maxConnections,
+          ownFiles);
+    }
   }
 
-  /** Counts connections and calls in these accounts. Called before the client ports are bound. */
-  public void limitMemory(MemoryAccount ofConnections, MemoryAccount ofCalls) {
-    connectionMemory = ofConnections;
-    callMemory = ofCalls;
-    lowerTo(ofConnections.maxCapacityBytes() / CONNECTION_BYTES, "the size of the heap");
+  /** Counts connections and calls in these shares. Called before the client ports are bound. */
+  public void countIn(ClientShares ofMember) {
+    shares = ofMember;
   }
 
   /** Counts and limits the connections to these ports from now on. */
   public void guard(List<Integer> clientPorts) {
     ports = Set.copyOf(clientPorts);
-  }
-
-  private void lowerTo(long possible, String reason) {
-    if (possible < maxConnections) {
-      maxConnections = (int) Math.max(1, possible);
-      LOG.info("at most {} client connections, because of {}", maxConnections, reason);
-    }
   }
 
   /** Whether all client ports accept connections: not during the start, nor once a stop begins. */
@@ -177,17 +186,18 @@ public final class ClientConnections {
 
   /** Open calls of all clients; a connection may count for some that have just ended. */
   public int streams() {
-    return (int) (callMemory.usedBytes() / STREAM_BYTES);
+    return (int) (shares.ledger().usedBytes(MemoryUse.CALLS) / STREAM_BYTES);
   }
 
-  /** Reserves memory for a call; false when there is none. */
-  boolean takeStream() {
-    return callMemory.tryAcquire(STREAM_BYTES);
+  /** Reserves memory for a call; null when there is none. */
+  @Nullable Hold takeStream(Channel channel, Margin margin, Runnable evict) {
+    MemoryAccount memory = shares.ledger().account(MemoryUse.CALLS);
+    return Holders.of(channel).tryHold(memory, STREAM_BYTES, margin, channel.eventLoop(), evict);
   }
 
-  /** Returns the memory of calls that have ended. */
-  void returnStreams(int count) {
-    callMemory.release((long) count * STREAM_BYTES);
+  /** Lets a connection give way after the others of its address. */
+  void spare(Channel channel) {
+    channels.getOrDefault(channel, List.of()).forEach(Hold::spare);
   }
 
   /** Passes on how many connections the server has ended for each reason. */
@@ -205,24 +215,50 @@ public final class ClientConnections {
     if (!ports.contains(portOf(accepted.parent().localAddress()))) {
       return true;
     }
-    MemoryAccount memory = connectionMemory;
-    if (open.incrementAndGet() > maxConnections || !memory.tryAcquire(CONNECTION_BYTES)) {
-      open.decrementAndGet();
+    List<Hold> holds = open.get() < maxConnections + MAX_CLOSING ? hold(accepted) : List.of();
+    if (holds.isEmpty()) {
       ended(Reason.TOO_MANY, accepted);
       accepted.unsafe().closeForcibly();
       return false;
     }
-    channels.add(accepted);
+    open.incrementAndGet();
+    channels.put(accepted, holds);
     accepted
         .closeFuture()
         .addListener(
             closed -> {
               channels.remove(accepted);
-              memory.release(CONNECTION_BYTES);
+              holds.forEach(Hold::close);
               open.decrementAndGet();
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
+  }
+
+  /** Takes a place and memory for a connection; nothing unless it gets both. */
+  private List<Hold> hold(Channel accepted) {
+    Holder holder =
+        accepted.remoteAddress() instanceof InetSocketAddress from
+            ? shares.connect(NetUtil.toAddressString(from.getAddress()), from.getPort())
+            : shares.connect("", 0);
+    Holders.attach(accepted, holder);
+    Executor acceptor = accepted.parent().eventLoop(); // the connection has no loop yet
+    Runnable evict =
+        () -> {
+          ended(Reason.EVICTED, accepted);
+          close(accepted);
+        };
+    Hold place = holder.tryHold(Resource.CONNECTIONS, acceptor, evict);
+    if (place == null) {
+      return List.of();
+    }
+    MemoryAccount account = shares.ledger().account(MemoryUse.CONNECTIONS);
+    Hold memory = holder.tryHold(account, ClientShares.CONNECTION_BYTES, acceptor, evict);
+    if (memory == null) {
+      place.close();
+      return List.of();
+    }
+    return List.of(place, memory);
   }
 
   /** Closes the open connections without a word to their clients, each in a task of its loop. */
@@ -232,7 +268,7 @@ public final class ClientConnections {
 
   /** Visits the open connections, except those that were accepted too recently to have a loop. */
   public void forEach(Consumer<Channel> visitor) {
-    channels.stream().filter(Channel::isRegistered).forEach(visitor);
+    channels.keySet().stream().filter(Channel::isRegistered).forEach(visitor);
   }
 
   private static int portOf(@Nullable SocketAddress address) {

@@ -1,17 +1,22 @@
 package io.mooring.net.http;
 
 import io.mooring.base.Limits;
+import io.mooring.eventloop.FairShares.Margin;
+import io.mooring.eventloop.Hold;
 import io.mooring.net.http.ClientConnections.Reason;
 import io.mooring.net.http2.ConnectionGuard;
+import io.mooring.net.http2.ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.util.AsciiString;
+import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Ends an HTTP/2 connection whose client causes work with frames that are no requests. All of these
  * frames are legal, so only their number tells an attack from normal use; see {@link Limits}. It
- * also refuses calls while too many are open on all connections together.
+ * also counts the open calls in the client's share of memory.
  *
  * <p>Netty's reader of frames has a guard of its own against endless headers.
  *
@@ -31,6 +36,9 @@ final class Http2Guard implements ConnectionGuard {
   /** gRPC's default, for the setting 0. */
   private static final long DEFAULT_MIN_PING_NS = TimeUnit.MINUTES.toNanos(5);
 
+  private static final AsciiString RENEWALS =
+      AsciiString.cached("/etcdserverpb.Lease/LeaseKeepAlive");
+
   private final Channel channel;
   private final ClientConnections connections;
   private final boolean limitsPings;
@@ -44,7 +52,12 @@ final class Http2Guard implements ConnectionGuard {
    * Open calls for which this connection has reserved memory. It keeps some of what it needed
    * before, so that a busy connection does not change the common counter with every call.
    */
-  private int reservedStreams;
+  private final ArrayDeque<Reservation> reserved = new ArrayDeque<>(2);
+
+  /** The newest stream that renews leases; 0 for none. */
+  private int renewalStreamId;
+
+  private boolean shedding;
 
   private boolean pinged;
 
@@ -126,27 +139,70 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   @Override
-  public boolean admitStream(int openStreams) {
-    if (openStreams < reservedStreams) {
-      return true;
+  public boolean admitStream(int id, CharSequence path, int openStreams) {
+    boolean renews = RENEWALS.contentEquals(path);
+    boolean admitted =
+        openStreams < reserved.size()
+            || new Reservation().take(renews ? Margin.RENEWAL : Margin.CALL);
+    if (admitted && renews) {
+      spare(id);
     }
-    // A closed channel has returned its memory for the last time.
-    if (!channel.isOpen() || !connections.takeStream()) {
-      return false;
-    }
-    reservedStreams++;
-    return true;
+    return admitted;
   }
 
   @Override
   public void streamClosed(int openStreams) {
-    if (4 * (openStreams + 1) <= reservedStreams) {
-      returnStreams(reservedStreams / 2);
+    if (4 * (openStreams + 1) <= reserved.size()) {
+      returnStreams(reserved.size() / 2);
     }
   }
 
+  /** Lets a new stream that renews leases, and its connection, give way last. */
+  private void spare(int streamId) {
+    if (renewalStreamId == 0) {
+      Reservation newest = reserved.removeLast();
+      newest.hold.spare();
+      reserved.addFirst(newest); // which is never returned
+      connections.spare(channel);
+    }
+    renewalStreamId = streamId;
+  }
+
   private void returnStreams(int kept) {
-    connections.returnStreams(reservedStreams - kept);
-    reservedStreams = kept;
+    while (reserved.size() > kept) {
+      reserved.removeLast().hold.close();
+    }
+  }
+
+  private void shedStreams() {
+    shedding = false;
+    ServerConnection http2 = channel.pipeline().get(ServerConnection.class);
+    if (http2 != null) {
+      http2.shedStreams(reserved.size(), renewalStreamId);
+    }
+  }
+
+  /** The memory for one stream, whichever that is. */
+  private final class Reservation {
+    private Hold hold = () -> {};
+
+    boolean take(Margin margin) {
+      // A closed channel has returned its memory for the last time.
+      Hold taken = channel.isOpen() ? connections.takeStream(channel, margin, this::evict) : null;
+      if (taken == null) {
+        return false;
+      }
+      hold = taken;
+      reserved.add(this);
+      return true;
+    }
+
+    private void evict() {
+      reserved.removeLastOccurrence(this);
+      if (!shedding) { // once for many evictions
+        shedding = true;
+        channel.eventLoop().execute(Http2Guard.this::shedStreams);
+      }
+    }
   }
 }

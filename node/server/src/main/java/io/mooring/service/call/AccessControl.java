@@ -123,6 +123,17 @@ public final class AccessControl {
     if (!auth.enabled() || credentials == Credentials.NONE) {
       return ANONYMOUS;
     }
+    Future<Caller> verified = verify(context, view);
+    Origin origin = context.origin();
+    // The member's own requests for a call have other credentials, such as those of root.
+    return origin == null || origin.credentials() != credentials
+        ? verified
+        : verified.onSuccess(caller -> origin.authenticated(caller.user()));
+  }
+
+  private Future<Caller> verify(CallContext context, View view) {
+    AuthTable auth = view.auth();
+    Credentials credentials = context.credentials();
     if (credentials.caller() != null) {
       return Future.succeededFuture(credentials.caller());
     }

@@ -1,6 +1,7 @@
 package io.mooring.service.call;
 
 import io.mooring.admission.Reserve;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +73,11 @@ public sealed class CallContext {
   /** The client's call that has caused this request; null for the member's own work. */
   public final @Nullable Origin origin() {
     return origin;
+  }
+
+  /** Returns the client whose share covers what the request holds. */
+  public final Holder holder() {
+    return origin == null ? Holder.MEMBER : origin.holder();
   }
 
   /** Sets the {@link #origin}, before the context is passed to a service. */

@@ -1,8 +1,10 @@
 package io.mooring.service.call;
 
+import io.mooring.eventloop.Holder;
+
 /**
  * The client's call that has caused a request. It stays the same when the member makes further
- * requests for that call, also as root. Only the audit log asks for its parts, on the call's loop.
+ * requests for that call, also as root. Confined to the call's loop.
  */
 public interface Origin {
 
@@ -33,4 +35,12 @@ public interface Origin {
 
   /** Returns what the client has proved its user with. */
   Credentials credentials();
+
+  /** Returns the client whose share covers what the call holds. */
+  default Holder holder() {
+    return Holder.MEMBER;
+  }
+
+  /** Called when the {@link #credentials} have proved a user. */
+  default void authenticated(String user) {}
 }

@@ -21,6 +21,7 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.api.storage.EngineException;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
@@ -248,7 +249,11 @@ public final class LocalClient {
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
       return new Watch(
-          Check.present(hub, "a watch without a hub"), watched, fromRevision, listener);
+          Check.present(hub, "a watch without a hub"),
+          call.holder(),
+          watched,
+          fromRevision,
+          listener);
     }
   }
 
@@ -285,11 +290,13 @@ public final class LocalClient {
     private final WatchSession session;
     private boolean closed;
 
-    private Watch(WatchHub hub, KeyRange keys, long fromRevision, WatchListener listener) {
+    private Watch(
+        WatchHub hub, Holder holder, KeyRange keys, long fromRevision, WatchListener listener) {
       this.listener = listener;
       this.session = hub.open(this);
       // With fragments, so that a large revision is never in memory as a whole.
-      session.create(new WatchSpec(0, keys, fromRevision, false, false, false, false, true));
+      session.create(
+          new WatchSpec(0, keys, fromRevision, false, false, false, false, true), holder);
     }
 
     @Override

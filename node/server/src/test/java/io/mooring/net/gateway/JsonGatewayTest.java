@@ -2,7 +2,6 @@ package io.mooring.net.gateway;
 
 import static io.mooring.testing.JsonClient.base64;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryAccount;
@@ -61,19 +60,6 @@ class JsonGatewayTest {
       assertThat(small.status()).isEqualTo(200);
     }
     Awaitility.await().until(() -> memory.usedBytes() == 0);
-  }
-
-  @Test
-  void aWatchStreamThatCanHaveNoWatcherIsRefusedAndClosed() {
-    MemoryAccount watchers = member.wire.watcherMemory;
-    watchers.acquire(watchers.capacityBytes());
-    try (RawExchange watch =
-        new RawExchange(member.wire.port(), "/v3/watch", "Transfer-Encoding: chunked")) {
-      assertThat(watch.await("too many watchers")).startsWith("HTTP/1.1 429");
-      assertThatThrownBy(() -> watch.await("more")).hasMessageStartingWith("closed");
-    } finally {
-      watchers.release(watchers.capacityBytes());
-    }
   }
 
   @Test

@@ -12,7 +12,9 @@ import io.grpc.stub.StreamObserver;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
-import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares;
 import io.mooring.net.http.ClientConnections.Reason;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
@@ -59,9 +61,11 @@ class AbusiveClientsTest {
             (router, loop) -> router.route().handler(context -> context.end()),
             WireFixture.largeRequests(WireFixture.MAX_MESSAGE_BYTES, 1 << 20, 10),
             new ClientConnections.Settings(100, 0, 0, 0));
-    wire.connections.limitMemory(
-        new MemoryAccount(1 << 20),
-        new MemoryAccount((long) MAX_STREAMS * ClientConnections.STREAM_BYTES));
+    long callBytes = (long) MAX_STREAMS * ClientConnections.STREAM_BYTES;
+    wire.connections.countIn(
+        new ClientShares(
+            new MemoryLedger(4L << 30, Map.of(MemoryUse.CALLS, callBytes)),
+            wire.connections::maxConnections));
   }
 
   @AfterEach

@@ -110,7 +110,7 @@ public final class MemberFixture implements AutoCloseable {
         new SimpleTokens(
             ledger.account(MemoryUse.TOKENS), consensus, TimeUnit.MINUTES.toNanos(5), () -> 0);
     consensus.sendTokensTo(tokens::issued);
-    SpaceQuota quota = new SpaceQuota(quotaBytes, false);
+    SpaceQuota quota = new SpaceQuota(quotaBytes, 0);
     ClusterCapacity capacity =
         new ClusterCapacity(INFO.memberId(), ClusterCapacity.UNLIMITED, consensus::view);
     Admission.Shared admission =

@@ -41,7 +41,7 @@ public final class WireFixture implements AutoCloseable {
   private static final long ELECTION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
   public final MemoryAccount gatewayMemory = new MemoryAccount(32 << 20);
-  public final MemoryAccount watcherMemory = new MemoryAccount(1 << 20);
+
   private final Vertx vertx;
   private final GrpcStats stats = new GrpcStats();
   final ClientConnections connections;
@@ -102,8 +102,7 @@ public final class WireFixture implements AutoCloseable {
                       new HttpRouter(
                           vertx,
                           router -> {
-                            new JsonGateway(
-                                    handler.calls(), gatewayMemory, watcherMemory, () -> false)
+                            new JsonGateway(handler.calls(), gatewayMemory, () -> false)
                                 .addTo(router);
                             pagesOf.accept(router, loop);
                           }));

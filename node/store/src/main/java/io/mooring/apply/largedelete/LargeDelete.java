@@ -68,6 +68,7 @@ final class LargeDelete {
 
   private int deletes;
   private long entryBytes;
+  private long maxPreviewBytes;
 
   /** The value of {@link #previewBytes} when the current round began. */
   private long sentBytes;
@@ -107,7 +108,7 @@ final class LargeDelete {
 
   /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
   boolean acceptsEntries() {
-    return !lastRound && previewBytes() < config.maxPreviewBytes();
+    return !lastRound && previewBytes() < maxPreviewBytes;
   }
 
   /** Estimates the heap for all entries of the preview, and with it the work to apply them. */
@@ -138,6 +139,8 @@ final class LargeDelete {
   private void add(Pending pending) {
     behind.add(pending);
     entryBytes += ENTRY_BYTES + pending.entry().data().length;
+    config.previewMemory().resize(previewBytes());
+    maxPreviewBytes = config.previewMemory().capacityBytes();
   }
 
   /** Runs work on the delete thread, and then the next round. */

@@ -3,6 +3,7 @@ package io.mooring.apply.largedelete;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.WriteBatch;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
@@ -34,9 +35,9 @@ public final class LargeDeleteDriver {
    *
    * @param loop a loop whose tasks may block, and that does nothing else
    * @param minKeys number of keys from which a delete is large, 1 or more
-   * @param maxPreviewBytes heap for writes applied while such a delete runs; further ones wait
+   * @param previewMemory heap for writes applied while such a delete runs; further ones wait
    */
-  public record Config(Loop loop, int minKeys, long maxPreviewBytes) {}
+  public record Config(Loop loop, int minKeys, MemoryAccount previewMemory) {}
 
   /** The owner of machine, engine and batch. Called on the apply thread. */
   public interface Writer {
@@ -191,6 +192,7 @@ public final class LargeDeleteDriver {
     @Override
     public void caughtUp(Machine real, MvccEngine engine) {
       running = null;
+      config.previewMemory().resize(0);
       writer.previewEnded(real, engine);
       reads.forEach(Runnable::run);
       reads.clear();

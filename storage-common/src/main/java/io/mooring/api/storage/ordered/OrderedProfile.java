@@ -45,9 +45,9 @@ public record OrderedProfile(
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(
           "cache-bytes",
-          "cache of recently used keys, up to half the heap's size (default: by heap and store)",
+          "cache of recently used keys, as far as the heap has space (default: by heap and store)",
           MIB,
-          Runtime.getRuntime().maxMemory() / (2 * MIB) * MIB);
+          1L << 40);
 
   private static final int LAZY_OVERLAY_ROWS = 100_000;
 

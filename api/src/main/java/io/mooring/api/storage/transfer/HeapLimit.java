@@ -1,0 +1,54 @@
+package io.mooring.api.storage.transfer;
+
+import io.mooring.api.storage.EngineException;
+
+/**
+ * What a JVM can hold of stores on its heap. A store is full at less than half of this. It gets
+ * larger by deletes, or if it was written with a larger heap or by other members.
+ *
+ * @param heapBytes the heap of the JVM
+ */
+public record HeapLimit(long heapBytes) {
+
+  /**
+   * The limit of this JVM. The budget of an embedded member decides only when its store is full.
+   */
+  public static final HeapLimit PROCESS = new HeapLimit(Runtime.getRuntime().maxMemory());
+
+  /** Heap use of a server with an empty store, with some reserve. */
+  private static final long SERVER_BYTES = 32L << 20;
+
+  private static final long STEP_BYTES = 64L << 20;
+
+  /**
+   * Returns the size at which a store is full: two fifths of the heap that the server itself does
+   * not need. The rest is for clients and for deletes, which add a row each until a compaction.
+   */
+  public long fullBytes() {
+    return Math.max(heapBytes / 8, (heapBytes - SERVER_BYTES) / 5 * 2);
+  }
+
+  /** Returns the most that can be loaded. It covers a full store with a tombstone for each key. */
+  public long maxBytes() {
+    return fullBytes() / 16 * 35;
+  }
+
+  /**
+   * Returns the refusal of a store of at least this size, with the heap in which it is not full.
+   */
+  public EngineException exceededBy(long storeBytes) {
+    // The parallel collector keeps up to a ninth of -Xmx for itself.
+    long neededBytes = (storeBytes / 2 * 5 + SERVER_BYTES) / 8 * 9;
+    return new EngineException(
+        EngineException.Kind.FULL,
+        ("the store needs at least %s MiB of heap, and a heap of %s MiB holds %s MiB; give"
+                + " the member %s MiB (-Xmx), or an engine on disk (storage-engine lmdb"
+                + " or rocksdb)")
+            .formatted(
+                storeBytes >> 20,
+                heapBytes >> 20,
+                maxBytes() >> 20,
+                ((neededBytes / STEP_BYTES + 1) * STEP_BYTES) >> 20),
+        null);
+  }
+}

@@ -1,0 +1,30 @@
+package io.mooring.net.grpc;
+
+import io.mooring.eventloop.Holder;
+import io.mooring.net.vertx.NettyChannel;
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import io.vertx.core.http.HttpServerRequest;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the {@link Holder} of a client's connection in its channel. */
+public final class Holders {
+
+  private static final AttributeKey<Holder> KEY = AttributeKey.valueOf(Holder.class.getName());
+
+  private Holders() {}
+
+  public static void attach(Channel channel, Holder holder) {
+    channel.attr(KEY).set(holder);
+  }
+
+  /** Returns the holder of a connection; the member, unless it came to a client port. */
+  public static Holder of(@Nullable Channel channel) {
+    Holder holder = channel == null ? null : channel.attr(KEY).get();
+    return holder == null ? Holder.MEMBER : holder;
+  }
+
+  public static Holder of(HttpServerRequest request) {
+    return of(NettyChannel.of(request.connection()));
+  }
+}
