@@ -109,7 +109,7 @@ final class ChecksBench implements Workload {
     Subject.pause(1_000L * warmUpSeconds);
     for (int round = 0; round < turns.rounds(); round++) {
       progress.step("checks: %s of %s, %s".formatted(round + 1, turns.rounds(), target));
-      long cpuMs = ProcessUsage.of(members).cpuMs();
+      double cpuMs = ProcessUsage.of(members).cpuMs();
       long count = instances.probes();
       Subject.pause(1_000L * CheckedInstances.INTERVAL_SECONDS);
       cpu.add(

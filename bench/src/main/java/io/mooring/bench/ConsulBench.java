@@ -148,7 +148,7 @@ final class ConsulBench extends DialectBench {
   @Override
   void measureWrites(HttpCalls calls, Server server) throws IOException {
     try (DialectWrites writes = new DialectWrites(server.port())) {
-      long beforeMs = server.cpuMs();
+      double beforeMs = server.cpuMs();
       long startNs = System.nanoTime();
       long count = writes.put((elapsed, sent) -> elapsed >= seconds);
       puts.add(server.name(), 1e9 * count / (System.nanoTime() - startNs));

@@ -73,7 +73,7 @@ final class Cost {
     ProcessUsage oursBefore = ProcessUsage.of(ours);
     ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
     ProcessUsage before = ProcessUsage.of(members);
-    long writtenBefore = disk.writtenBytes();
+    double writtenBefore = disk.writtenBytes();
     long startNs = System.nanoTime();
 
     long count = Math.max(1, load.run());
@@ -89,13 +89,10 @@ final class Cost {
       ownMemory.add(target, after.privateKib() * 1_024.0);
       // The work of Go moves from thread to thread, so theirs says nothing.
       if (!target.equals(Targets.ETCD)) {
-        ThreadTimes.of(members)
-            .busiestShareSince(threadsBefore)
-            .ifPresent(share -> busiestThread.add(target, 100 * share));
+        double share = ThreadTimes.of(members).busiestShareSince(threadsBefore).orElse(Double.NaN);
+        busiestThread.add(target, 100 * share);
       }
-      if (writtenBefore >= 0) {
-        written.add(target, (double) (disk.writtenBytes() - writtenBefore) / count);
-      }
+      written.add(target, (disk.writtenBytes() - writtenBefore) / count);
     }
     // The time of a member that was restarted meanwhile would count as that of another program.
     boolean sameMembers = members.equals(subject.target.processes());

@@ -50,7 +50,7 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   }
 
   record Server(String name, int port, List<Long> processes) {
-    long cpuMs() {
+    double cpuMs() {
       return ProcessUsage.of(processes).cpuMs();
     }
 

@@ -120,10 +120,10 @@ final class EurekaBench extends DialectBench {
       List<byte[]> batch = writes.registrations(EUREKA, instances, batchSize());
       List<byte[]> removals = writes.deregistrations(EUREKA, instances, batchSize());
       double elapsed = 0;
-      long usedMs = 0;
+      double usedMs = 0;
       long count = 0;
       while (elapsed < seconds) {
-        long beforeMs = server.cpuMs();
+        double beforeMs = server.cpuMs();
         elapsed += writes.send(batch);
         usedMs += server.cpuMs() - beforeMs;
         count += batchSize();

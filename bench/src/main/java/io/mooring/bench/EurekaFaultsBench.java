@@ -125,7 +125,7 @@ final class EurekaFaultsBench implements Workload {
     calls.run(() -> calls.delay(1_000L * seconds));
     ended = true;
     HttpCalls.await(renewals);
-    long privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
+    double privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
     Buffer list =
         calls.run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0))).body();
     refused.add(target, unknown.get());

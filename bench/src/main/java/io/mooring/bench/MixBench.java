@@ -170,7 +170,7 @@ final class MixBench implements Workload {
     }
     @Nullable DiskUse files = subject.loadedFiles();
     if (files != null && engineFiles.values(target).isEmpty()) {
-      engineFiles.add(target, (double) files.engineBytes());
+      engineFiles.add(target, files.engineBytes());
     }
   }
 

@@ -355,7 +355,8 @@ sealed class QuietBench implements Workload {
       UsageMeter.Reading used = meter.read(pids);
       Histogram latencies = await(registry.latencies(), PATIENCE_SECONDS);
       load.add(new Step(used, generator.read(self), renewals, latencies));
-      progress.now(Unit.PERCENT.format(totalMs(used) / used.seconds() / 10) + " of a core");
+      double percent = totalMs(used) / used.seconds() / 10;
+      progress.now(Double.isNaN(percent) ? "" : Unit.PERCENT.format(percent) + " of a core");
     }
     await(restarts, PATIENCE_SECONDS);
     if (faults) {
@@ -485,6 +486,6 @@ sealed class QuietBench implements Workload {
   }
 
   private static double totalMs(UsageMeter.Reading used) {
-    return used.cpuMs().stream().mapToLong(ms -> ms).sum();
+    return used.cpuMs().stream().mapToDouble(ms -> ms).sum();
   }
 }

@@ -175,7 +175,7 @@ final class RegistryBench implements Workload {
     String target = subject.target.name();
     Registry registry =
         new Registry(subject.connector, subject.target.endpoints(), instances, watchers);
-    long cpuBeforeMs = ProcessUsage.of(subject.target.processes()).cpuMs();
+    double cpuBeforeMs = ProcessUsage.of(subject.target.processes()).cpuMs();
     long startNs = System.nanoTime();
     await(registry.register(), REGISTER_SECONDS);
     register.add(target, (System.nanoTime() - startNs) / 1_000.0);
@@ -183,7 +183,7 @@ final class RegistryBench implements Workload {
     await(registry.change(CHANGES_PER_SECOND, PART_SECONDS), 2 * PART_SECONDS);
     registry.deploy(released());
     int killed = -1;
-    long killedCpuMs = 0;
+    double killedCpuMs = 0;
     if (members.count() > 2 && subject.target instanceof LocalServers servers) {
       killed = subject.leader();
       killedCpuMs = ProcessUsage.of(List.of(servers.processes().get(killed))).cpuMs();
@@ -201,7 +201,7 @@ final class RegistryBench implements Workload {
       late.add(target, (double) expiries.getValueAtPercentile(99));
     }
     await(registry.finish(), REGISTER_SECONDS);
-    long cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
+    double cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
     if (killed >= 0 && subject.target instanceof LocalServers servers) {
       servers.startMember(killed);
       subject.awaitReturn();

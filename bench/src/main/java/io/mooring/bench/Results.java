@@ -124,7 +124,9 @@ final class Results {
   private Report report(Map<Measurement, Section> measured, boolean complete) {
     Map<Measurement, Section> sections = new LinkedHashMap<>();
     measured.forEach(
-        (key, section) -> sections.put(key, section.withWarnings(conceal(section.warnings()))));
+        (key, section) ->
+            sections.put(
+                key, section.withWarnings(conceal(section.warnings())).withoutUnmeasurable()));
     List<String> allWarnings = new ArrayList<>(conceal(warnings));
     if (!complete) {
       allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");

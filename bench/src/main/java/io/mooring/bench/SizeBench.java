@@ -91,10 +91,10 @@ final class SizeBench implements Workload {
       DiskUse files = servers.diskUse();
       resident.add(name, usage.residentKib() * 1_024.0);
       own.add(name, usage.privateKib() * 1_024.0);
-      disk.add(name, (double) files.totalBytes());
-      perKey.add(name, (double) files.totalBytes() / store.data().count());
-      engine.add(name, (double) files.engineBytes());
-      log.add(name, (double) files.logBytes());
+      disk.add(name, files.totalBytes());
+      perKey.add(name, files.totalBytes() / store.data().count());
+      engine.add(name, files.engineBytes());
+      log.add(name, files.logBytes());
     }
   }
 

@@ -288,7 +288,7 @@ final class Subject implements AutoCloseable {
     List<Long> processes = new ArrayList<>();
     subjects.forEach(subject -> processes.addAll(subject.target.processes()));
     for (int i = 0; i < MOST_REST_MS / REST_STEP_MS; i++) {
-      long beforeMs = ProcessUsage.of(processes).cpuMs();
+      double beforeMs = ProcessUsage.of(processes).cpuMs();
       pause(REST_STEP_MS);
       if (ProcessUsage.of(processes).cpuMs() - beforeMs <= REST_STEP_MS / 10) {
         return;

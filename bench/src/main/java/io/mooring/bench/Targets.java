@@ -1,6 +1,7 @@
 package io.mooring.bench;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Load;
@@ -103,6 +104,12 @@ final class Targets implements AutoCloseable {
       command.addAll(List.of("--storage-engine", choice.engine()));
       for (String option : choice.options(plan.run().engineOptions())) {
         command.add("--engine-option=" + option);
+      }
+      if (OperatingSystem.EXTENDS_MAPPED_FILES
+          && choice.engine().equals("lmdb")
+          && !plan.settingsOf(choice).containsKey("map-bytes")) {
+        // A minute of puts would fill the small default of such a system.
+        command.add("--engine-option=lmdb.map-bytes=4GiB");
       }
       starters.put(choice.name(), () -> startServers(choice.name(), command));
     }

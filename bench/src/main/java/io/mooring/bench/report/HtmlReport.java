@@ -336,9 +336,7 @@ public final class HtmlReport {
             Locale.ROOT,
             "%d cores of %s, %,d MiB of memory",
             report.machine().cores(),
-            report.machine().processor().isEmpty()
-                ? "an unknown processor"
-                : report.machine().processor(),
+            report.machine().describeProcessor(),
             report.machine().memoryMib()));
     fact("System", report.machine().system());
     if (!report.machine().fileSystem().isEmpty()) {

@@ -67,7 +67,7 @@ public final class MarkdownReport {
             Locale.ROOT,
             "On %d cores of %s with %,d MiB of memory, %s, data on %s, finished at %s.",
             report.machine().cores(),
-            report.machine().processor(),
+            report.machine().describeProcessor(),
             report.machine().memoryMib(),
             report.machine().system(),
             report.machine().fileSystem(),

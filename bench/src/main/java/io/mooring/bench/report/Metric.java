@@ -17,6 +17,7 @@ public final class Metric {
   private final Map<String, List<Double>> rounds = new LinkedHashMap<>();
   private @Nullable Aspect aspect;
   private boolean ranked = true;
+  private boolean attempted;
 
   /**
    * Creates a metric without values.
@@ -30,9 +31,12 @@ public final class Metric {
     this.moreIsBetter = moreIsBetter;
   }
 
-  /** Adds the value of one more round. */
+  /** Adds the value of one more round. NaN stands for one that cannot be measured here. */
   public Metric add(String target, double value) {
-    rounds.computeIfAbsent(target, name -> new ArrayList<>()).add(value);
+    attempted = true;
+    if (!Double.isNaN(value)) {
+      rounds.computeIfAbsent(target, name -> new ArrayList<>()).add(value);
+    }
     return this;
   }
 
@@ -48,9 +52,9 @@ public final class Metric {
     return this;
   }
 
-  /** Returns those of some metrics that have values. */
+  /** Returns those of some metrics that the run has tried to measure. */
   public static List<Metric> measured(List<Metric> metrics) {
-    return metrics.stream().filter(metric -> !metric.rounds.isEmpty()).toList();
+    return metrics.stream().filter(metric -> metric.attempted).toList();
   }
 
   /** Returns a copy with another title. */
@@ -59,6 +63,7 @@ public final class Metric {
     rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
     copy.aspect = aspect;
     copy.ranked = ranked;
+    copy.attempted = attempted;
     return copy;
   }
 
@@ -80,6 +85,10 @@ public final class Metric {
 
   @Nullable Aspect aspect() {
     return aspect;
+  }
+
+  boolean isUnmeasurable() {
+    return attempted && rounds.isEmpty();
   }
 
   boolean isRanked() {

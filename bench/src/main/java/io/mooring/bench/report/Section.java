@@ -1,8 +1,10 @@
 package io.mooring.bench.report;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The results of one workload.
@@ -53,6 +55,33 @@ public record Section(
 
   public Section withWarnings(List<String> warnings) {
     return new Section(name, description, metrics, details, latencies, curves, warnings);
+  }
+
+  /** Leaves out what could not be measured, and names it in a warning. */
+  public Section withoutUnmeasurable() {
+    List<String> titles =
+        Stream.of(metrics, details, curves.timelines)
+            .flatMap(List::stream)
+            .filter(Metric::isUnmeasurable)
+            .map(Metric::title)
+            .distinct()
+            .toList();
+    List<String> allWarnings = new ArrayList<>(warnings);
+    if (!titles.isEmpty()) {
+      allWarnings.add("Not measurable on this system: " + String.join("; ", titles) + ".");
+    }
+    return new Section(
+        name,
+        description,
+        measurable(metrics),
+        measurable(details),
+        latencies,
+        new Curves(curves.warmUp, measurable(curves.timelines), curves.stepMs),
+        allWarnings);
+  }
+
+  private static List<Metric> measurable(List<Metric> metrics) {
+    return metrics.stream().filter(metric -> !metric.isUnmeasurable()).toList();
   }
 
   /** Returns a copy that further rounds do not change, without the metrics that have no values. */

@@ -18,11 +18,11 @@ public record Verdict(String headline, String support) {
 
   /** Judges by the first metric, and names the targets that lead clearly in another. */
   public static Verdict of(Section section) {
-    Metric lead = section.metrics().get(0);
-    List<String> ranking = lead.ranking();
-    if (ranking.isEmpty()) {
+    if (section.metrics().isEmpty() || section.metrics().get(0).targets().isEmpty()) {
       return new Verdict("No target could be measured.", "");
     }
+    Metric lead = section.metrics().get(0);
+    List<String> ranking = lead.ranking();
     String best = ranking.get(0);
     // A rate speaks for itself; other quantities need their name.
     String subject = lead.unit() == Unit.PER_SECOND ? "" : lead.title() + ": ";

@@ -1,5 +1,6 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.os.FileOps;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,23 +28,23 @@ public final class Disk {
   /** Finds the disk under a directory, which need not be known: some file systems have none. */
   public static Disk under(Path directory) {
     try {
-      long device = ((Number) Files.getAttribute(directory, "unix:dev")).longValue();
+      long device = FileOps.device(directory).orElse(0);
       long major = device >>> 8 & 0xFFF;
       long minor = device & 0xFF | device >>> 12 & 0xFFF00;
       return new Disk(Path.of("/sys/dev/block/" + major + ":" + minor + "/stat"));
-    } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
+    } catch (IOException e) {
       return new Disk(Path.of("/nonexistent"));
     }
   }
 
-  /** Returns all bytes written to the disk since the machine started; −1 if that is unknown. */
-  public long writtenBytes() {
+  /** Returns all bytes written to the disk since the machine started; NaN if that is unknown. */
+  public double writtenBytes() {
     try {
       String[] fields =
           Files.readString(statistics, StandardCharsets.US_ASCII).strip().split(" +", -1);
       return Long.parseLong(fields[WRITTEN_SECTORS]) * SECTOR_BYTES;
     } catch (IOException e) {
-      return -1;
+      return Double.NaN;
     }
   }
 }

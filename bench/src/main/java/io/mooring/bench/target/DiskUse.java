@@ -1,5 +1,6 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.os.OperatingSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,13 +10,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What the members of a target take on the disk, all together.
+ * What the members of a target take on the disk, all together. NaN where the size of a mapped file
+ * says nothing of its content.
  *
  * @param totalBytes all files
  * @param engineBytes the files of the storage engine, which grow with the store
  * @param logBytes the Raft log, which is the same for all engines and is cut from time to time
  */
-public record DiskUse(long totalBytes, long engineBytes, long logBytes) {
+public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
 
   // The names in the folder of a member: Mooring's, and etcd's.
   private static final String ENGINE = "engine-[0-9]+|snap";
@@ -28,6 +30,9 @@ public record DiskUse(long totalBytes, long engineBytes, long logBytes) {
    * @param dataDirectories those of its members
    */
   static DiskUse of(Path all, List<Path> dataDirectories) throws IOException {
+    if (OperatingSystem.EXTENDS_MAPPED_FILES) {
+      return new DiskUse(Double.NaN, Double.NaN, Double.NaN);
+    }
     return new DiskUse(
         allocatedBytes(List.of(all)),
         allocatedBytes(find(dataDirectories, ENGINE)),
@@ -39,7 +44,7 @@ public record DiskUse(long totalBytes, long engineBytes, long logBytes) {
    * The log has all the rest, and is cut only afterwards.
    */
   DiskUse withLogAsStore() {
-    return new DiskUse(totalBytes, engineBytes + logBytes, 0);
+    return Double.isNaN(logBytes) ? this : new DiskUse(totalBytes, engineBytes + logBytes, 0);
   }
 
   private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {

@@ -1,11 +1,12 @@
 package io.mooring.bench.target;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.mooring.api.os.OperatingSystem;
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,26 +14,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cores processors that this program may use
  * @param processor the model's name
- * @param memoryMib all memory
+ * @param memoryMib all memory of the machine, or of the container
  * @param system the operating system and its version
  * @param fileSystem the type of the file system that holds the servers' data
  */
 public record Machine(
     int cores, String processor, long memoryMib, String system, String fileSystem) {
 
-  /** Reads the facts about this machine. What cannot be found out is an empty text, or 0. */
+  /** Reads the facts about this machine. What cannot be found out is an empty text. */
   public static Machine describe(Path dataDirectory) {
     return new Machine(
         Runtime.getRuntime().availableProcessors(),
-        value(Path.of("/proc/cpuinfo"), "model name"),
-        digits(value(Path.of("/proc/meminfo"), "MemTotal")) / 1_024,
+        processorName(),
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize() >> 20,
         OperatingSystem.NAME + " " + System.getProperty("os.version"),
         fileSystem(dataDirectory));
   }
 
-  private static long digits(String text) {
-    String digits = text.replaceAll("[^0-9]", "");
-    return digits.isEmpty() ? 0 : Long.parseLong(digits);
+  /** Returns the processor as a part of a sentence. */
+  public String describeProcessor() {
+    return processor.isEmpty() ? "an unknown processor" : processor;
   }
 
   /** Whether a directory only looks like one on a disk. */
@@ -49,22 +50,14 @@ public record Machine(
     }
   }
 
-  private static String value(Path file, String name) {
-    for (String line : lines(file)) {
+  private static String processorName() {
+    for (String line : ProcFs.lines("cpuinfo")) {
       int colon = line.indexOf(':');
-      if (colon > 0 && line.substring(0, colon).strip().equals(name)) {
+      if (colon > 0 && line.substring(0, colon).strip().equals("model name")) {
         return line.substring(colon + 1).strip();
       }
     }
     return "";
-  }
-
-  private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
-    } catch (IOException e) {
-      return List.of();
-    }
   }
 
   /**
@@ -77,7 +70,7 @@ public record Machine(
 
     /** Reads the clock; null where there is no {@code /proc}. */
     public static @Nullable Clock read() {
-      for (String line : lines(Path.of("/proc/stat"))) {
+      for (String line : ProcFs.lines("stat")) {
         if (line.startsWith("cpu ")) {
           String[] ticks = line.substring(4).strip().split(" ");
           long total = 0;

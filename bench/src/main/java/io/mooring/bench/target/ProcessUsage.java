@@ -1,45 +1,44 @@
 package io.mooring.bench.target;
 
-import java.io.File;
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * What processes have used so far, read from {@code /proc}.
+ * What processes have used so far, read from {@code /proc}. Without it every figure is NaN, and so
+ * is all that is computed from one.
  *
  * @param cpuMs time on any core, in user and kernel mode
  * @param residentKib memory in RAM now, which includes mapped files that are cached
  * @param privateKib the part of it that is not a mapped file
  */
-public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
+public record ProcessUsage(double cpuMs, double residentKib, double privateKib) {
 
   private static final long TICKS_PER_SECOND = 100;
 
   /** The end of the name of a compiler thread, which Linux cuts at 15 characters. */
   private static final String COMPILER = "CompilerThre";
 
-  /** No use of anything; also the answer where there is no {@code /proc}. */
-  public static final ProcessUsage NONE = new ProcessUsage(0, 0, 0);
+  /** Where every sum of figures from {@code /proc} begins. */
+  static final double NO_USE = ProcFs.AVAILABLE ? 0 : Double.NaN;
+
+  private static final ProcessUsage NONE = new ProcessUsage(NO_USE, NO_USE, NO_USE);
 
   /** Reads the sum over processes. One that has ended counts as nothing. */
   public static ProcessUsage of(List<Long> pids) {
     ProcessUsage sum = NONE;
     for (long pid : pids) {
-      sum = sum.plus(of(Path.of("/proc", Long.toString(pid))));
+      sum = sum.plus(of(pid));
     }
     return sum;
   }
 
-  private static ProcessUsage of(Path process) {
+  private static ProcessUsage of(long pid) {
     try {
-      String stat = Files.readString(process.resolve("stat"), StandardCharsets.ISO_8859_1);
-
-      List<String> status = lines(process.resolve("status"));
+      String stat = ProcFs.read(pid + "/stat");
+      List<String> status = lines(pid + "/status");
       return new ProcessUsage(cpuMs(stat), number(status, "VmRSS:"), number(status, "RssAnon:"));
     } catch (IOException e) {
       return NONE;
@@ -61,11 +60,11 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
   static Map<Long, OfThread> threads(long pid) {
     Map<Long, OfThread> all = new HashMap<>();
     for (String id : threadIds(pid)) {
-      Path thread = Path.of("/proc/" + pid + "/task", id);
+      String thread = pid + "/task/" + id;
       try {
-        List<String> status = lines(thread.resolve("status"));
+        List<String> status = lines(thread + "/status");
         boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith(COMPILER));
-        long compilerMs = compiles ? cpuMs(Files.readString(thread.resolve("stat"))) : 0;
+        long compilerMs = compiles ? cpuMs(ProcFs.read(thread + "/stat")) : 0;
         all.put(
             Long.valueOf(id), new OfThread(compilerMs, number(status, "voluntary_ctxt_switches:")));
       } catch (IOException ended) {
@@ -80,8 +79,7 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
     Map<Long, Long> all = new HashMap<>();
     for (String id : threadIds(pid)) {
       try {
-        Path file = Path.of("/proc/" + pid + "/task", id, "stat");
-        String stat = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String stat = ProcFs.read(pid + "/task/" + id + "/stat");
         if (!stat.contains(COMPILER)) {
           all.put(Long.valueOf(id), cpuMs(stat));
         }
@@ -93,8 +91,7 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
   }
 
   private static List<String> threadIds(long pid) {
-    String[] ids = new File("/proc/" + pid + "/task").list();
-    return ids == null ? List.of() : List.of(ids);
+    return ProcFs.list(pid + "/task");
   }
 
   private static long cpuMs(String stat) {
@@ -103,8 +100,8 @@ public record ProcessUsage(long cpuMs, long residentKib, long privateKib) {
     return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * 1_000 / TICKS_PER_SECOND;
   }
 
-  private static List<String> lines(Path file) throws IOException {
-    return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+  private static List<String> lines(String file) throws IOException {
+    return ProcFs.read(file).lines().toList();
   }
 
   private static long number(List<String> lines, String name) {

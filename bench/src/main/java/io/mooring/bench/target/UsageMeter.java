@@ -8,7 +8,7 @@ import java.util.Map;
 /** Tells what some processes use from one reading to the next, also when threads come and go. */
 public final class UsageMeter {
 
-  private Map<Long, Long> cpuMs = Map.of();
+  private Map<Long, Double> cpuMs = Map.of();
   private Map<Long, ProcessUsage.OfThread> threads = Map.of();
   private long readNs;
 
@@ -21,7 +21,7 @@ public final class UsageMeter {
    * @param privateKib as in {@link ProcessUsage}, at the second reading
    */
   public record Reading(
-      double seconds, List<Long> cpuMs, long compilerMs, long wakeUps, long privateKib) {}
+      double seconds, List<Double> cpuMs, double compilerMs, double wakeUps, double privateKib) {}
 
   /** Takes the first reading. */
   public UsageMeter(List<Long> pids) {
@@ -30,19 +30,19 @@ public final class UsageMeter {
 
   /** Returns the use since the last reading; of a process that is new, since its start. */
   public Reading read(List<Long> pids) {
-    Map<Long, Long> cpuNowMs = new HashMap<>();
+    Map<Long, Double> cpuNowMs = new HashMap<>();
     Map<Long, ProcessUsage.OfThread> threadsNow = new HashMap<>();
-    List<Long> usedMs = new ArrayList<>();
-    long privateKib = 0;
+    List<Double> usedMs = new ArrayList<>();
+    double privateKib = ProcessUsage.NO_USE;
     for (long pid : pids) {
       ProcessUsage usage = ProcessUsage.of(List.of(pid));
       cpuNowMs.put(pid, usage.cpuMs());
-      usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0L)));
+      usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0.0)));
       privateKib += usage.privateKib();
       threadsNow.putAll(ProcessUsage.threads(pid));
     }
-    long compilerMs = 0;
-    long wakeUps = 0;
+    double compilerMs = ProcessUsage.NO_USE;
+    double wakeUps = ProcessUsage.NO_USE;
     for (Map.Entry<Long, ProcessUsage.OfThread> thread : threadsNow.entrySet()) {
       var before = threads.getOrDefault(thread.getKey(), new ProcessUsage.OfThread(0, 0));
       compilerMs += thread.getValue().compilerMs() - before.compilerMs();

@@ -173,4 +173,21 @@ class ReportTest {
     assertThat(Unit.PER_SECOND.format(8_277)).isEqualTo("8,280/s");
     assertThat(Unit.BYTES.format(5L << 30)).isEqualTo("5 GiB");
   }
+
+  @Test
+  void whatCannotBeMeasuredIsNamedAndDecidesNothing() {
+    Metric unknown =
+        new Metric("Memory", "", Unit.BYTES, false)
+            .weighedAs(Aspect.MEMORY)
+            .add("lmdb", Double.NaN)
+            .add("rocksdb", Double.NaN);
+
+    Section shown = section(unknown, RATE).snapshot().withoutUnmeasurable();
+
+    assertThat(shown.metrics()).map(Metric::title).containsExactly("Throughput");
+    assertThat(shown.warnings()).contains("Not measurable on this system: Memory.");
+    assertThat(Verdict.of(shown)).isEqualTo(Verdict.of(section(RATE)));
+    assertThat(Verdict.of(section(unknown).withoutUnmeasurable()).headline())
+        .isEqualTo("No target could be measured.");
+  }
 }
