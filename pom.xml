@@ -456,7 +456,6 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
-        <classifier>linux64</classifier>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

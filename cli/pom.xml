@@ -238,11 +238,12 @@
                   </includes>
                 </filter>
                 <filter>
-                  <!-- 64-bit Intel and ARM with glibc are what we run on; each library is 15 MB. -->
+                  <!-- Mooring runs on x86-64 and AArch64. Each library adds 5 MB. -->
                   <artifact>org.rocksdb:rocksdbjni</artifact>
                   <excludes>
-                    <exclude>librocksdbjni-linux-ppc64le.so</exclude>
-                    <exclude>librocksdbjni-linux-s390x.so</exclude>
+                    <exclude>librocksdbjni-linux32*.so</exclude>
+                    <exclude>librocksdbjni-linux-ppc64le*.so</exclude>
+                    <exclude>librocksdbjni-linux-s390x*.so</exclude>
                     <exclude>librocksdbjni-linux-riscv64.so</exclude>
                   </excludes>
                 </filter>

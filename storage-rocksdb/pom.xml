@@ -26,7 +26,6 @@
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
-      <classifier>linux64</classifier>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>

@@ -1,6 +1,9 @@
 package io.mooring.api.os;
 
 import java.io.File;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /** The system on which this process runs, described by what it does. */
 public final class OperatingSystem {
@@ -22,6 +25,21 @@ public final class OperatingSystem {
 
   /** The input of a child process that gets none. */
   public static final File NULL_DEVICE = new File(WINDOWS ? "NUL" : "/dev/null");
+
+  /** The charset of file names in native code. On Windows it is what a library converts from. */
+  public static final Charset PATH_CHARSET =
+      WINDOWS
+          ? StandardCharsets.UTF_8
+          : Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+
+  private static final int ENOSPC = 28;
+  private static final int EDQUOT = LINUX ? 122 : 69;
+  private static final int ERROR_HANDLE_DISK_FULL = 39;
+  private static final int ERROR_DISK_FULL = 112;
+
+  /** The error numbers of a full disk, and of a user's full quota on it. */
+  public static final Set<Integer> DISK_FULL_ERRORS =
+      WINDOWS ? Set.of(ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL) : Set.of(ENOSPC, EDQUOT);
 
   private OperatingSystem() {}
 

@@ -11,6 +11,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class TemporaryDirectoryTest {
 
@@ -37,6 +39,7 @@ class TemporaryDirectoryTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void directoriesOfKilledProcessesAreDeletedAndThoseInUseAreKept() throws IOException {
     Path left = directoryOfKilledProcess();
     Path beingCreated = Files.createTempDirectory(PREFIX);

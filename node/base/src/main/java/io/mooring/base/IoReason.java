@@ -1,42 +1,38 @@
 package io.mooring.base;
 
+import io.mooring.api.os.OperatingSystem;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 
 /** Describes why a file operation failed, for log messages. */
 public final class IoReason {
 
-  /** Error numbers of Linux, on both x86-64 and AArch64. */
-  private static final int ENOSPC = 28;
-
-  private static final int EDQUOT = 122;
+  /** What Unix and Windows say of a full disk, where that is not translated. */
+  private static final List<String> DISK_FULL_TEXTS =
+      List.of("No space left on device", "quota exceeded", "not enough space on the disk");
 
   private IoReason() {}
 
   /** Whether an operation failed because the disk, or the quota of a user on it, is full. */
   public static boolean isFullDisk(IOException fault) {
-    return hasNumber(fault, ENOSPC, "No space left on device")
-        || hasNumber(fault, EDQUOT, "quota exceeded");
+    String message =
+        String.valueOf(
+            fault instanceof FileSystemException named ? named.getReason() : fault.getMessage());
+    return DISK_FULL_TEXTS.stream().anyMatch(message::contains)
+        || OperatingSystem.DISK_FULL_ERRORS.stream().anyMatch(number -> describes(message, number));
   }
 
   /**
    * The JDK drops the error number and keeps the C library's text for it, in the language of the
    * process. So the text is compared with what the same library says for the number, which Netty's
    * native transport can ask it.
-   *
-   * @param untranslated the text where the C library has no translations, or cannot be asked
    */
-  private static boolean hasNumber(IOException fault, int number, String untranslated) {
-    String message =
-        String.valueOf(
-            fault instanceof FileSystemException named ? named.getReason() : fault.getMessage());
-    if (message.contains(untranslated)) {
-      return true;
-    }
+  private static boolean describes(String message, int number) {
     if (!Epoll.isAvailable()) {
       return false;
     }

@@ -1,5 +1,6 @@
 package io.mooring.storage.lmdb;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.OrderedStore.Sizes;
 import java.io.IOException;
@@ -150,8 +151,12 @@ final class FileSpace {
     return directory.resolve("data.mdb");
   }
 
+  /** Where the file is as large as the map, only the part up to its last page counts. */
   private static long fileBytes(Path data) {
     try {
+      if (OperatingSystem.EXTENDS_MAPPED_FILES) {
+        return FreeList.bytesToLastPage(data);
+      }
       return Files.exists(data) ? Files.size(data) : 0;
     } catch (IOException e) {
       throw new EngineException(

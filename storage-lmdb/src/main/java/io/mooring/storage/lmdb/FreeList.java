@@ -87,17 +87,38 @@ final class FreeList {
       return false;
     }
     try (RandomAccessFile file = new RandomAccessFile(data.toFile(), "r")) {
-      ByteBuffer first = new FreeList(file, 0).read(0, META_BYTES);
-      int pageBytes = first.getInt(PAGE_BYTES_AT);
-      return first.getInt(HEADER_BYTES) == MAGIC
-          && pageBytes >= META_BYTES
-          && pageBytes <= MAX_PAGE_BYTES
-          && new FreeList(file, pageBytes).usesPageFrom(file.length() / pageBytes);
+      int pageBytes = pageBytes(file);
+      return pageBytes > 0 && new FreeList(file, pageBytes).usesPageFrom(file.length() / pageBytes);
     } catch (EOFException e) {
       return true;
     } catch (IndexOutOfBoundsException | ArithmeticException e) {
       throw new IOException("the list of free pages is damaged", e);
     }
+  }
+
+  /** Returns the size of a file without what follows its last page; 0 if it is missing. */
+  static long bytesToLastPage(Path data) throws IOException {
+    long length = data.toFile().length();
+    if (length < 2L * MAX_PAGE_BYTES) {
+      return length;
+    }
+    try (RandomAccessFile file = new RandomAccessFile(data.toFile(), "r")) {
+      int pageBytes = pageBytes(file);
+      if (pageBytes == 0) {
+        return length;
+      }
+      long lastPage = new FreeList(file, pageBytes).newestMeta().getLong(LAST_PAGE_AT);
+      return lastPage >= 0 && lastPage < length / pageBytes ? (lastPage + 1) * pageBytes : length;
+    }
+  }
+
+  /** Returns the size of a page; 0 for what is no file of LMDB. */
+  private static int pageBytes(RandomAccessFile file) throws IOException {
+    ByteBuffer first = new FreeList(file, 0).read(0, META_BYTES);
+    int bytes = first.getInt(PAGE_BYTES_AT);
+    boolean valid =
+        first.getInt(HEADER_BYTES) == MAGIC && bytes >= META_BYTES && bytes <= MAX_PAGE_BYTES;
+    return valid ? bytes : 0;
   }
 
   private boolean usesPageFrom(long page) throws IOException {

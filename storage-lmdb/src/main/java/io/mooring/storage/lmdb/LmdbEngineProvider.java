@@ -26,7 +26,7 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final EngineOption<Long> MAP_BYTES =
       EngineOption.bytes(
           "map-bytes",
-          "address space for the store, and so its largest size (default: 1TiB)",
+          "address space for the store, and so its largest size (default: 1TiB; Windows: 1GiB)",
           LmdbStore.SMALLEST_MAP_BYTES,
           64L << 40);
 
@@ -69,7 +69,7 @@ public final class LmdbEngineProvider implements EngineProvider {
     LmdbStore store =
         LmdbStore.open(
             config.directory(),
-            config.option(MAP_BYTES).orElse(LmdbStore.LARGEST_MAP_BYTES),
+            config.option(MAP_BYTES).orElse(LmdbStore.DEFAULT_MAP_BYTES),
             config.option(READ_AHEAD).orElse(true),
             PortableProxy.best());
     if (config.option(READ_AHEAD).isEmpty()) {

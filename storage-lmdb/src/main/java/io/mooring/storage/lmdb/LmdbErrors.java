@@ -1,5 +1,6 @@
 package io.mooring.storage.lmdb;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineException.Kind;
 import java.nio.file.Path;
@@ -15,8 +16,6 @@ final class LmdbErrors {
 
   private static final int EIO = 5;
   private static final int ENOMEM = 12;
-  private static final int ENOSPC = 28;
-  private static final int EDQUOT = 122;
 
   /** A device with less free space than this counts as full. */
   private static final long FULL_BYTES = 1L << 20;
@@ -43,7 +42,7 @@ final class LmdbErrors {
     if (!(cause instanceof LmdbNativeException known)) {
       return false;
     }
-    return known.getResultCode() == ENOSPC
+    return OperatingSystem.DISK_FULL_ERRORS.contains(known.getResultCode())
         || (known.getResultCode() == EIO && directory.toFile().getUsableSpace() < FULL_BYTES);
   }
 
@@ -74,10 +73,7 @@ final class LmdbErrors {
     if (cause instanceof Env.VersionMismatchException) {
       return Kind.INCOMPATIBLE;
     }
-    if (cause instanceof LmdbNativeException known
-        && (known.getResultCode() == ENOSPC || known.getResultCode() == EDQUOT)) {
-      return Kind.FULL;
-    }
+
     return Kind.IO;
   }
 

@@ -1,11 +1,16 @@
 package io.mooring.storage.lmdb;
 
+import io.mooring.api.os.OperatingSystem;
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.StoreTxn;
 import io.mooring.api.storage.ordered.StoreView;
+import java.io.File;
 import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -33,10 +38,13 @@ final class LmdbStore implements OrderedStore {
 
   private static final int PRIVATE_FILES = 0600;
 
-  /** Address space, not memory or disk space. It is halved until the system grants it. */
-  static final long LARGEST_MAP_BYTES = 1L << 40;
-
   static final long SMALLEST_MAP_BYTES = 1L << 30;
+
+  /**
+   * Address space, which is halved until the system grants it. On Windows it is disk space, too.
+   */
+  static final long DEFAULT_MAP_BYTES =
+      OperatingSystem.EXTENDS_MAPPED_FILES ? SMALLEST_MAP_BYTES : 1L << 40;
 
   /** A member has a reader thread for each processor, or up to so many if it is embedded. */
   private static final int EMBEDDED_READER_THREADS = 1024;
@@ -81,7 +89,7 @@ final class LmdbStore implements OrderedStore {
 
   /** Opens or creates the environment in an existing directory. */
   static LmdbStore open(Path directory) {
-    return open(directory, LARGEST_MAP_BYTES, true, PortableProxy.best());
+    return open(directory, DEFAULT_MAP_BYTES, true, PortableProxy.best());
   }
 
   static LmdbStore open(
@@ -100,7 +108,7 @@ final class LmdbStore implements OrderedStore {
                 .setMapSize(mapBytes)
                 .setMaxDbs(Databases.COUNT)
                 .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
-                .open(directory.toFile(), PRIVATE_FILES, flags);
+                .open(forBinding(directory), PRIVATE_FILES, flags);
         try {
           logMap(largestMapBytes, limitBytes, mapBytes);
           return new LmdbStore(directory, env, limitBytes, mapBytes);
@@ -108,6 +116,9 @@ final class LmdbStore implements OrderedStore {
           env.close();
           throw e;
         }
+      } catch (IllegalArgumentException unknownToBinding) {
+        // The binding knows only the error numbers of Unix.
+        throw LmdbErrors.of(directory, unknownToBinding);
       } catch (LmdbException e) {
         if (!LmdbErrors.outOfAddresses(e) || limitBytes <= SMALLEST_MAP_BYTES) {
           throw LmdbErrors.of(directory, e);
@@ -115,6 +126,20 @@ final class LmdbStore implements OrderedStore {
         limitBytes /= 2;
       }
     }
+  }
+
+  /** The binding encodes a path in the default charset, which need not be that of file names. */
+  private static File forBinding(Path directory) {
+    byte[] wanted = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
+    String spelled = new String(wanted, Charset.defaultCharset());
+    if (!Arrays.equals(spelled.getBytes(Charset.defaultCharset()), wanted)) {
+      String advice = "; use one of ASCII characters, or the JVM option -Dfile.encoding=";
+      throw new EngineException(
+          EngineException.Kind.IO,
+          "LMDB cannot spell the path " + directory + advice + OperatingSystem.PATH_CHARSET,
+          null);
+    }
+    return new File(spelled);
   }
 
   private static void logMap(long wantedBytes, long limitBytes, long mapBytes) {
@@ -269,7 +294,7 @@ final class LmdbStore implements OrderedStore {
   void copyTo(Path target) {
     addUser(false);
     try {
-      env.copy(target.toFile(), CopyFlags.MDB_CP_COMPACT);
+      env.copy(forBinding(target), CopyFlags.MDB_CP_COMPACT);
     } catch (RuntimeException e) {
       throw LmdbErrors.of(directory, e);
     } finally {

@@ -1,11 +1,9 @@
 package io.mooring.storage.lmdb;
 
+import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.NativeLoadFailure;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Meta;
 
@@ -50,31 +48,16 @@ final class NativeLibrary {
   }
 
   private static void loadFromPrivateDirectory() {
-    Path directory = null;
-    try {
-      directory = Files.createTempDirectory("mooring-lmdb-");
-      System.setProperty(DIRECTORY, directory.toString());
-    } catch (IOException e) {
-      // The binding will meet the same fault and report it.
-    }
-    try {
-      Meta.version();
-    } finally {
-      if (directory != null) {
+    try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-lmdb-")) {
+      System.setProperty(DIRECTORY, directory.path().toString());
+      try {
+        Meta.version();
+      } finally {
         System.clearProperty(DIRECTORY);
-        delete(directory);
       }
-    }
-  }
-
-  private static void delete(Path directory) {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-      for (Path file : files) {
-        Files.delete(file);
-      }
-      Files.delete(directory);
     } catch (IOException e) {
-      // A leftover file does no harm.
+      // Without a directory the binding reports the fault. One that stays goes at a later start.
+      Meta.version();
     }
   }
 }

@@ -19,6 +19,8 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a store reports about its free pages and its map is what LMDB then does. */
@@ -132,6 +134,7 @@ class FileSpaceTest {
 
   /** LMDB does not write the pages of rows that the same transaction deletes. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the file is as large as the map")
   void aFileThatEndsBeforeFreePagesIsNotCut() throws IOException {
     Path data = directory.resolve("data.mdb");
     int pageBytes = (int) PageManager.getInstance().pageSize();
@@ -156,6 +159,7 @@ class FileSpaceTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the file is as large as the map")
   void aCutFileIsRefusedAndLeftAlone() throws IOException {
     try (LmdbStore store = open(MAP_BYTES)) {
       put(store, 0, 100, 3_000);
@@ -181,6 +185,7 @@ class FileSpaceTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the file is as large as the map")
   void aHalvedMapIsTheLargestSize() {
     long beyondAllAddresses = 1L << 58;
     try (LmdbStore store = open(beyondAllAddresses)) {

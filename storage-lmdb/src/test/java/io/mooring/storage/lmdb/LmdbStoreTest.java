@@ -10,7 +10,9 @@ import io.mooring.api.storage.ordered.StoreCursor;
 import io.mooring.api.storage.ordered.StoreTxn;
 import io.mooring.api.storage.ordered.StoreView;
 import io.mooring.api.testing.Covers;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -276,5 +278,20 @@ class LmdbStoreTest {
     assertThatThrownBy(use)
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CLOSED));
+  }
+
+  /** On Windows the file is as large as the map, and must not be taken for a full one. */
+  @Test
+  void aRestartDoesNotEnlargeTheFile(@TempDir Path temp) throws IOException {
+    Path data = temp.resolve("data.mdb");
+    LmdbStore.open(temp).close();
+    long fileBytes = Files.size(data);
+
+    try (LmdbStore restarted = LmdbStore.open(temp)) {
+      assertThat(data).hasSize(fileBytes);
+      assertThat(restarted.sizes().allocatedBytes())
+          .isBetween(1L, 1L << 20)
+          .isEqualTo(FreeList.bytesToLastPage(data));
+    }
   }
 }

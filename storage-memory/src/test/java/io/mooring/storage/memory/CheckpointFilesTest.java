@@ -27,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshot files on failing disks and in damaged directories. */
@@ -103,6 +105,7 @@ class CheckpointFilesTest {
 
   @Test
   @Covers({"S8", "S17"})
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aFileIsForcedBeforeItGetsItsName() throws IOException {
     FailingDisk disk = new FailingDisk("never");
     MvccEngine engine = open(disk);
@@ -250,6 +253,7 @@ class CheckpointFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the count of hard links")
   void aLargeFileIsWrittenAndDeletedInSteps() throws IOException {
     List<Long> mebibytesAtSync = new ArrayList<>();
     MvccEngine engine =
@@ -271,6 +275,7 @@ class CheckpointFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs the count of hard links")
   void anInterruptedDeletionLeavesNoShortCheckpoint() throws IOException {
     MvccEngine engine =
         open(

@@ -1,5 +1,7 @@
 package io.mooring.storage.rocksdb;
 
+import io.mooring.api.os.OperatingSystem;
+import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.NativeLoadFailure;
 import java.io.IOException;
@@ -12,10 +14,14 @@ import org.rocksdb.RocksDB;
  * Loads RocksDB's native code. The Java binding would unpack 14 MB into the temporary directory and
  * leave them there whenever the process is killed. Instead, this class unpacks the library into the
  * directory of the store, loads it, and deletes the file at once: a mapped file needs no name.
+ * Where the file has to stay, it would keep the store from being removed, and so goes into a {@link
+ * TemporaryDirectory}.
  */
 final class NativeLibrary {
 
   private static final String FILE_PREFIX = "librocksdbjni";
+
+  private static boolean loaded;
 
   private NativeLibrary() {}
 
@@ -24,7 +30,21 @@ final class NativeLibrary {
    *
    * @throws EngineException when it cannot be loaded
    */
-  static void load(Path directory) {
+  static synchronized void load(Path store) {
+    if (OperatingSystem.DELETES_LOADED_LIBRARIES) {
+      loadFrom(store);
+    } else if (!loaded) {
+      try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-rocksdb-")) {
+        loadFrom(directory.path());
+      } catch (IOException e) {
+        // Without a directory the binding reports the fault. One that stays goes at a later start.
+        loadFromTemporaryDirectory();
+      }
+    }
+    loaded = true;
+  }
+
+  private static void loadFrom(Path directory) {
     try {
       NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
     } catch (IOException | LinkageError | RuntimeException e) {

@@ -7,6 +7,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The name by which RocksDB reaches a directory. RocksJava passes a path in JNI's modified UTF-8.
  * That differs from the bytes of the file system for a character beyond U+FFFF, such as an emoji,
  * and for all but ASCII under a locale without UTF-8. Such a directory is kept open, and named by
- * its descriptor.
+ * its descriptor; without {@code /proc}, by its path from the working directory.
  *
  * @param name valid until {@link #close}
  */
@@ -29,7 +30,7 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
       return new NativePath(directory.toString(), null);
     }
     if (!ProcFs.AVAILABLE) {
-      throw new IOException(UNSPELLABLE);
+      return relative(directory);
     }
     // Java does not tell the number of a descriptor.
     Path real = directory.toRealPath();
@@ -46,6 +47,18 @@ record NativePath(String name, @Nullable FileChannel descriptor) implements Auto
       descriptor.close();
       throw e;
     }
+  }
+
+  private static NativePath relative(Path directory) throws IOException {
+    Path working = Path.of("").toRealPath();
+    Path real = directory.toRealPath();
+    if (Objects.equals(working.getRoot(), real.getRoot())) {
+      String name = Path.of(".").resolve(working.relativize(real)).toString();
+      if (survivesJni(name)) {
+        return new NativePath(name, null);
+      }
+    }
+    throw new IOException(UNSPELLABLE);
   }
 
   private static boolean survivesJni(String path) {
