@@ -21,9 +21,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The script {@code mooring}, with stand-ins for Java and Maven whose pace the test decides. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh; .ci/platforms tries mooring.cmd")
 class LauncherTest {
 
   /** A training notes its process and priority, and lasts until the file "exit" has its status. */
@@ -32,7 +35,7 @@ class LauncherTest {
       #!/bin/sh
       case " $* " in *' rehearse '*) ;; *) echo "$$ $*"; exit ;; esac
       echo half >"${1#*=}"
-      echo "$PPID $(nice)" >>"$TEST_HOME/trainings"
+      echo "$PPID $(nice 2>/dev/null || ps -o nice= -p $$)" >>"$TEST_HOME/trainings"
       until [ -s "$TEST_HOME/exit" ]; do sleep 0.02; done
       echo whole >"${1#*=}"
       exit "$(cat "$TEST_HOME/exit")"
@@ -41,6 +44,7 @@ class LauncherTest {
   private static final String MAVEN =
       """
       #!/bin/sh
+      echo "$JAVA_HOME" >>"$TEST_HOME/builds"
       echo 'WARNING: sun.misc.Unsafe has been called' >&2
       echo '[INFO] Building Mooring API 0.1.0-SNAPSHOT    [2/9]'
       echo '[INFO] Building jar: /a/b.jar'
@@ -190,15 +194,51 @@ class LauncherTest {
     assertThat(lines.get(2)).matches("\\d+ .* -jar .*/cli/target/mooring.jar");
   }
 
+  /** As {@code /usr/bin/java} of a Mac. No JDK of this machine is newer than the stand-in. */
+  @Test
+  void mavenGetsTheHomeThatAShimLeadsTo() throws Exception {
+    Files.createFile(home.resolve("pom.xml"));
+    Files.createDirectories(home.resolve("cli/src"));
+    Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"99\"\n");
+    Path shims = Files.createDirectories(home.resolve("usr/bin"));
+    String shim = "#!/bin/sh\necho \"    java.home = $TEST_HOME/jdk\nversion \\\"99\\\"\" >&2\n";
+    for (String program : List.of("java", "javac")) {
+      Files.writeString(shims.resolve(program), shim).toFile().setExecutable(true);
+    }
+    environment.put("PATH", shims + ":" + home + "/jdk/bin:" + System.getenv("PATH"));
+    letExit(0);
+
+    for (String javaHome : List.of("", home + "/usr")) {
+      environment.put("JAVA_HOME", javaHome);
+      run("off");
+      Files.delete(home.resolve("cli/target/mooring.jar"));
+    }
+
+    assertThat(Files.readAllLines(home.resolve("builds"))).hasSize(2).containsOnly(home + "/jdk");
+  }
+
+  @Test
+  void twoLaunchersAtOnceBuildOnce() throws Exception {
+    Files.createFile(home.resolve("pom.xml"));
+    Files.createDirectories(home.resolve("cli/src"));
+    letExit(0);
+
+    for (Process launcher : List.of(start("off"), start("off"))) {
+      assertThat(output(launcher)).contains(" -jar ");
+    }
+
+    assertThat(Files.readAllLines(home.resolve("builds"))).hasSize(1);
+  }
+
   private Process start(String training, String... words) throws IOException {
     List<String> command = new ArrayList<>(List.of(home.resolve("mooring").toString()));
     command.addAll(List.of(words));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("JAVA_HOME", home.resolve("jdk").toString());
-    builder.environment().putAll(environment);
     builder.environment().put("TEST_HOME", home.toString());
     builder.environment().put("MOORING_TRAINING", training);
     builder.environment().merge("PATH", home + "/jdk/bin:", (path, first) -> first + path);
+    builder.environment().putAll(environment);
     return builder.start();
   }
 
