@@ -106,7 +106,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <forkCount>1</forkCount>
-          <argLine>${test.jvm.speed} -Djava.io.tmpdir=${project.build.directory}</argLine>
+          <argLine>${test.jvm.speed} "-Djava.io.tmpdir=${project.build.directory}"</argLine>
         </configuration>
         <executions>
           <execution>

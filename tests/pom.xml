@@ -179,7 +179,7 @@
             <mooring.jar>${project.basedir}/../cli/target/mooring.jar</mooring.jar>
             <rounds>${rounds}</rounds>
           </systemPropertyVariables>
-          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError -Djava.io.tmpdir=${project.build.directory}/tmp</argLine>
+          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
         </configuration>
         <executions>
           <execution>

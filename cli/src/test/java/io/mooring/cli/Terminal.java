@@ -116,7 +116,7 @@ public final class Terminal {
   }
 
   public String out() {
-    return out.toString(UTF_8);
+    return out.toString(UTF_8).replace(System.lineSeparator(), "\n");
   }
 
   public byte[] outBytes() {
@@ -133,6 +133,6 @@ public final class Terminal {
   }
 
   public String err() {
-    return err.toString(UTF_8);
+    return err.toString(UTF_8).replace(System.lineSeparator(), "\n");
   }
 }

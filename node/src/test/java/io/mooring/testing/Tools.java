@@ -1,5 +1,6 @@
 package io.mooring.testing;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -55,7 +56,7 @@ public final class Tools {
 
   private static Path find(String program, String source) {
     String path = System.getenv().getOrDefault("PATH", "");
-    for (String directory : path.split(":", -1)) {
+    for (String directory : path.split(File.pathSeparator, -1)) {
       Path file = Path.of(directory, program);
       if (!directory.isEmpty() && Files.isExecutable(file)) {
         return file;

@@ -68,7 +68,7 @@ class FaultsIT {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux shares a bound port")
   void theCrashedMemberKeepsItsPortsFromOthers(MooringCluster cluster) throws Exception {
     ClusterMember member = cluster.followers().get(0);
     member.kill();

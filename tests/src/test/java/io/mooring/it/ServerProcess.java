@@ -1,5 +1,8 @@
 package io.mooring.it;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mooring.api.os.FileOps;
 import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -130,7 +133,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Returns the jar that the build has created. */
-  static Path jar() {
+  public static Path jar() {
     Path jar =
         Path.of(System.getProperty("mooring.jar", "../cli/target/mooring.jar")).toAbsolutePath();
     if (!Files.exists(jar)) {
@@ -176,7 +179,7 @@ public final class ServerProcess implements AutoCloseable {
   /** Returns the output so far. */
   public String output() {
     try {
-      return Files.readString(output);
+      return Files.readString(output).replace(System.lineSeparator(), "\n");
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
@@ -205,8 +208,9 @@ public final class ServerProcess implements AutoCloseable {
     awaitEnd();
   }
 
-  /** Asks the process to stop with SIGTERM. */
+  /** Asks the process to stop with SIGTERM. Skips the test on a system without it. */
   public void sigterm() {
+    assumeTrue(process.supportsNormalTermination(), "Windows has no SIGTERM");
     process.destroy();
   }
 
@@ -241,7 +245,7 @@ public final class ServerProcess implements AutoCloseable {
       awaitEnd();
     }
     try {
-      Files.deleteIfExists(output);
+      FileOps.delete(output);
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }

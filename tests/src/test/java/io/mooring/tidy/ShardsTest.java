@@ -8,8 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** No test is left that CI never runs. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "runs the scripts of CI")
 class ShardsTest {
 
   private static final Pattern TEST_METHOD =

@@ -42,6 +42,19 @@ final class SourceRules {
           "/io/mooring/(net/vertx|tidy)/"
               + "|^client/.*/(VertxInternals|ClusterManagerProvider)\\.java$");
 
+  /** These are mostly in strings. */
+  private static final List<Ban> UNPORTABLE =
+      List.of(
+          Ban.of(
+              "PosixFilePermission|ATOMIC_MOVE"
+                  + "|\"(/proc\\b|/dev/null|unix:[a-z]+\"|os\\.name|sun\\.misc)",
+              "a class of the package api.os",
+              "/io/mooring/api/os/|/src/test/"),
+          Ban.of(
+              "%n|lineSeparator|println\\(|ZoneId\\.systemDefault|(TimeZone|Locale)\\.getDefault",
+              "\\n, UTC and Locale.ROOT: only a terminal gets those of the machine",
+              "^(cli|sim|testkit)/|/bench/\\w+\\.java$|/src/test/"));
+
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(
           "//[^\\n]*|/\\*.*?\\*/|\"\"\".*?\"\"\""
@@ -119,6 +132,7 @@ final class SourceRules {
     String code = withoutStrings(text);
     BANS.forEach(ban -> find(ban, name, code, faults));
     find(VERTX_INTERNALS, name, text, faults);
+    UNPORTABLE.forEach(ban -> find(ban, name, text, faults));
   }
 
   private static void find(Ban ban, String name, String text, List<String> faults) {

@@ -148,12 +148,14 @@ class TidyTest {
     assertFault(name, "class X { void f(Thread t) { t.inter" + "rupt(); } }", "nobody");
     assertFault(name, "class X { Object r = new Rand" + "om(); }", "a seed");
     assertFault(name, "class X { void f() { Thread.sl" + "eep(1); } }", "a latch");
-    assertFault(name, "class X { void f() { System.o" + "ut.println(); } }", "the log");
+    assertFault(name, "class X { void f() { System.o" + "ut.flush(); } }", "the log");
     assertFault(name, "class X { syn" + "chronized void f() {} }", "confinement");
     assertFault(name, "class X { String s = System.get" + "env(); }", "another program");
     assertFault(name, "class X { long n = runtime.max" + "Memory(); }", "Resources");
     assertFault(name, "import io.vertx.core.net.impl.ConnectionBase;", "net.vertx");
     assertFault(name, "class X { Object o = pipeline.get(\"handler\"); }", "net.vertx");
+    assertFault(name, "class X { Path p = Path.of(\"/proc/self\"); }", "api.os");
+    assertFault(name, "class X { String s = \"a=%s%n\"; }", "only a terminal");
     assertFault(name, "import java.io.ObjectInputStream;", "X18");
     assertFault(name, "// TO" + "DO later\nclass X {}", "issue number");
     assertFault(name, "class X {}" + " ".repeat(100), "over 100 columns");

@@ -65,7 +65,7 @@ public final class Logging {
           + "{\\R(?!\\t*(at |\\.\\.\\. |Caused by: |Suppressed: )|\\z)|[\\p{Cc}&&[^\\n\\t]]}{ }";
 
   private static final String PATTERN =
-      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'}{UTC} %-5level %logger{1} " + MESSAGE + "%n" + TRACE;
+      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'}{UTC} %-5level %logger{1} " + MESSAGE + "\n" + TRACE;
 
   /** The levels of libraries, unless the log is at DEBUG. */
   private static final Map<String, Level> QUIET =

@@ -14,6 +14,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CertCommandTest {
@@ -77,6 +79,7 @@ class CertCommandTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void renewalKeepsKeysNamesAndModes() throws Exception {
     cert("certs", "member", "a=10.0.0.1,a.test");
     cert("certs", "client", "ann");

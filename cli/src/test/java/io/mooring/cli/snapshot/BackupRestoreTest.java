@@ -48,6 +48,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -393,6 +395,7 @@ class BackupRestoreTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void restoresIntoADirectoryThatStaysAsItIs() throws IOException {
     Path data = directory.resolve("data");
     TestNode.start(data, "memory").close();
@@ -441,6 +444,7 @@ class BackupRestoreTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh")
   void theCommandInTheRefusalOfAnEtcdDirectoryConvertsIt() throws Exception {
     Path data = directory.resolve("it's etcd");
     store(Files.createDirectories(data.resolve("member/snap")).resolve("db"), true);

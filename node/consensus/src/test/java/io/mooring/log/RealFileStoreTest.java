@@ -17,6 +17,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class RealFileStoreTest {
@@ -27,6 +29,7 @@ class RealFileStoreTest {
 
   @Test
   @Covers({"S17", "S18"})
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aLogOnARealDiskCanBeReopenedAndIsPrivate() throws Exception {
     Path directory = temp.resolve("member/log");
     LogConfig config = LogFixture.config(2, 256 << 10, new SplittableRandom(1)::nextLong);
@@ -62,6 +65,7 @@ class RealFileStoreTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aSharedDirectoryKeepsItsModeAndTheFilesOfOthers() throws Exception {
     Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwxrwxr-x"));
     Path foreign = Files.writeString(temp.resolve("upload.tmp"), "of another program");

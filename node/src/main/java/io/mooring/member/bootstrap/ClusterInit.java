@@ -99,13 +99,12 @@ public final class ClusterInit {
       if (knownId != 0) {
         fail(
             String.format(
-                    Locale.ROOT,
-                    "refused: the member at %s %s cluster %x already, and empty members join that"
-                        + " by",
-                    answer.getKey(),
-                    ownId != 0 ? "belongs to" : "has met",
-                    knownId)
-                + " themselves; see docs/operate/cluster.md");
+                Locale.ROOT,
+                "refused: the member at %s %s cluster %x already, and empty members join that"
+                    + " by themselves; see docs/operate/cluster.md",
+                answer.getKey(),
+                ownId != 0 ? "belongs to" : "has met",
+                knownId));
         return;
       }
     }

@@ -15,6 +15,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -54,6 +57,7 @@ class DataDirectoryTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void aDirectoryThatCannotBeCreatedIsReportedWithTheReason() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/none"), lmdb))
         .isInstanceOf(StartException.class)
@@ -62,6 +66,7 @@ class DataDirectoryTest {
 
   @Test
   @Covers("S17")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aFirstStartCreatesAPrivateDirectoryAndTheNextStartUsesIt() throws IOException {
     firstStart();
     for (String part : new String[] {"", "member", "member/log", "member/engine-1"}) {
@@ -85,6 +90,7 @@ class DataDirectoryTest {
   /** Otherwise other users of /srv, or of a volume that a group shares, would lose their access. */
   @Test
   @Covers({"S17", "B72"})
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void anExistingDirectoryKeepsItsModeAndNewFilesArePrivate() throws IOException {
     for (String mode : new String[] {"rwxrwxrwx", "rwxrwxr-x", "rwxr-xr-x"}) {
       Files.createDirectories(root().resolve("lost+found"));
@@ -104,6 +110,7 @@ class DataDirectoryTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void filesOfOthersAreLeftAlone() throws IOException {
     List<String> names = List.of("backup.tar", "FORMAT", "member/notes", "wal/upload.tmp");
     Files.createDirectories(root().resolve("member/snap"));
@@ -129,6 +136,7 @@ class DataDirectoryTest {
   /** In a directory that others can write to, a link could redirect the data of the member. */
   @Test
   @Covers("B72")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void aLinkOfAnotherUserIsRefusedInASharedDirectory() throws IOException {
     assumeTrue(Files.getAttribute(temp, "unix:uid").equals(0), "only root can give a file away");
     Files.createDirectories(root());
@@ -139,6 +147,7 @@ class DataDirectoryTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links")
   void theMemberFolderMayBeALinkWhoseDiskMustBeThere() throws IOException {
     Path disk = Files.createDirectory(temp.resolve("disk"));
     Files.createSymbolicLink(Files.createDirectory(root()).resolve("member"), disk);
@@ -206,6 +215,7 @@ class DataDirectoryTest {
 
   @Test
   @Covers("B72")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void onlyAWritableDirectoryIsAccepted() throws IOException {
     Files.writeString(root(), "a file");
     assertRefused(lmdb, "is not a directory");
@@ -368,5 +378,21 @@ class DataDirectoryTest {
       directory.engines().settle(EntryId.ZERO);
     }
     assertThat(root().resolve("member/incoming")).doesNotExist();
+  }
+
+  @Test
+  void aFormatFileWithArabicOrPersianDigitsOpens() throws IOException {
+    firstStart();
+    for (String name : List.of(FormatFile.FILE, FormatFile.COPY)) {
+      Path file = root().resolve(name);
+      Files.writeString(
+          file,
+          Files.readString(file)
+              .replace("-format=1", "-format=\u06f1")
+              .replace("format=1", "format=\u0661"));
+    }
+    try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
+      assertThat(directory.format()).isEqualTo(lmdb);
+    }
   }
 }

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * sets the extent.
  */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "pauses processes and reads /proc")
 class RegistryIT {
 
   private static final int INSTANCES = Integer.getInteger("registry.instances", 1_000);

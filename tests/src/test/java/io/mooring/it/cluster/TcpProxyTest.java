@@ -18,6 +18,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Tests the proxy alone, between two sockets of the test. */
 class TcpProxyTest {
@@ -111,6 +113,7 @@ class TcpProxyTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void findsTheProcessThatOwnsASocket() {
     long own = ProcessHandle.current().pid();
     int source = client.getLocalPort();
@@ -120,6 +123,7 @@ class TcpProxyTest {
 
   /** A connection with the wrong owner would pass a cut between members. */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void doesNotTakeAnotherSocketWithTheSamePort() {
     List<Long> own = List.of(ProcessHandle.current().pid());
     assertThat(SocketOwner.find(client.getLocalPort(), target.getLocalPort(), own)).isEqualTo(-1);

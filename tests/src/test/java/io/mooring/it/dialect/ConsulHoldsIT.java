@@ -96,7 +96,7 @@ class ConsulHoldsIT {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX) // which has all addresses of 127.0.0.0/8
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   @Covers({"G2", "G3"})
   void nodesAndInstancesTogetherTakeOutNoMoreThanTheShare() throws IOException {
     for (int host = 0; host < 6; host++) {

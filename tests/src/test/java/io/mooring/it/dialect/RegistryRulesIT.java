@@ -160,7 +160,8 @@ class RegistryRulesIT {
     String namingLease =
         String.format(
             Locale.ROOT,
-            "{'via':'api','endpoints':['tcp://h:1'],'checks':[{'id':'c','ttlSeconds':9,'lease':'%x'}]}",
+            "{'via':'api','endpoints':['tcp://h:1'],"
+                + "'checks':[{'id':'c','ttlSeconds':9,'lease':'%x'}]}",
             used);
     assertThat(api.post("/catalogue/v1/register", onLease.replace('\'', '"')).status())
         .isEqualTo(200);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One member's log is damaged at rest, and another one's disk fails a sync. This is the short form
  * for every build; {@link DiskErrorsIT} tries all kinds of files and engines under load.
  */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class BadDiskIT {
 
   private static final int FAILING = 0;

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>A tenth of {@code -Dimages=…} is the number of random moments for each direction.
  */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class ConversionCrashIT {
 
   private static final int RANDOM_MOMENTS = Integer.getInteger("images", 500) / 10;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** Files that are damaged or lost while their member is stopped, and the others are under load. */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class DamagedFilesIT extends ProcessFaults {
 
   @Test

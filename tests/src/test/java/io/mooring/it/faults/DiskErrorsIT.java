@@ -9,7 +9,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** Syncs and writes that fail under load, in the log and in the files of each engine. */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class DiskErrorsIT extends ProcessFaults {
 
   @Test

@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,6 +113,7 @@ class EngineFilesIT {
   /** The shell spells the name, since this JVM may have a locale that cannot. */
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb", "memory"})
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh")
   void theDirectoryMayHaveAnEmojiInItsName(String engine) throws IOException {
     String script = "exec \"$@\" --data-dir \"$0/$(printf '\\360\\237\\232\\242')\"";
     List<String> command = new ArrayList<>(List.of("sh", "-c", script, dataDir.toString()));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** A host whose clock jumps, or whose memory or processors are scarce, under load. */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class HostFaultsIT extends ProcessFaults {
 
   private static final int SMALL_HEAP_MIB = 48;

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The leader's disk hangs, and another member takes over. */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class HungDiskIT {
 
   private static final int MEMBERS = 3;

@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +52,7 @@ class MachinesIT {
     "rocksdb, 1", "rocksdb, 64", "rocksdb, 192",
     "memory, 1", "memory, 64", "memory, 192"
   })
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void aMemberWritesAndListsWhileClientsTakeAllConnections(String engine, int cores)
       throws IOException {
     Program program = withFileLimit(member(engine, "-XX:ActiveProcessorCount=" + cores));

@@ -58,7 +58,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the random choices, but not the timing.
  */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class PowerLossIT {
 
   private static final int IMAGES = Integer.getInteger("images", 500);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.condition.OS;
  * repeats its choices.
  */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class RandomFaultsIT extends ProcessFaults {
 
   /** One member is never restarted, so that it would collect leaked threads and descriptors. */

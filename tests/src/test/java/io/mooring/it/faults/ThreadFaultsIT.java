@@ -19,7 +19,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** Threads that fail or are interrupted, and members that are told to stop, under load. */
 @Tag("long")
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class ThreadFaultsIT extends ProcessFaults {
 
   @Test

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring cert}, a member with its certificates, and the real {@code etcdctl}. */
@@ -46,6 +48,7 @@ class TlsIT {
 
   @Test
   @Covers({"X8", "X10"})
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs file modes")
   void etcdctlLogsInWithACertificate() throws Exception {
     String made;
     try (ServerProcess command =

@@ -27,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The ways in which a process can be asked to stop, and how long each one takes. */
@@ -102,6 +104,7 @@ class StopIT {
   /** A systemd unit with {@code Type=notify} needs these messages. */
   @Test
   @Tag("long")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Netty's epoll")
   void notifiesSystemdWhenReadyAndWhenStopping() throws IOException {
     String address = "@mooring-it/" + ProcessHandle.current().pid();
     int port = Tools.freePort();
