@@ -4,6 +4,7 @@ import io.mooring.api.storage.ordered.Space;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
@@ -44,6 +45,11 @@ final class Databases {
     }
     longKeys = env.openDbi(LONG_KEYS, DbiFlags.MDB_CREATE);
     pages = new LeafPage.Geometry(env.stat().pageSize);
+  }
+
+  static boolean isName(String name) {
+    return name.equals(LONG_KEYS)
+        || Stream.of(Space.values()).anyMatch(space -> space.storedName().equals(name));
   }
 
   Dbi<ByteBuffer> of(Space space) {

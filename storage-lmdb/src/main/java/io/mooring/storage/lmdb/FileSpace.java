@@ -61,31 +61,15 @@ final class FileSpace {
    * @param mapBytes the size of the map, from {@link #mapBytes}
    */
   FileSpace(Path directory, int pageBytes, long limitBytes, long mapBytes) {
-    this.data = dataFile(directory);
+    this.data = DataFile.in(directory);
     this.pageBytes = pageBytes;
     this.limitBytes = limitBytes;
     this.mapBytes = mapBytes;
   }
 
-  /** Refuses a file that lacks pages which are in use. Called before LMDB maps it. */
-  static void checkNotCut(Path directory) {
-    Path data = dataFile(directory);
-    try {
-      if (FreeList.isCut(data)) {
-        String advice = "; put the file back, or restore this member from the others or a backup";
-        throw new EngineException(
-            EngineException.Kind.CORRUPT,
-            data + " was cut to " + fileBytes(data) + " bytes" + advice,
-            null);
-      }
-    } catch (IOException e) {
-      throw new EngineException(EngineException.Kind.IO, "cannot read " + data + ": " + e, e);
-    }
-  }
-
   /** Returns the size of the map for a limit: the limit, unless the store has filled it. */
   static long mapBytes(Path directory, long limitBytes) {
-    long fileBytes = fileBytes(dataFile(directory));
+    long fileBytes = fileBytes(DataFile.in(directory));
     boolean filled = fileBytes > 0 && fileBytes + DELETE_BYTES > limitBytes;
     return filled ? fileBytes + EXTRA_MAP_BYTES : limitBytes;
   }
@@ -127,8 +111,8 @@ final class FileSpace {
   private long readAdjacentBytes() {
     try {
       return FreeList.bytesFor(largestValueBytes, data, pageBytes);
-    } catch (IOException e) {
-      // It is only an estimate. LMDB itself reports damage when it meets it.
+    } catch (IOException | ArithmeticException e) {
+      // It is only an estimate.
       LoggerFactory.getLogger(FileSpace.class)
           .warn("all free pages of {} count as scattered: {}", data, e.getMessage());
       return 0;
@@ -145,10 +129,6 @@ final class FileSpace {
   /** The extra map of a store that has filled its own is for deletes, and not for new data. */
   private long maxBytes(long fileBytes) {
     return Math.min(mapBytes, Math.max(limitBytes, fileBytes + DELETE_BYTES));
-  }
-
-  private static Path dataFile(Path directory) {
-    return directory.resolve("data.mdb");
   }
 
   /** Where the file is as large as the map, only the part up to its last page counts. */

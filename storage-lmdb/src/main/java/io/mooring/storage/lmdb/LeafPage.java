@@ -1,5 +1,14 @@
 package io.mooring.storage.lmdb;
 
+import static io.mooring.storage.lmdb.PageFormat.FLAGS_AT;
+import static io.mooring.storage.lmdb.PageFormat.HEADER_BYTES;
+import static io.mooring.storage.lmdb.PageFormat.LEAF;
+import static io.mooring.storage.lmdb.PageFormat.LOWER_AT;
+import static io.mooring.storage.lmdb.PageFormat.NODE_FLAGS_AT;
+import static io.mooring.storage.lmdb.PageFormat.NODE_HEADER_BYTES;
+import static io.mooring.storage.lmdb.PageFormat.NODE_KEY_BYTES_AT;
+import static io.mooring.storage.lmdb.PageFormat.OFFSET_BYTES;
+
 import com.kenai.jffi.MemoryIO;
 import com.kenai.jffi.PageManager;
 import java.nio.ByteBuffer;
@@ -9,15 +18,9 @@ import java.nio.ByteOrder;
  * Reads rows directly from the leaf page under a cursor of a read transaction. A native call for
  * each row would cost as much as reading the row.
  *
- * <pre>
- *   page:  | number 8 | pad 2 | flags 2 | lower 2 | upper 2 | offset of each node 2 | ... nodes |
- *   node:  | value bytes, low 2, high 2 | flags 2 | key bytes 2 | key | value |
- * </pre>
- *
- * <p>Numbers have the byte order of the machine, and {@code lower} is the end of the offsets. This
- * is LMDB's data format 1, the only one that LMDB 0.9 opens. A page is used only if the row that
- * LMDB itself found on it is found here at the same address. Otherwise, and for values on pages of
- * their own, {@link #enter} and {@link #next} return false and the caller must use the cursor.
+ * <p>{@link PageFormat} has the layout. A page is used only if the row that LMDB itself found on it
+ * is found here at the same address. Otherwise, and for values on pages of their own, {@link
+ * #enter} and {@link #next} return false and the caller must use the cursor.
  *
  * <p>The returned buffers are valid until the next call. They point to pages that no one changes
  * during the read transaction. One thread at a time.
@@ -39,18 +42,6 @@ final class LeafPage {
       this.pageBytes = fits ? (int) pageBytes : 0;
     }
   }
-
-  private static final int FLAGS_AT = 10;
-  private static final int LOWER_AT = 12;
-  private static final int HEADER_BYTES = 16;
-  private static final int OFFSET_BYTES = Short.BYTES;
-
-  private static final int LEAF = 0x02;
-  private static final int LEAF_OF_EQUAL_SIZES = 0x20;
-
-  private static final int NODE_FLAGS_AT = 4;
-  private static final int NODE_KEY_BYTES_AT = 6;
-  private static final int NODE_HEADER_BYTES = 8;
 
   private static final int CACHE_LINE_BYTES = 64;
   private static final MemoryIO MEMORY = MemoryIO.getInstance();
@@ -84,33 +75,33 @@ final class LeafPage {
   }
 
   /**
-   * Uses the page with the current row of a cursor; {@link #next} continues after that row.
+   * Uses the page with the current row of a cursor; {@link #next} continues after that row. A page
+   * that has lost rows is refused, so that no list or watch skips them.
    *
    * @return false when the rows of this page must be read with the cursor
    */
   boolean enter(ByteBuffer rowKey, ByteBuffer rowValue) {
     rows = 0;
-    if (pageBytes == 0 || rowValue.remaining() == 0) {
+    if (pageBytes == 0) {
       return false;
     }
     long keyAddress = MEMORY.getDirectBufferAddress(rowKey);
-    long valueAddress = MEMORY.getDirectBufferAddress(rowValue);
     long start = keyAddress & -pageBytes;
-    if (valueAddress != keyAddress + rowKey.remaining()) {
-      return false;
-    }
     if (start != pageAddress) {
       pageAddress = start;
       moveWindow(start);
       pageAt = (int) (start - windowAddress);
       prefetch();
+      if (window.getChar(pageAt + FLAGS_AT) != LEAF
+          || !PageFormat.isPacked(window, pageAt, pageBytes)) {
+        throw LmdbErrors.damaged("page " + window.getLong(pageAt) + " has lost or misplaced rows");
+      }
     }
-    int flags = window.getShort(pageAt + FLAGS_AT);
-    int lower = window.getShort(pageAt + LOWER_AT);
-    if ((flags & (LEAF | LEAF_OF_EQUAL_SIZES)) != LEAF || lower > pageBytes) {
+    if (rowValue.remaining() == 0
+        || MEMORY.getDirectBufferAddress(rowValue) != keyAddress + rowKey.remaining()) {
       return false;
     }
-    int found = (lower - HEADER_BYTES) / OFFSET_BYTES;
+    int found = (window.getChar(pageAt + LOWER_AT) - HEADER_BYTES) / OFFSET_BYTES;
     int wanted = (int) (keyAddress - start) - NODE_HEADER_BYTES;
     for (int i = 0; i < found; i++) {
       if (offset(i) == wanted) {

@@ -136,7 +136,7 @@ final class LmdbCursor implements StoreCursor {
       pageShown = false;
       ByteBuffer shown = transaction.emptyKey().put(page.key()).flip();
       if (!root.get(shown, GetOp.MDB_SET_RANGE)) {
-        throw new IllegalStateException("a row of a page is not in its database");
+        throw LmdbErrors.damaged("a row of a page is not in its database");
       }
     }
   }
@@ -180,6 +180,9 @@ final class LmdbCursor implements StoreCursor {
     byte[] fragment = new byte[LongKeys.PLAIN_BYTES];
     cursor.key().get(fragmentOffset, fragment);
     long node = cursor.val().getLong(0);
+    if (!path.isEmpty() && node <= currentNode()) { // numbers rise, so this could be a cycle
+      throw LmdbErrors.damaged("a long key leads back to node " + node);
+    }
     path.add(new Level(node, fragment));
     return nodes().get(transaction.emptyKey().putLong(node).flip(), GetOp.MDB_SET_RANGE);
   }

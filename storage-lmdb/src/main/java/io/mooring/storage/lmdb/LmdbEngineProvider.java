@@ -3,10 +3,12 @@ package io.mooring.storage.lmdb;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.api.storage.ordered.ValueLayout;
+import java.nio.file.Path;
 import java.util.List;
 
 /** Opens the LMDB engine. */
@@ -54,6 +56,11 @@ public final class LmdbEngineProvider implements EngineProvider {
   @Override
   public void warmUp() {
     NativeLibrary.load();
+  }
+
+  @Override
+  public FileCheck checkFiles(Path directory) {
+    return new PageCheck(directory, null);
   }
 
   @Override

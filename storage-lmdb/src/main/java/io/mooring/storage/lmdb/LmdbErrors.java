@@ -46,6 +46,10 @@ final class LmdbErrors {
         || (known.getResultCode() == EIO && directory.toFile().getUsableSpace() < FULL_BYTES);
   }
 
+  static EngineException damaged(String finding) {
+    return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is damaged: " + finding, null);
+  }
+
   static EngineException closed(Path directory) {
     return new EngineException(Kind.CLOSED, "LMDB in " + directory + " was used after close", null);
   }

@@ -2,9 +2,9 @@ package io.mooring.storage.lmdb;
 
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.StoreTxn;
-import io.mooring.api.storage.ordered.StoreView;
 import java.io.File;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
@@ -98,7 +98,7 @@ final class LmdbStore implements OrderedStore {
         readAhead
             ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
             : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
-    FileSpace.checkNotCut(directory);
+    FreeList.checkNotCut(DataFile.in(directory));
     long limitBytes = largestMapBytes;
     while (true) {
       long mapBytes = FileSpace.mapBytes(directory, limitBytes);
@@ -204,7 +204,7 @@ final class LmdbStore implements OrderedStore {
   }
 
   @Override
-  public StoreView view() {
+  public LmdbView view() {
     NativeTxn pooled = addUser(true);
     try {
       if (pooled != null) {
@@ -315,6 +315,11 @@ final class LmdbStore implements OrderedStore {
   @Override
   public void compact() {
     // Later commits use the pages of deleted rows again.
+  }
+
+  @Override
+  public FileCheck checkFiles() {
+    return new PageCheck(directory, this);
   }
 
   @Override

@@ -48,6 +48,11 @@ final class LmdbView implements StoreView {
     }
   }
 
+  /** The number of the commit that this view reads. */
+  long commit() {
+    return transaction.txn.getId();
+  }
+
   void closed(LmdbCursor cursor) {
     cursors.remove(cursor);
   }

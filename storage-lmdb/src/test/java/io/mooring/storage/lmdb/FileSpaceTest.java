@@ -1,6 +1,7 @@
 package io.mooring.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.kenai.jffi.PageManager;
@@ -149,7 +150,9 @@ class FileSpaceTest {
           IntStream.range(random.nextInt(3), rows).forEach(i -> txn.delete(Space.LATEST, key(i)));
           txn.commit(0);
         }
-        assertThat(FreeList.isCut(data)).as("round %d", round).isFalse();
+        assertThatCode(() -> FreeList.checkNotCut(data))
+            .as("round %s", round)
+            .doesNotThrowAnyException();
         ByteBuffer metas = ByteBuffer.wrap(Files.readAllBytes(data)).order(ByteOrder.nativeOrder());
         long lastPage = Math.max(metas.getLong(136), metas.getLong(pageBytes + 136));
         shortFiles += Files.size(data) <= lastPage * pageBytes ? 1 : 0;
@@ -181,7 +184,9 @@ class FileSpaceTest {
     byte[] noise = new byte[2 * 4096];
     Arrays.fill(noise, (byte) 1);
     Path file = Files.write(directory.resolve("noise"), noise);
-    assertThatThrownBy(() -> FreeList.bytesFor(1, file, 4096)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> FreeList.bytesFor(1, file, 4096))
+        .isInstanceOf(EngineException.class)
+        .hasMessageContaining("is damaged");
   }
 
   @Test

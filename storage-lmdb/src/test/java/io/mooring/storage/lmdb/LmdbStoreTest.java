@@ -208,7 +208,7 @@ class LmdbStoreTest {
     int slots = LmdbStore.readerSlots(Runtime.getRuntime().availableProcessors());
     try (LmdbStore store = open(false)) {
       for (int burst = 0; burst < 3; burst++) {
-        List<StoreView> views = Stream.generate(store::view).limit(slots).toList();
+        List<StoreView> views = Stream.<StoreView>generate(store::view).limit(slots).toList();
         assertThat(views).allMatch(view -> view.get(Space.META, new byte[] {1}) == null);
         views.forEach(StoreView::close);
       }

@@ -4,6 +4,7 @@ import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.api.storage.transfer.TransferWriter;
@@ -12,12 +13,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -145,29 +148,66 @@ final class CheckpointFiles {
   private static EngineState read(FileChannel channel, Path file, TransferReader into)
       throws IOException {
     try {
-      ByteBuffer front = ByteBuffer.allocate(4);
-      boolean first = true;
       while (channel.position() < channel.size()) {
-        long rest = channel.size() - channel.position();
-        fill(channel, front.clear());
-        long length = TransferReader.chunkBytes(first, front.getInt(0));
-        if (length > rest || length > MAX_CHUNK_BYTES) {
-          throw new EngineException(
-              Kind.CORRUPT,
-              "a chunk announces " + length + " bytes but only " + rest + " are left",
-              null);
-        }
-        byte[] chunk = new byte[(int) length];
-        ByteBuffer whole = ByteBuffer.wrap(chunk);
-        whole.putInt(front.getInt(0));
-        fill(channel, whole);
-        into.accept(chunk);
-        first = false;
+        into.accept(readChunk(channel));
       }
       return into.finish();
     } catch (EngineException e) {
-      throw new EngineException(e.kind(), file + ": " + e.getMessage(), e);
+      throw naming(file, e);
     }
+  }
+
+  /**
+   * Begins to check the file of an applied index, one chunk in each step.
+   *
+   * @param superseded whether a newer file is durable or on its way, so that this one may be
+   *     deleted
+   */
+  FileCheck check(long appliedIndex, BooleanSupplier superseded) {
+    Path file = directory.resolve(HexFormat.of().toHexDigits(appliedIndex) + SUFFIX);
+    return new FileCheck() {
+      private final TransferReader verifier = TransferReader.verifying();
+      private long position;
+
+      @Override
+      public boolean step() {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+          verifier.accept(readChunk(channel.position(position)));
+          position = channel.position();
+          return !verifier.complete();
+        } catch (IOException | EngineException e) {
+          if (superseded.getAsBoolean()) {
+            return false; // the newer one is read back when it is written
+          }
+          throw naming(file, e);
+        }
+      }
+    };
+  }
+
+  private static EngineException naming(Path file, Exception cause) {
+    if (cause instanceof NoSuchFileException) {
+      return new EngineException(Kind.CORRUPT, file + " is missing", cause);
+    }
+    Kind kind = cause instanceof EngineException fault ? fault.kind() : Kind.IO;
+    return new EngineException(kind, file + ": " + cause.getMessage(), cause);
+  }
+
+  private static byte[] readChunk(FileChannel channel) throws IOException {
+    boolean first = channel.position() == 0;
+    long rest = channel.size() - channel.position();
+    ByteBuffer front = ByteBuffer.allocate(Integer.BYTES);
+    fill(channel, front);
+    long length = TransferReader.chunkBytes(first, front.getInt(0));
+    if (length > rest || length > MAX_CHUNK_BYTES) {
+      throw new EngineException(
+          Kind.CORRUPT,
+          "a chunk announces " + length + " bytes but only " + rest + " are left",
+          null);
+    }
+    ByteBuffer whole = ByteBuffer.allocate((int) length).putInt(front.getInt(0));
+    fill(channel, whole);
+    return whole.array();
   }
 
   private static void fill(FileChannel channel, ByteBuffer into) throws IOException {

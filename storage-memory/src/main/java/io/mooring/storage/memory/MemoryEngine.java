@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.EngineStats;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.Snapshot;
@@ -299,6 +300,15 @@ final class MemoryEngine implements MvccEngine {
     if (root.state().logicalBytes() < freeBytes / 2) {
       sync();
     }
+  }
+
+  /** Checks the file from which a start would load the store. */
+  @Override
+  public FileCheck checkFiles() {
+    long index = durableIndex();
+    return index == 0
+        ? FileCheck.NONE
+        : files.check(index, () -> writer.busy() || durableIndex() != index);
   }
 
   @Override

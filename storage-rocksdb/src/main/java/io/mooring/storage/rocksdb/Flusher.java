@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
 
 /**
  * Makes commits durable on its own thread, and reports up to which commit they are. Once a second
@@ -143,7 +144,17 @@ final class Flusher {
   private void failOnBackgroundError() throws RocksDBException {
     long errorCount = db.getAggregatedLongProperty("rocksdb.background-errors");
     if (errorCount > 0) {
-      fail(errors.inBackground(errorCount));
+      fail(backgroundError(errorCount));
+    }
+  }
+
+  /** RocksDB tells the cause, such as a damaged block in a compaction, only to the next write. */
+  private EngineException backgroundError(long errorCount) {
+    try (WriteBatch nothing = new WriteBatch()) {
+      db.write(settings.writeOptions(), nothing);
+      return errors.inBackground(errorCount);
+    } catch (RocksDBException e) {
+      return errors.of("a background job has failed", e);
     }
   }
 

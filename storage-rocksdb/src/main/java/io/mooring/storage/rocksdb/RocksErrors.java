@@ -3,12 +3,17 @@ package io.mooring.storage.rocksdb;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineException.Kind;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Turns errors of RocksDB into engine faults. */
 final class RocksErrors {
+
+  /** Damage that RocksDB gives another code: a manifest without its records, a cut table file. */
+  private static final Pattern OTHER_DAMAGE =
+      Pattern.compile("Column family not found|While mmap read offset [0-9]+ larger than file");
 
   private final Path directory;
 
@@ -75,8 +80,12 @@ final class RocksErrors {
     if (status == null) {
       return Kind.IO;
     }
+    if (OTHER_DAMAGE.matcher(String.valueOf(status.getState())).lookingAt()) {
+      return Kind.CORRUPT;
+    }
     return switch (status.getCode()) {
       case Corruption -> Kind.CORRUPT;
+
       case NotSupported -> Kind.INCOMPATIBLE;
       case ShutdownInProgress -> Kind.CLOSED;
       default -> status.getSubCode() == Status.SubCode.NoSpace ? Kind.FULL : Kind.IO;

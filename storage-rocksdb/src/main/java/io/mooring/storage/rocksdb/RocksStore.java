@@ -1,12 +1,14 @@
 package io.mooring.storage.rocksdb;
 
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.Space;
 import io.mooring.api.storage.ordered.StoreTxn;
 import io.mooring.api.storage.ordered.StoreView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,8 +107,8 @@ final class RocksStore implements OrderedStore {
     NativePath path;
     try {
       create = !hasData(directory);
-      if (!create && !Files.exists(directory.resolve("CURRENT"))) {
-        throw errors.incomplete("CURRENT is missing");
+      if (!create) {
+        checkCurrent(directory, errors);
       }
       new ManifestMark(directory).check(errors);
       path = NativePath.of(directory);
@@ -126,6 +128,21 @@ final class RocksStore implements OrderedStore {
       settings.close();
       path.close();
       throw errors.of("cannot open", e);
+    }
+  }
+
+  /** RocksDB would report a missing manifest as an error of the system. */
+  private static void checkCurrent(Path directory, RocksErrors errors) throws IOException {
+    Path current = directory.resolve("CURRENT");
+    if (Files.notExists(current)) {
+      throw errors.incomplete("CURRENT is missing");
+    }
+    String manifest = Files.readString(current, StandardCharsets.ISO_8859_1).strip();
+    if (!manifest.matches("MANIFEST-[0-9]+")) {
+      throw errors.incomplete("CURRENT names no manifest");
+    }
+    if (Files.notExists(directory.resolve(manifest))) {
+      throw errors.incomplete(manifest + " is missing");
     }
   }
 
@@ -347,6 +364,19 @@ final class RocksStore implements OrderedStore {
           }
         });
     flusher.refreshSizes();
+  }
+
+  @Override
+  public FileCheck checkFiles() {
+    FileCheck tables = new TableFileCheck(db, errors);
+    return () -> {
+      enter();
+      try {
+        return tables.step();
+      } finally {
+        users.leave();
+      }
+    };
   }
 
   /** For tests, which poll it themselves. */

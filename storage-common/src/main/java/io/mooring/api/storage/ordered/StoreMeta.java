@@ -187,7 +187,8 @@ final class StoreMeta {
     if (in == null) {
       return meta;
     }
-    if (in.remaining() < Integer.BYTES * 2) {
+    // The checksum comes first, or a flipped bit would look like another format.
+    if (in.remaining() < Integer.BYTES * 2 || in.getInt(in.position()) != checksum(in)) {
       throw damaged(where);
     }
     int format = in.getInt(in.position() + Integer.BYTES);
@@ -204,7 +205,7 @@ final class StoreMeta {
               + (newer ? "newer program" : "program that wrote it"),
           null);
     }
-    if (in.remaining() < FIXED_BYTES || in.getInt(in.position()) != checksum(in)) {
+    if (in.remaining() < FIXED_BYTES) {
       throw damaged(where);
     }
     in.position(in.position() + Integer.BYTES * 2);

@@ -24,6 +24,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -142,6 +143,17 @@ class OrderedEngineFaultsTest {
         .isInstanceOf(EngineException.class);
   }
 
+  @Test
+  void aFlippedBitIsNotTakenForAnotherFormat() {
+    put("a", "1");
+    engine.close();
+    store = new HeapStore(disk, false);
+    store.damage(Space.META, value -> ByteBuffer.wrap(value).put(4, (byte) 1).array());
+    assertThatThrownBy(() -> open(HeapHarness.eager(), 1 << 20, 100))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {1, 7})
   @Covers("B88")
@@ -153,6 +165,9 @@ class OrderedEngineFaultsTest {
         Space.META,
         value -> {
           ByteBuffer.wrap(value).putInt(4, format);
+          CRC32C crc = new CRC32C();
+          crc.update(value, 4, value.length - 4);
+          ByteBuffer.wrap(value).putInt(0, (int) crc.getValue());
           return value;
         });
     assertThatThrownBy(() -> open(HeapHarness.eager(), 1 << 20, 100))

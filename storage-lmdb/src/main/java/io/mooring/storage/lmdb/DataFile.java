@@ -1,0 +1,216 @@
+package io.mooring.storage.lmdb;
+
+import io.mooring.api.storage.EngineException;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+
+/**
+ * Reads LMDB's file without native code and without its map, so that no damage can crash the
+ * process. Pages 0 and 1 are metas, which commits overwrite in turn:
+ *
+ * <pre>
+ *   meta:  | header 16 | magic 4 | version 4 | address 8 | map 8 | tree of free pages | main tree
+ *          | last page 8 | commit 8 |
+ *   tree:  | page size 4 | flags 2 | depth 2 | branches 8 | leaves 8 | own pages 8 | rows 8 | root 8 |
+ * </pre>
+ *
+ * <p>The rows of the main tree are the trees of the named databases. Damage is an {@link
+ * EngineException} of kind {@code CORRUPT}.
+ */
+final class DataFile implements Closeable {
+
+  static final int META_PAGES = 2;
+  static final long NO_PAGE = -1;
+
+  private static final int MAGIC = 0xbeefc0de;
+  private static final int VERSION = 1;
+  private static final int VERSION_AT = 20;
+  private static final int FREE_TREE_AT = 40;
+  private static final int MAIN_TREE_AT = 88;
+  private static final int LAST_PAGE_AT = 136;
+  private static final int COMMIT_AT = 144;
+  private static final int META_BYTES = COMMIT_AT + Long.BYTES;
+  private static final int MAX_PAGE_BYTES = 64 << 10;
+
+  /** One commit may free millions of pages; their numbers are read in parts of this size. */
+  private static final int READ_BYTES = 64 << 10;
+
+  /** The state of the file after a commit. */
+  record Meta(long commit, long lastPage, Tree free, Tree main) {}
+
+  /** A tree, with the number of all its pages. */
+  record Tree(int flags, int depth, long pages, long rows, long root) {
+
+    static final int BYTES = 48;
+
+    static Tree at(ByteBuffer in, int at) {
+      long pages = in.getLong(at + 8) + in.getLong(at + 16) + in.getLong(at + 24);
+      return new Tree(
+          in.getChar(at + 4), in.getChar(at + 6), pages, in.getLong(at + 32), in.getLong(at + 40));
+    }
+  }
+
+  private final Path path;
+  private final RandomAccessFile file;
+  private final int pageBytes;
+
+  /** Opens a file, and checks those parts of its metas that no commit changes. */
+  DataFile(Path path) throws IOException {
+    this.path = path;
+    if (Files.notExists(path)) {
+      throw damaged("is missing");
+    }
+    file = new RandomAccessFile(path.toFile(), "r");
+    try {
+      pageBytes = readPageBytes();
+    } catch (IOException | EngineException e) {
+      file.close();
+      throw e;
+    }
+  }
+
+  private int readPageBytes() throws IOException {
+    ByteBuffer first = read(0, META_BYTES);
+    int bytes = first.getInt(FREE_TREE_AT);
+    if (!isMeta(first) || bytes < META_BYTES || bytes > MAX_PAGE_BYTES) {
+      throw damaged(0, "is no meta page");
+    }
+    ByteBuffer second = read(bytes, META_BYTES);
+    int version = first.getInt(VERSION_AT);
+    if (!isMeta(second)
+        || second.getInt(FREE_TREE_AT) != bytes
+        || second.getInt(VERSION_AT) != version) {
+      throw damaged(1, "does not match page 0");
+    }
+    if (version != VERSION) {
+      throw new EngineException(
+          EngineException.Kind.INCOMPATIBLE, path + " has LMDB's data format " + version, null);
+    }
+    return bytes;
+  }
+
+  private static boolean isMeta(ByteBuffer page) {
+    return page.getChar(PageFormat.FLAGS_AT) == PageFormat.META
+        && page.getInt(PageFormat.HEADER_BYTES) == MAGIC;
+  }
+
+  static Path in(Path directory) {
+    return directory.resolve("data.mdb");
+  }
+
+  /** Whether LMDB would create the file anew. */
+  static boolean isBlank(Path path) {
+    return path.toFile().length() == 0;
+  }
+
+  int pageBytes() {
+    return pageBytes;
+  }
+
+  long pageCount() throws IOException {
+    return file.length() / pageBytes;
+  }
+
+  /** Returns the meta with which LMDB would open the file. No commit may be under way. */
+  Meta newestMeta() throws IOException {
+    Meta first = meta(0);
+    Meta second = meta(1);
+    int page = Long.compareUnsigned(first.commit, second.commit) < 0 ? 1 : 0;
+    Meta newest = page == 0 ? first : second;
+    if (newest.commit < 0 || newest.commit % META_PAGES != page || newest.lastPage < 1) {
+      throw damaged(page, "describes no commit");
+    }
+    return newest;
+  }
+
+  /** Returns what the page holds to which a commit has written its meta. */
+  Meta meta(long commit) throws IOException {
+    ByteBuffer page = read(commit % META_PAGES * pageBytes, META_BYTES);
+    return new Meta(
+        page.getLong(COMMIT_AT),
+        page.getLong(LAST_PAGE_AT),
+        Tree.at(page, FREE_TREE_AT),
+        Tree.at(page, MAIN_TREE_AT));
+  }
+
+  /** Returns a page of a commit, which must know its own number, and be of a kind. */
+  ByteBuffer page(Meta meta, long number, int flags) throws IOException {
+    ByteBuffer page = read(checked(meta, number) * pageBytes, pageBytes);
+    if (page.getLong(0) != number || page.getChar(PageFormat.FLAGS_AT) != flags) {
+      throw damaged(number, "has a wrong header");
+    }
+    if (flags != PageFormat.OVERFLOW && !PageFormat.isPacked(page, 0, pageBytes)) {
+      throw damaged(number, "has lost or misplaced rows");
+    }
+    return page;
+  }
+
+  /** Reads a row of the tree of free pages, whose value is {@code | count 8 | each number 8 |}. */
+  void readFreePages(Meta meta, ByteBuffer leaf, int node, LongConsumer sink) throws IOException {
+    long leafNumber = leaf.getLong(0);
+    int inLeaf = PageFormat.valueAt(leaf, node);
+    long valueAt =
+        PageFormat.hasOwnPages(leaf, node)
+            ? checked(meta, leaf.getLong(inLeaf)) * pageBytes + PageFormat.HEADER_BYTES
+            : leafNumber * pageBytes + inLeaf;
+    long count = read(valueAt, Long.BYTES).getLong();
+    if (count < 0 || count >= PageFormat.valueBytes(leaf, node) / Long.BYTES) {
+      throw damaged(leafNumber, "has a wrong count of free pages");
+    }
+    long end = valueAt + Long.BYTES + count * Long.BYTES;
+    for (long at = valueAt + Long.BYTES; at < end; at += READ_BYTES) {
+      ByteBuffer numbers = read(at, (int) Math.min(READ_BYTES, end - at));
+      while (numbers.hasRemaining()) {
+        sink.accept(checked(meta, numbers.getLong()));
+      }
+    }
+  }
+
+  /** Returns the number of a page, if a commit has such a page. */
+  long checked(Meta meta, long number) {
+    if (number < META_PAGES || number > meta.lastPage) {
+      throw damaged(number, "is named, but does not exist");
+    }
+    return number;
+  }
+
+  private ByteBuffer read(long position, int bytes) throws IOException {
+    byte[] content = new byte[bytes];
+    try {
+      file.seek(position);
+      file.readFully(content);
+    } catch (EOFException e) {
+      throw cut();
+    }
+    return ByteBuffer.wrap(content).order(ByteOrder.nativeOrder());
+  }
+
+  EngineException cut() throws IOException {
+    return damaged("was cut to " + file.length() + " bytes");
+  }
+
+  EngineException damaged(long page, String how) {
+    return damaged("is damaged: page " + page + " " + how);
+  }
+
+  private EngineException damaged(String how) {
+    return new EngineException(EngineException.Kind.CORRUPT, path + " " + how, null);
+  }
+
+  static EngineException unreadable(Path path, IOException cause) {
+    return new EngineException(
+        EngineException.Kind.IO, "cannot read " + path + ": " + cause, cause);
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}

@@ -1,0 +1,277 @@
+package io.mooring.storage.lmdb;
+
+import io.mooring.api.storage.FileCheck;
+import io.mooring.storage.lmdb.DataFile.Meta;
+import io.mooring.storage.lmdb.DataFile.Tree;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Walks all trees of LMDB's file in Java. LMDB has no checksums, and trusts every page: a wrong
+ * offset crashes it, and a wrong key in a branch hides rows from gets, but not from lists.
+ *
+ * <p>Each page must have its own number, the kind that its depth demands, no gap between its nodes,
+ * and ascending keys within the bounds that its parent gives. A step continues at the key where the
+ * last one has stopped, in the newest commit. While that commit stays the same, as at a start, the
+ * walk also counts the rows of each tree, and finds pages that are used twice, or used and free.
+ */
+final class PageCheck implements FileCheck {
+
+  /** A step takes about a millisecond, if the pages are in memory. */
+  private static final int STEP_PAGES = 256;
+
+  /** LMDB's cursors go no deeper. */
+  private static final int MAX_DEPTH = 32;
+
+  /**
+   * The flags that change how LMDB reads a tree. That of the free pages also has the environment's.
+   */
+  private static final int ORDER_FLAGS = 0x7e;
+
+  private static final int INTEGER_KEYS = 0x08;
+  private static final byte[] FIRST = {};
+
+  private final Path data;
+  private final @Nullable LmdbStore open;
+
+  // Where the next step begins. Tree 0 has the free pages, and the named ones follow.
+  private int treeIndex;
+  private byte[] from = FIRST;
+
+  private @Nullable Meta firstMeta;
+
+  /** The pages that are used or free; null once the commit has changed. */
+  private @Nullable BitSet seen = new BitSet();
+
+  private long treeRows;
+
+  /**
+   * Prepares the check of a directory.
+   *
+   * @param open null if no store has the directory open
+   */
+  PageCheck(Path directory, @Nullable LmdbStore open) {
+    this.data = DataFile.in(directory);
+    this.open = open;
+  }
+
+  @Override
+  public boolean step() {
+    if (open == null && DataFile.isBlank(data)) {
+      return false;
+    }
+    try (DataFile file = new DataFile(data)) {
+      return open == null ? new Step(file, file.newestMeta()).run() : stepBesideWriter(open, file);
+    } catch (IOException e) {
+      throw DataFile.unreadable(data, e);
+    }
+  }
+
+  /**
+   * A view keeps the writer from reusing the pages of its commit, but not from reusing its meta.
+   */
+  private boolean stepBesideWriter(LmdbStore store, DataFile file) throws IOException {
+    try (LmdbView view = store.view()) {
+      Meta meta = file.meta(view.commit());
+      try (LmdbView later = store.view()) {
+        if (later.commit() != view.commit()) {
+          return true;
+        }
+      }
+      if (meta.commit() != view.commit()) {
+        throw file.damaged(view.commit() % DataFile.META_PAGES, "is not of the newest commit");
+      }
+      return new Step(file, meta).run();
+    }
+  }
+
+  /** One step, in one commit. */
+  private final class Step {
+    private final DataFile file;
+    private final Meta meta;
+    private long pagesRead;
+
+    Step(DataFile file, Meta meta) {
+      this.file = file;
+      this.meta = meta;
+    }
+
+    /** Returns whether another step is needed. */
+    boolean run() throws IOException {
+      List<Tree> trees = trees();
+      if (meta.lastPage() >= Integer.MAX_VALUE || (firstMeta != null && !firstMeta.equals(meta))) {
+        seen = null;
+      }
+      if (firstMeta == null && meta.main().root() != DataFile.NO_PAGE) {
+        claim(meta.main().root());
+      }
+      firstMeta = Objects.requireNonNullElse(firstMeta, meta);
+      for (; treeIndex < trees.size(); treeIndex++) {
+        Tree tree = trees.get(treeIndex);
+        checkRecord(tree, inFreePages());
+        if (tree.depth() > 0 && !walk(tree.root(), tree.depth(), FIRST, null)) {
+          return true;
+        }
+        if (seen != null && treeRows != tree.rows()) {
+          throw file.damaged(
+              tree.root(), "leads to %s rows instead of %s".formatted(treeRows, tree.rows()));
+        }
+        from = FIRST;
+        treeRows = 0;
+      }
+      return false;
+    }
+
+    /** The few named trees fit into one leaf. A creation that was killed has not made all. */
+    private List<Tree> trees() throws IOException {
+      List<Tree> trees = new ArrayList<>(List.of(meta.free()));
+      Tree main = meta.main();
+      checkRecord(main, false);
+      if (main.depth() == 0) {
+        return trees;
+      }
+      ByteBuffer page = file.page(meta, main.root(), PageFormat.LEAF);
+      for (int row = 0; row < PageFormat.rows(page); row++) {
+        int node = PageFormat.node(page, row);
+        if (page.getChar(node + PageFormat.NODE_FLAGS_AT) != PageFormat.VALUE_IS_TREE
+            || PageFormat.valueBytes(page, node) != Tree.BYTES
+            || !Databases.isName(new String(storedKey(page, node), StandardCharsets.US_ASCII))) {
+          throw file.damaged(main.root(), "has a row that is no database");
+        }
+        trees.add(Tree.at(page, PageFormat.valueAt(page, node)));
+      }
+      if (main.depth() != 1 || main.rows() != PageFormat.rows(page)) {
+        throw file.damaged(main.root(), "does not list all databases");
+      }
+      return trees;
+    }
+
+    private void checkRecord(Tree tree, boolean ofFreePages) {
+      boolean rightFlags =
+          ofFreePages ? (tree.flags() & ORDER_FLAGS) == INTEGER_KEYS : tree.flags() == 0;
+      if (!rightFlags
+          || tree.depth() > MAX_DEPTH
+          || (tree.depth() == 0) != (tree.root() == DataFile.NO_PAGE)
+          || Long.compareUnsigned(tree.pages(), meta.lastPage()) > 0) {
+        throw file.damaged(tree.root(), "is the root of a tree with a wrong description");
+      }
+    }
+
+    /**
+     * Checks a page and those below it, as far as earlier steps have not.
+     *
+     * @param high the keys must be below it; null for no limit
+     * @return false if the step has stopped before their end
+     */
+    private boolean walk(long number, int depth, byte[] low, byte @Nullable [] high)
+        throws IOException {
+      boolean leaf = depth == 1;
+      ByteBuffer page = file.page(meta, number, leaf ? PageFormat.LEAF : PageFormat.BRANCH);
+      pagesRead++;
+      if (Arrays.compareUnsigned(low, from) >= 0) {
+        claim(number);
+      }
+      byte[][] keys = orderedKeys(page, leaf, low, high);
+      for (int row = 0; row < keys.length; row++) {
+        int node = PageFormat.node(page, row);
+        byte[] end = row + 1 < keys.length ? keys[row + 1] : high;
+        if (leaf) {
+          checkValue(page, node);
+        } else if (row > 0 && pagesRead >= STEP_PAGES) {
+          from = keys[row];
+          return false;
+        } else if (isBelow(from, end)
+            && !walk(PageFormat.child(page, node), depth - 1, keys[row], end)) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    /** LMDB ignores the first key of a branch, so the lower bound takes its place. */
+    private byte[][] orderedKeys(
+        ByteBuffer page, boolean leaf, byte[] low, byte @Nullable [] high) {
+      byte[][] keys = new byte[PageFormat.rows(page)][];
+      for (int row = 0; row < keys.length; row++) {
+        byte[] key = row == 0 && !leaf ? low : key(page, PageFormat.node(page, row));
+        boolean ascends = row == 0 ? !isBelow(key, low) : isBelow(keys[row - 1], key);
+        if (!ascends || !isBelow(key, high)) {
+          throw file.damaged(page.getLong(0), "has a key that does not belong there");
+        }
+        keys[row] = key;
+      }
+      return keys;
+    }
+
+    /** Returns a key in a form that is ordered as unsigned bytes. */
+    private byte[] key(ByteBuffer page, int node) {
+      byte[] key = storedKey(page, node);
+      if (!inFreePages()) {
+        return key;
+      }
+      if (key.length != Long.BYTES) {
+        throw file.damaged(page.getLong(0), "is no list of free pages");
+      }
+      return ByteBuffer.wrap(key)
+          .putLong(page.getLong(node + PageFormat.NODE_HEADER_BYTES))
+          .array();
+    }
+
+    private void checkValue(ByteBuffer leaf, int node) throws IOException {
+      treeRows++;
+      int flags = leaf.getChar(node + PageFormat.NODE_FLAGS_AT);
+      if (flags == PageFormat.VALUE_ON_OWN_PAGES) {
+        checkOwnPages(
+            leaf.getLong(PageFormat.valueAt(leaf, node)), PageFormat.valueBytes(leaf, node));
+      } else if (flags != 0) {
+        throw file.damaged(leaf.getLong(0), "has a row with wrong flags");
+      }
+      if (inFreePages()) {
+        file.readFreePages(meta, leaf, node, this::claim);
+      }
+    }
+
+    private void checkOwnPages(long first, long valueBytes) throws IOException {
+      long count = file.page(meta, first, PageFormat.OVERFLOW).getInt(PageFormat.OWN_PAGES_AT);
+      pagesRead++;
+      if (count * file.pageBytes() < PageFormat.HEADER_BYTES + valueBytes) {
+        throw file.damaged(first, "is too short for its value");
+      }
+      if (file.checked(meta, first + count - 1) >= file.pageCount()) {
+        throw file.cut();
+      }
+      LongStream.range(first, first + count).forEach(this::claim);
+    }
+
+    private void claim(long number) {
+      if (seen != null) {
+        if (seen.get((int) number)) {
+          throw file.damaged(number, "has two uses");
+        }
+        seen.set((int) number);
+      }
+    }
+  }
+
+  private boolean inFreePages() {
+    return treeIndex == 0;
+  }
+
+  private static boolean isBelow(byte[] key, byte @Nullable [] limit) {
+    return limit == null || Arrays.compareUnsigned(key, limit) < 0;
+  }
+
+  private static byte[] storedKey(ByteBuffer page, int node) {
+    return Arrays.copyOfRange(
+        page.array(), node + PageFormat.NODE_HEADER_BYTES, PageFormat.valueAt(page, node));
+  }
+}

@@ -1,0 +1,61 @@
+package io.mooring.storage.rocksdb;
+
+import io.mooring.api.storage.FileCheck;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * Checks all blocks of RocksDB's table files, one file in each step. Reads would miss the blocks
+ * that are cached, and those whose rows are overwritten, until a compaction or a start fails on
+ * them. The caller of a step is a user of the database.
+ */
+final class TableFileCheck implements FileCheck {
+
+  private final RocksDB db;
+  private final RocksErrors errors;
+  private @Nullable Iterator<String> unchecked;
+
+  TableFileCheck(RocksDB db, RocksErrors errors) {
+    this.db = db;
+    this.errors = errors;
+  }
+
+  @Override
+  public boolean step() {
+    if (unchecked == null) {
+      unchecked = liveFiles().iterator();
+    }
+    if (unchecked.hasNext()) {
+      check(unchecked.next());
+    }
+    return unchecked.hasNext();
+  }
+
+  private void check(String file) {
+    // RocksDB would create a block cache for each reader.
+    try (Options options =
+            new Options().setTableFormatConfig(new BlockBasedTableConfig().setNoBlockCache(true));
+        SstFileReader reader = new SstFileReader(options)) {
+      reader.open(file);
+      reader.verifyChecksum();
+    } catch (RocksDBException e) {
+      if (liveFiles().contains(file)) { // or a compaction has deleted it
+        throw Files.notExists(Path.of(file))
+            ? errors.incomplete(file + " is missing")
+            : errors.of("cannot verify", e);
+      }
+    }
+  }
+
+  private List<String> liveFiles() {
+    return db.getLiveFilesMetaData().stream().map(file -> file.path() + file.fileName()).toList();
+  }
+}
