@@ -5,6 +5,7 @@ import io.mooring.cli.admin.CompactCommand;
 import io.mooring.cli.admin.InitCommand;
 import io.mooring.cli.admin.MemberCommand;
 import io.mooring.cli.admin.RecoverCommand;
+import io.mooring.cli.admin.VerifyCommand;
 import io.mooring.cli.auth.AuthCommand;
 import io.mooring.cli.auth.RoleCommand;
 import io.mooring.cli.auth.UserCommand;
@@ -100,6 +101,7 @@ public final class Commands {
                   AlarmCommand.class,
                   CompactCommand.class),
               new Line("save, check and restore backups", SnapshotCommand.class),
+              new Line("check a stopped member's files for damage", VerifyCommand.class),
               new Line("make a cluster of one after a majority is lost", RecoverCommand.class),
               new Line("move a running store to a new cluster", ImportCommand.class)),
           new Group(

@@ -16,7 +16,7 @@ import io.mooring.base.StartException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.EngineGenerations;
-import io.mooring.verify.Damage;
+import io.mooring.verify.StoreDamage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -219,7 +219,7 @@ final class EngineConversion {
                 + " with storage-engine %s the member serves it as before")
             .formatted(from, to(), explained ? cause.getMessage() : cause, from),
         // The old store was verified, so damage is in the copy, and no proof against this member.
-        Damage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));
+        StoreDamage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));
   }
 
   private String to() {

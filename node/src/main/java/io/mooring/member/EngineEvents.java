@@ -6,6 +6,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.base.Histogram;
 import io.mooring.eventloop.FatalHandler;
+import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,12 +25,16 @@ final class EngineEvents implements EngineListener {
   private final Histogram writesNs = Histogram.doubling(1_000_000, 14);
   private volatile @Nullable ApplyDriver apply;
 
+  /** The engine of the start; weak, since one that was replaced may hold a whole store. */
+  private volatile WeakReference<@Nullable MvccEngine> first = new WeakReference<>(null);
+
   EngineEvents(FatalHandler fatal) {
     this.fatal = fatal;
   }
 
   /** Sets the driver. Earlier events are not repeated: the driver reads their effects itself. */
   void bind(ApplyDriver driver) {
+    first = new WeakReference<>(driver.view().engine().base());
     apply = driver;
   }
 
@@ -77,6 +82,34 @@ final class EngineEvents implements EngineListener {
 
   @Override
   public void failed(EngineException cause) {
-    fatal.fatal("storage engine", cause);
+    ApplyDriver driver = apply;
+    if (driver == null || driver.view().engine().base() == first.get()) {
+      fatal.fatal("storage engine", cause);
+    } else {
+      LOG.warn("the store that a snapshot has replaced has failed: {}", cause.getMessage());
+    }
+  }
+
+  /**
+   * Returns the listener of the engines that snapshots bring, which report only while they are
+   * live.
+   */
+  EngineListener ofSuccessors() {
+    return new EngineListener() {
+      @Override
+      public void wrote(long tookNs) {
+        EngineEvents.this.wrote(tookNs);
+      }
+
+      @Override
+      public void reclaimed(long revision) {
+        EngineEvents.this.reclaimed(revision);
+      }
+
+      @Override
+      public void failed(EngineException cause) {
+        fatal.fatal("storage engine", cause);
+      }
+    };
   }
 }

@@ -226,7 +226,7 @@ public final class MemberCore {
             apply,
             storage.engineDirectories(),
             storage::openEngine,
-            storage.engineEvents(),
+            storage.engineEvents().ofSuccessors(),
             peers);
     transfers.limitSendRate(config.limits().snapshotSendRateBytes());
     transfers.fitInto(ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD));

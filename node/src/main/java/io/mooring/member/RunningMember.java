@@ -121,6 +121,7 @@ public final class RunningMember implements AutoCloseable {
         new Readers(
             Math.max(2, core.resources().processors()),
             core.ledger().account(MemoryUse.WAITING_READS));
+    readers.reportFailuresTo(core.scrubber()::readFailed);
   }
 
   /**

@@ -2,14 +2,15 @@ package io.mooring.member;
 
 import io.mooring.api.os.FileModes;
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
-import io.mooring.base.Limits;
 import io.mooring.base.StartException;
 import io.mooring.eventloop.Futures;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
 import io.mooring.verify.Scrubber;
+import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
 final class StartVerification {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartVerification.class);
+
+  /** A store whose files have up to this size is verified at each start. */
+  static final long SMALL_STORE_BYTES = 64L << 20;
 
   /** An empty file in the data directory, so that a full disk can take it. */
   private static final String REQUEST = "VERIFY";
@@ -71,7 +75,7 @@ final class StartVerification {
       long fileBytes,
       Function<StartProbes, InternalListeners> listenForProbes)
       throws IOException {
-    if (fileBytes <= Limits.START_VERIFICATION_BYTES) {
+    if (fileBytes <= SMALL_STORE_BYTES) {
       return openVerified(engine, config);
     }
     String reason =
@@ -80,7 +84,14 @@ final class StartVerification {
             : runs.suspectedCrash();
     if (reason == null) {
       runs.started();
-      return engine.open(config);
+      try {
+        return engine.openChecked(config, StoreVerifier::verifyTables);
+      } catch (EngineException e) {
+        if (e.kind() != EngineException.Kind.IO) {
+          throw e;
+        }
+        reason = e.getMessage(); // a page that was not checked can cause any error
+      }
     }
     LOG.warn("verifying the whole store before it serves: {}", reason);
     InternalListeners probes =

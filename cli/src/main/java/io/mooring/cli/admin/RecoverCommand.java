@@ -6,18 +6,14 @@ import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.process.Program;
-import io.mooring.config.NodeConfig;
-import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.StoppedMember;
 import io.mooring.member.bootstrap.StoppedMember.Survivor;
 import java.io.PrintStream;
-import java.util.HashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -35,11 +31,7 @@ import picocli.CommandLine.Option;
     })
 public final class RecoverCommand implements Command {
 
-  @Option(names = "--config-file", paramLabel = "FILE", description = "the member's settings")
-  private @Nullable String configFile;
-
-  @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "the member's data")
-  private @Nullable String dataDir;
+  @Mixin private final DataDirOptions location = new DataDirOptions();
 
   @Option(
       names = "--confirm",
@@ -51,7 +43,7 @@ public final class RecoverCommand implements Command {
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
     invocation.host().silenceLog();
-    try (StoppedMember member = StoppedMember.open(settings(invocation.environment()))) {
+    try (StoppedMember member = StoppedMember.open(location.settings(invocation.environment()))) {
       Survivor survivor = member.survivor();
       String id = Long.toHexString(survivor.identity().memberId());
       String name = survivor.name().isEmpty() ? id : survivor.name();
@@ -74,17 +66,6 @@ public final class RecoverCommand implements Command {
           SafeText.of(name));
     }
     return 0;
-  }
-
-  private NodeConfig settings(Map<String, String> environment) {
-    Map<String, String> flags = new HashMap<>();
-    if (configFile != null) {
-      flags.put("config-file", configFile);
-    }
-    if (dataDir != null) {
-      flags.put("data-dir", dataDir);
-    }
-    return NodeConfig.read(Settings.resolve(flags, environment), Program.engineNames());
   }
 
   private static void print(Survivor survivor, PrintStream out) {

@@ -162,6 +162,11 @@ final class RestoreCommand implements Command {
     if (token == null) {
       err.println("note: a second cluster from this file needs another --initial-cluster-token");
     }
+    if (restored.loaded().historyDropped()) {
+      err.println(
+          "note: the history in this file has gaps, so it is compacted;"
+              + " if a damaged store has written the file, keys may be missing");
+    }
     if (restored.loaded().bumped()) {
       err.println(
           "note: etcd has raised the revision of this store with --bump-revision, so HashKV differs"

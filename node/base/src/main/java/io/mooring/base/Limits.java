@@ -131,9 +131,6 @@ public final class Limits {
    */
   public static final int STORE_SCANS = 4;
 
-  /** A store whose files have up to this size is verified at each start, before it serves. */
-  public static final long START_VERIFICATION_BYTES = 64L << 20;
-
   /** Memory for sorting in each of the {@link #STORE_SCANS}; the rest goes to a temporary file. */
   public static final long STORE_SCAN_BYTES = 32L << 20;
 

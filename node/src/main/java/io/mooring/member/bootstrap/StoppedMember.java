@@ -32,13 +32,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a member that does not run, for {@code mooring recover}. It is opened with
- * the engine and the log directory that it has, whatever the settings say, and stays locked until
- * {@link #close}. One thread; all methods block.
+ * The data directory of a member that does not run, for {@code mooring recover} and {@code mooring
+ * verify}. Its store is verified. It is opened with the engine and the log directory that it has,
+ * whatever the settings say, and stays locked until {@link #close}. One thread; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
 
@@ -67,7 +68,13 @@ public final class StoppedMember implements AutoCloseable {
       long revision,
       List<Member> others) {}
 
-  private StoppedMember(NodeConfig config, ConfiguredEngine configured, DataDirectory directory)
+  private enum Purpose {
+    RECOVER,
+    VERIFY
+  }
+
+  private StoppedMember(
+      NodeConfig config, ConfiguredEngine configured, DataDirectory directory, Purpose purpose)
       throws IOException {
     this.config = config;
     this.directory = directory;
@@ -80,9 +87,13 @@ public final class StoppedMember implements AutoCloseable {
       SegmentLog.checkOwner(logFiles, logConfig);
       directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
       try (MvccEngine engine = openEngine(configured)) {
+        if (purpose == Purpose.VERIFY) { // also the segments that only a lagging member would need
+          SegmentLog.open(logFiles, logConfig, files, 0).close(false);
+        }
         opened = SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
         Recovery.check(opened, engine.state());
-        survivor = describe(opened.last(), LogPreview.of(opened, engine, opened.last().index()));
+        survivor =
+            describe(purpose, opened.last(), LogPreview.of(opened, engine, opened.last().index()));
       }
       checkNoFailure();
     } catch (IOException | RuntimeException e) {
@@ -101,10 +112,20 @@ public final class StoppedMember implements AutoCloseable {
    * @throws StartException if it is in use, damaged, or has no data
    */
   public static StoppedMember open(NodeConfig config) {
+    return open(config, Purpose.RECOVER);
+  }
+
+  /** Like {@link #open(NodeConfig)}, but reads the whole log, and accepts one without entries. */
+  public static StoppedMember openToVerify(NodeConfig config) {
+    return open(config, Purpose.VERIFY);
+  }
+
+  private static StoppedMember open(NodeConfig config, Purpose purpose) {
     Path root = config.dataDir().toAbsolutePath().normalize();
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
-      throw DataDirectory.refuse(root, "holds no member: there is nothing to recover");
+      throw DataDirectory.refuse(
+          root, "holds no member: there is nothing to " + purpose.name().toLowerCase(Locale.ROOT));
     }
     checkUser(root);
     Engines engines = Engines.find();
@@ -114,7 +135,7 @@ public final class StoppedMember implements AutoCloseable {
             : engines.configureFormer(stored.engine(), config);
     DataDirectory directory = DataDirectory.open(root, engine.format(stored.identity()));
     try {
-      return new StoppedMember(config, engine, directory);
+      return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {
       directory.close();
       throw DataDirectory.refuse(root, String.valueOf(e.getMessage()));
@@ -171,17 +192,18 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private MvccEngine openEngine(ConfiguredEngine configured) throws IOException {
-    return configured.open(
+    return configured.openVerified(
         EngineConfig.of(
             directory.engines().live(),
             failure::set,
             new PinRegistry(),
             directory.engines().liveBytes(),
-            Resources.PROCESS.heapBytes()));
+            Resources.PROCESS.heapBytes()),
+        () -> {});
   }
 
-  private Survivor describe(EntryId last, LogPreview state) throws IOException {
-    if (last.index() == 0) {
+  private Survivor describe(Purpose purpose, EntryId last, LogPreview state) throws IOException {
+    if (last.index() == 0 && purpose == Purpose.RECOVER) {
       throw DataDirectory.refuse(
           directory.root(),
           "this member has joined a cluster, but has received none of its data: use the data"

@@ -9,6 +9,7 @@ import io.mooring.snapshot.StandbyListener;
 import io.mooring.verify.StoreVerifier;
 import java.nio.file.Files;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * The storage engine of a member, with the settings that every store of it is opened with.
@@ -66,6 +67,19 @@ public record ConfiguredEngine(
     while (files.step()) {
       afterStep.run();
     }
+    return openChecked(
+        config,
+        engine -> {
+          try (StoreVerifier verifier = new StoreVerifier(engine)) {
+            while (verifier.step()) {
+              afterStep.run();
+            }
+          }
+        });
+  }
+
+  /** Opens a store that passes a check. Otherwise it is closed, and its listener is not told. */
+  public MvccEngine openChecked(EngineConfig config, Consumer<MvccEngine> check) {
     StandbyListener listener = new StandbyListener(config.listener());
     MvccEngine engine =
         open(
@@ -79,10 +93,8 @@ public record ConfiguredEngine(
                 config.heapBytes(),
                 syncs,
                 options));
-    try (StoreVerifier verifier = new StoreVerifier(engine)) {
-      while (verifier.step()) {
-        afterStep.run();
-      }
+    try {
+      check.accept(engine);
     } catch (RuntimeException e) {
       try (engine) {
         throw e;

@@ -27,6 +27,7 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyValueCodec;
+import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -83,8 +84,10 @@ public final class DatabaseLoader {
    *
    * @param bumped whether the database has an entry without key and value. {@code etcdutl} writes
    *     it to raise the revision. It is not loaded, but etcd's HashKV counts it
+   * @param historyDropped whether all revisions count as compacted because the database lacks some.
+   *     A member would take such a history for damage
    */
-  public record Loaded(EngineState state, boolean bumped) {}
+  public record Loaded(EngineState state, boolean bumped, boolean historyDropped) {}
 
   /**
    * Creates a loader.
@@ -117,7 +120,7 @@ public final class DatabaseLoader {
       commitOpen();
       attachLeases();
       commitOpen();
-      return new Loaded(finish(metadata.compactRevision(), revisions), bumped);
+      return finish(metadata.compactRevision(), revisions);
     } finally {
       if (open != null) {
         open.discard();
@@ -244,16 +247,19 @@ public final class DatabaseLoader {
     }
   }
 
-  private EngineState finish(long compactRevision, Revisions revisions) throws IOException {
+  private Loaded finish(long compactRevision, Revisions revisions) throws IOException {
     long revision = Math.max(newestMain, compactRevision);
     if (revision > Long.MAX_VALUE - revisions.bump()) {
       throw new IOException("revision " + revision + " cannot rise by " + revisions.bump());
     }
     revision += revisions.bump();
-    long compact = revisions.markCompacted() ? revision : compactRevision;
+    boolean keepsHistory = !revisions.markCompacted() && compactRevision < revision;
+    boolean historyDropped;
     try (Snapshot loaded = engine.snapshot()) {
       hash.recount(loaded);
+      historyDropped = keepsHistory && !StoreVerifier.isSoundFrom(loaded, compactRevision);
     }
+    long compact = keepsHistory && !historyDropped ? compactRevision : revision;
     hash.compact(compact);
     WriteBatch last = batch();
     hash.store(last);
@@ -261,7 +267,7 @@ public final class DatabaseLoader {
     open = null;
     long durable = engine.sync();
     Check.that(durable == APPLIED, "a restored state is not durable", durable);
-    return state;
+    return new Loaded(state, bumped, historyDropped);
   }
 
   private void row(Table table, byte[] key, byte[] value) {

@@ -101,7 +101,7 @@ final class HistoryScan {
     /** Reads the next slice; returns whether it was the last. */
     boolean next() {
       return next.main() > toMain
-          || history.read(next.main(), snapshot -> slice(snapshot.changes(next, toMain)));
+          || history.read(next.main(), snapshot -> slice(history.changes(snapshot, next, toMain)));
     }
 
     private boolean slice(ChangeCursor opened) {

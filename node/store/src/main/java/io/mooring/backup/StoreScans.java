@@ -14,6 +14,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.read.ReaderPool;
+import io.mooring.verify.StoreVerifier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ public final class StoreScans {
   }
 
   /**
-   * Begins a snapshot of a view, as a file that etcd can open.
+   * Begins a snapshot of a view, as a file that etcd can open. The store is verified first.
    *
    * @param loop the future completes there
    * @param version for the messages, such as {@code 3.7.0}; the file names none
@@ -129,7 +130,14 @@ public final class StoreScans {
     DatabaseStream stream =
         new DatabaseStream(new EtcdDatabase(history, null, memoryBytes, directory));
     long beganNs = loop.nowNs();
-    return run(loop, ended, history::extend, () -> stream.prepare() ? stream : null)
+    StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
+    return run(
+            loop,
+            ended,
+            history::extend,
+            () -> history.verify(verifier) ? verifier : null,
+            verifier::close)
+        .compose(sound -> run(loop, ended, history::extend, () -> stream.prepare() ? stream : null))
         .map(
             ready ->
                 new OutgoingDatabase(
@@ -188,7 +196,8 @@ public final class StoreScans {
       running.decrementAndGet();
       return null;
     }
-    PinnedHistory history = PinnedHistory.of(view, pins, owner, loop.nowNs() + PIN_NS, this::leave);
+    PinnedHistory history =
+        PinnedHistory.of(view, pins, readers, owner, loop.nowNs() + PIN_NS, this::leave);
     if (history == null) {
       leave();
     }

@@ -1,6 +1,7 @@
 package io.mooring.read;
 
 import io.mooring.api.error.WireError;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -24,6 +25,9 @@ public interface ReaderPool {
   default boolean offerCold(Runnable task) {
     return offer(task);
   }
+
+  /** Reports a failed read, which stops the member if it proves damage to its store. Any thread. */
+  default void failed(MvccEngine engine, Throwable cause) {}
 
   /**
    * Queues work that has a result. Any thread.

@@ -1,11 +1,13 @@
 package io.mooring.read;
 
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.base.MemoryAccount;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +36,8 @@ public final class Readers implements ReaderPool, AutoCloseable {
 
   /** Has threads only while the store is cold. */
   private final ThreadPoolExecutor coldPool;
+
+  private volatile BiConsumer<MvccEngine, Throwable> failures = (engine, cause) -> {};
 
   /**
    * Starts the threads.
@@ -96,6 +100,16 @@ public final class Readers implements ReaderPool, AutoCloseable {
     if (bytes > 0) {
       memory.release(bytes);
     }
+  }
+
+  /** Sets the receiver of what is reported to {@link #failed}. */
+  public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {
+    failures = receiver;
+  }
+
+  @Override
+  public void failed(MvccEngine engine, Throwable cause) {
+    failures.accept(engine, cause);
   }
 
   /** Tasks that wait at this moment, for metrics. */

@@ -15,7 +15,7 @@ import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
-import io.mooring.verify.Damage;
+import io.mooring.verify.StoreDamage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -64,6 +64,9 @@ public final class SnapshotService implements SnapshotTransport {
 
   /** An engine with a loaded snapshot, until it is live. */
   private @Nullable StandbyEngine loaded;
+
+  /** The live engine, if a snapshot has brought it. */
+  private @Nullable StandbyEngine installed;
 
   private boolean stopped;
 
@@ -214,7 +217,7 @@ public final class SnapshotService implements SnapshotTransport {
       return next;
     } catch (IOException | RuntimeException e) {
       next.delete();
-      if (Damage.proofIn(e) != null) {
+      if (StoreDamage.proofIn(e) != null) {
         throw new IOException(e.getMessage()); // without the cause: the live store is not affected
       }
       throw e;
@@ -230,6 +233,10 @@ public final class SnapshotService implements SnapshotTransport {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
             exchanging = true;
             StandbyEngine replaced = next.replace(live);
+            if (installed != null) {
+              installed.retire();
+            }
+            installed = next;
             long retainNs = space.isShort(next.engine()) ? 0 : RETIRED_ENGINE_NS;
             apply
                 .replaceEngine(work, next.engine())

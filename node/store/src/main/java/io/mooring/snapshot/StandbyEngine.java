@@ -67,6 +67,11 @@ final class StandbyEngine {
     return replaced;
   }
 
+  /** Ends the events of this engine, which another one has replaced. */
+  void retire() {
+    listener.retire();
+  }
+
   /** Closes the engine and deletes its directory. */
   void delete() {
     try {

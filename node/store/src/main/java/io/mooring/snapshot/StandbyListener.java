@@ -24,6 +24,11 @@ public final class StandbyListener implements EngineListener {
     reportFailure();
   }
 
+  /** Stops forwarding: damage in an engine that was replaced says nothing about the live one. */
+  void retire() {
+    live = false;
+  }
+
   private void reportFailure() {
     EngineException failure = unreported.getAndSet(null);
     if (failure != null) {

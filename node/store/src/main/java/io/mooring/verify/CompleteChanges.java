@@ -4,6 +4,7 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.VersionReader;
 import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
 
 /**
  * A cursor over changes that fails rather than skip a lost one. Above the compact revision, each
@@ -17,43 +18,45 @@ public final class CompleteChanges implements ChangeCursor {
 
   private final ChangeCursor changes;
   private final long toMain;
-  private final long gapsThrough;
+  private final LongSupplier oldest;
 
   // The next change has this revision, or is the first of the next main revision.
   private long main;
   private int sub;
 
-  private CompleteChanges(ChangeCursor changes, Revision from, long toMain, long gapsThrough) {
+  private CompleteChanges(ChangeCursor changes, Revision from, long toMain, LongSupplier oldest) {
     this.changes = changes;
     this.toMain = toMain;
-    this.gapsThrough = gapsThrough;
+    this.oldest = oldest;
     this.main = from.main();
     this.sub = from.sub();
   }
 
   /**
-   * Opens {@link VersionReader#changes}; {@link #next} throws a proof of {@link Damage} at a gap.
+   * Opens {@link VersionReader#changes}; {@link #next} throws a proof of {@link StoreDamage} at a
+   * gap.
    *
    * @param toMain at most the reader's revision
-   * @param oldest the compact revision, or a lower one whose pin was intact after the reader was
-   *     opened
+   * @param oldest the compact revision, or a lower one whose pin is intact. It is asked at a gap,
+   *     since a pin may break during the read
    */
-  public static ChangeCursor of(VersionReader reader, Revision from, long toMain, long oldest) {
-    return new CompleteChanges(reader.changes(from, toMain), from, toMain, Math.max(1, oldest));
+  public static ChangeCursor of(
+      VersionReader reader, Revision from, long toMain, LongSupplier oldest) {
+    return new CompleteChanges(reader.changes(from, toMain), from, toMain, oldest);
   }
 
   @Override
   public boolean next() {
     if (!changes.next()) {
-      if (lastMain() < toMain) {
-        throw Damage.found("its history lacks the revisions after " + lastMain());
+      if (lastMain() < toMain && gapsThrough() < toMain) {
+        throw StoreDamage.found("its history lacks the revisions after " + lastMain());
       }
       return false;
     }
     long foundMain = changes.modRevision();
     int foundSub = changes.modSub();
     if (!mayFollow(foundMain, foundSub)) {
-      throw Damage.found(
+      throw StoreDamage.found(
           "its history continues at revision %s.%s instead of %s.%s"
               .formatted(foundMain, foundSub, main, sub));
     }
@@ -63,15 +66,20 @@ public final class CompleteChanges implements ChangeCursor {
   }
 
   private boolean mayFollow(long foundMain, int foundSub) {
-    if (foundMain <= gapsThrough) {
-      return foundMain == main ? foundSub >= sub : foundMain > main;
+    if (foundMain == main) {
+      return foundSub == sub || (foundSub > sub && main <= gapsThrough());
     }
-    return foundMain == main ? foundSub == sub : foundMain - 1 == lastMain() && foundSub == 0;
+    long lastSkipped = foundSub == 0 ? foundMain - 1 : foundMain;
+    return foundMain > main && (lastSkipped == lastMain() || lastSkipped <= gapsThrough());
   }
 
   /** The highest main revision that needs no further change. */
   private long lastMain() {
-    return Math.max(gapsThrough, sub == 0 ? main - 1 : main);
+    return sub == 0 ? main - 1 : main;
+  }
+
+  private long gapsThrough() {
+    return Math.max(1, oldest.getAsLong());
   }
 
   @Override

@@ -90,7 +90,7 @@ final class ContentCheck {
     oldest = Math.max(1, compactRevision);
     fromChange = new Revision(oldest, 0);
     if (state.appliedIndex() > 0 && !StateHash.isStored(snapshot)) {
-      throw Damage.found("it lacks its state hash");
+      throw StoreDamage.found("it lacks its state hash");
     }
     stored = StateHash.storedSums(snapshot);
     mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
@@ -184,7 +184,8 @@ final class ContentCheck {
   }
 
   private boolean readChanges(Snapshot snapshot) {
-    try (ChangeCursor at = CompleteChanges.of(snapshot, fromChange, state.revision(), oldest)) {
+    try (ChangeCursor at =
+        CompleteChanges.of(snapshot, fromChange, state.revision(), () -> oldest)) {
       while (at.next()) {
         byte[] key = keyOf(at);
         int bytes = key.length + at.payload().remaining();
@@ -221,35 +222,41 @@ final class ContentCheck {
   private long deletedTerm(Snapshot snapshot, byte[] key, long deletedAt) {
     Version deleted = snapshot.get(key, deletedAt - 1, false);
     if (deleted == null) {
-      throw Damage.found("it lacks the past of a key that revision " + deletedAt + " has deleted");
+      throw StoreDamage.found(
+          "it lacks the past of a key that revision " + deletedAt + " has deleted");
     }
     return term(digest.of(key), deleted.createRevision(), deleted.version());
   }
 
   private void compareSums() {
     if (liveKeys != state.keyCount()) {
-      throw Damage.found("it has %s keys instead of %s".formatted(liveKeys, state.keyCount()));
+      throw StoreDamage.found("it has %s keys instead of %s".formatted(liveKeys, state.keyCount()));
     }
     if (stored != null && liveSum != stored.live()) {
-      throw Damage.found("its keys do not match their stored sum");
+      throw StoreDamage.found("its keys do not match their stored sum");
     }
-    if (stored != null && rowSum != stored.rows()) {
-      throw Damage.found("its leases, members, users and alarms do not match their stored sum");
-    }
+    compareRows(rowSum);
     if (oldest < state.revision() && historyBalance != 0) {
-      throw Damage.found("its history from revision " + oldest + " does not lead to its keys");
+      throw StoreDamage.found("its history from revision " + oldest + " does not lead to its keys");
     }
     // A backup of etcd may have keys whose lease is gone. They get no row, not even when that id is
     // granted again. The only trace of a restore is that it writes the state of authentication.
     if (leaseBalance != 0 && !(mayBeRestored && unattachedKeys > 0)) {
-      throw Damage.found("the keys that its leases list are not the keys that have a lease");
+      throw StoreDamage.found("the keys that its leases list are not the keys that have a lease");
+    }
+  }
+
+  void compareRows(long sum) {
+    if (stored != null && sum != stored.rows()) {
+      throw StoreDamage.found(
+          "its leases, members, users and alarms do not match their stored sum");
     }
   }
 
   /** Moves the position past a key. Keys out of order could make the slices repeat for ever. */
   private void pass(byte[] key) {
     if (Arrays.compareUnsigned(key, fromKey) < 0) {
-      throw Damage.found("its keys are out of order");
+      throw StoreDamage.found("its keys are out of order");
     }
     fromKey = KeyRange.successor(key);
   }

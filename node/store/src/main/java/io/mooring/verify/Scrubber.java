@@ -137,6 +137,13 @@ public final class Scrubber {
         });
   }
 
+  /** Reports the failure of any read, if it proves damage to the engine that is still live. */
+  public void readFailed(MvccEngine engine, Throwable cause) {
+    if (StoreDamage.proofIn(cause) != null && engine.base() == live.get().base()) {
+      fatal.fatal("reading the store", cause);
+    }
+  }
+
   /** When the last complete verification has ended, that of the start included; 0 for none. */
   public long lastCompletedUnixMs() {
     return lastCompletedUnixMs;
@@ -196,7 +203,7 @@ public final class Scrubber {
     closePass();
     if (!verifier.isOf(live.get())) {
       schedule(0);
-    } else if (Damage.proofIn(cause) != null) {
+    } else if (StoreDamage.proofIn(cause) != null) {
       fatal.fatal("verification", cause);
       end(cause);
     } else {

@@ -1,9 +1,11 @@
 package io.mooring.verify;
 
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.machine.hash.StateHash;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,35 @@ public final class StoreVerifier implements AutoCloseable {
       while (verifier.step()) {
         // without a pause
       }
+    }
+  }
+
+  /**
+   * Verifies only what a start reads anyway: members, leases, users and alarms. A member that had
+   * lost the rows of the others would elect itself. Blocks.
+   */
+  public static void verifyTables(MvccEngine engine) {
+    try (Snapshot snapshot = engine.snapshot()) {
+      new ContentCheck(snapshot, snapshot.state().compactRevision())
+          .compareRows(StateHash.rowSum(snapshot));
+    }
+  }
+
+  /**
+   * Returns whether a state that is being loaded would be sound with a compact revision. Blocks.
+   */
+  public static boolean isSoundFrom(Snapshot loaded, long compactRevision) {
+    try {
+      ContentCheck check = new ContentCheck(loaded, compactRevision);
+      while (check.step(loaded)) {
+        // without a pause
+      }
+      return true;
+    } catch (EngineException e) {
+      if (StoreDamage.proofIn(e) == null) {
+        throw e;
+      }
+      return false;
     }
   }
 

@@ -217,9 +217,8 @@ final class CatchUp {
       Slice slice = reader.read();
       hub.loop().execute(() -> new Delivery(group, slice).run());
     } catch (Throwable fault) {
-      // The engine reports serious faults to its listener. Here only this read has failed, and
-      // after
-      // any fault, even an Error, the group must become idle again.
+      readers.failed(reader.engine(), fault);
+      // After any fault, even an Error, the group must become idle again.
       hub.loop().execute(() -> readFailed(group, fault));
     }
   }

@@ -3,11 +3,13 @@ package io.mooring.watch;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.apply.RevisionEvents;
 import io.mooring.base.Check;
+import io.mooring.verify.CompleteChanges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +79,10 @@ final class HistoryReader {
     this.prevKv = group.wantsPrevKv();
   }
 
+  MvccEngine engine() {
+    return engine;
+  }
+
   /**
    * Reads up to the last revision, to the end of the revision in which a limit is reached, or to
    * the start of a revision that is too large.
@@ -91,7 +97,12 @@ final class HistoryReader {
         return new Slice(from, to, horizon, List.of(), false);
       }
       long last = to;
-      try (ChangeCursor changes = snapshot.changes(first, to)) {
+      try (ChangeCursor changes =
+          CompleteChanges.of(
+              snapshot,
+              new Revision(first, 0),
+              to,
+              () -> Horizon.of(engine, snapshot, pin).oldest())) {
         long rows = 0;
         currentRevision = first;
         while (changes.next()) {

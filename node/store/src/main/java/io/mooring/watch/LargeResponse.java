@@ -7,6 +7,7 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
+import io.mooring.verify.CompleteChanges;
 import io.mooring.watch.RevisionShares.Share;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +91,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
   public Part read(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
       Horizon horizon = Horizon.of(engine, snapshot, pin);
-      Part part = isReadable(horizon) ? read(snapshot) : null;
+      Part part = isReadable(horizon) ? read(engine, snapshot) : null;
       return part != null && isReadable(Horizon.of(engine, snapshot, pin))
           ? part
           : new Part(null, nextSub, horizon.compactRevision());
@@ -103,12 +104,16 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
         : share.revision >= horizon.oldest();
   }
 
-  private Part read(Snapshot snapshot) {
+  private Part read(MvccEngine engine, Snapshot snapshot) {
     List<byte[]> events = new ArrayList<>();
     int bytes = 0;
     int sub = nextSub;
     try (ChangeCursor changes =
-        snapshot.changes(new Revision(share.revision, sub), share.revision)) {
+        CompleteChanges.of(
+            snapshot,
+            new Revision(share.revision, sub),
+            share.revision,
+            () -> Horizon.of(engine, snapshot, pin).oldest())) {
       while (sub <= share.lastSub && changes.next()) {
         byte[] key = HistoryReader.copy(changes.key());
         if (watcher.spec().range().contains(key) && watcher.wants(changes.tombstone())) {

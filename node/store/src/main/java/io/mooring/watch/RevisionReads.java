@@ -74,6 +74,7 @@ final class RevisionReads {
       T result = read.read(engine);
       hub.loop().execute(() -> succeeded(read, result));
     } catch (Throwable fault) {
+      readers.failed(engine, fault);
       hub.loop().execute(() -> failed(read, fault));
     }
   }

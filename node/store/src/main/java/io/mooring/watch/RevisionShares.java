@@ -3,9 +3,12 @@ package io.mooring.watch;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.verify.CompleteChanges;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +60,14 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
       try (Snapshot snapshot = engine.snapshot()) {
         Horizon horizon = Horizon.of(engine, snapshot, pin);
         List<Share> shares =
-            revision < horizon.oldest() ? List.of() : scan(snapshot, horizon, revision, watchers);
+            revision < horizon.oldest()
+                ? List.of()
+                : scan(
+                    snapshot,
+                    horizon,
+                    revision,
+                    watchers,
+                    () -> Horizon.of(engine, snapshot, pin).oldest());
         // Otherwise the pin has broken during the pass, which happens only once.
         if (horizon.equals(Horizon.of(engine, snapshot, pin))) {
           return new RevisionShares(horizon, shares);
@@ -67,7 +77,11 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
   }
 
   private static List<Share> scan(
-      Snapshot snapshot, Horizon horizon, long revision, List<Watcher> watchers) {
+      Snapshot snapshot,
+      Horizon horizon,
+      long revision,
+      List<Watcher> watchers,
+      LongSupplier oldest) {
     List<Share> shares = new ArrayList<>(watchers.size());
     KeyRangeTree<Share> byRange = new KeyRangeTree<>();
     for (Watcher watcher : watchers) {
@@ -77,7 +91,8 @@ record RevisionShares(Horizon horizon, List<RevisionShares.Share> shares) {
       byRange.add(watcher.spec().range(), share);
     }
     List<Share> matched = new ArrayList<>();
-    try (ChangeCursor changes = snapshot.changes(revision, revision)) {
+    try (ChangeCursor changes =
+        CompleteChanges.of(snapshot, new Revision(revision, 0), revision, oldest)) {
       while (changes.next()) {
         byte[] key = HistoryReader.copy(changes.key());
         matched.clear();

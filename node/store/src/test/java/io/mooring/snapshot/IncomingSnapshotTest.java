@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Table;
+import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.transfer.TransferWriter;
+import io.mooring.api.testing.Covers;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Commands;
+import io.mooring.machine.cluster.MemberTable;
 import io.mooring.peer.SnapshotSink.Arriving;
 import io.mooring.peer.SnapshotSink.Header;
 import io.mooring.raft.core.Configuration;
@@ -16,6 +20,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.storage.memory.MemoryEngineProvider;
+import io.mooring.verify.StoreDamage;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,12 +56,7 @@ class IncomingSnapshotTest implements EngineDirectories {
     sender.add(Commands.found(1));
     sender.add(Commands.put("key", "value"));
     sender.run();
-    try (Snapshot snapshot = sender.engine.snapshot()) {
-      TransferWriter writer = new TransferWriter(snapshot, 1);
-      for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
-        chunks.add(chunk);
-      }
-    }
+    readChunks();
     message =
         new Message.InstallSnapshot(
             1, 2, 1, new SnapshotMetadata(new EntryId(2, 1), Configuration.of(1)));
@@ -72,6 +72,16 @@ class IncomingSnapshotTest implements EngineDirectories {
             new SnapshotSpace(transfer, this, () -> liveBytes, () -> MARGIN_BYTES, () -> 0),
             (loop, snapshot) -> Future.succeededFuture(false),
             new InstallMeter());
+  }
+
+  private void readChunks() {
+    chunks.clear();
+    try (Snapshot snapshot = sender.engine.snapshot()) {
+      TransferWriter writer = new TransferWriter(snapshot, 1);
+      for (byte[] chunk = writer.nextChunk(); chunk != null; chunk = writer.nextChunk()) {
+        chunks.add(chunk);
+      }
+    }
   }
 
   @AfterEach
@@ -104,6 +114,21 @@ class IncomingSnapshotTest implements EngineDirectories {
     assertThat(removed).isEmpty();
     assertThat(third.install().result()).isFalse();
     sender.scheduler.runReady();
+    assertThat(removed).hasSize(1);
+  }
+
+  @Test
+  @Covers("S24")
+  void aSnapshotOfADamagedStoreIsRefusedWithoutAProofAgainstTheReceiver() {
+    WriteBatch loss = sender.engine.begin();
+    loss.tableDelete(Table.MEMBER, MemberTable.key(1));
+    loss.commit(2, 1, 2, -1);
+    readChunks();
+    int last = chunks.size() - 1;
+    Future<Boolean> loaded = send(ID, 0, last).chunk(chunks.get(last));
+    sender.scheduler.runReady();
+    assertThat(loaded.cause()).hasMessageContaining("do not match their stored sum");
+    assertThat(StoreDamage.proofIn(loaded.cause())).isNull();
     assertThat(removed).hasSize(1);
   }
 

@@ -18,7 +18,8 @@ import java.util.function.LongConsumer;
  * <pre>
  *   meta:  | header 16 | magic 4 | version 4 | address 8 | map 8 | tree of free pages | main tree
  *          | last page 8 | commit 8 |
- *   tree:  | page size 4 | flags 2 | depth 2 | branches 8 | leaves 8 | own pages 8 | rows 8 | root 8 |
+ *   tree:  | page size 4 | flags 2 | depth 2 | branches 8 | leaves 8 | own pages 8
+ *          | rows 8 | root 8 |
  * </pre>
  *
  * <p>The rows of the main tree are the trees of the named databases. Damage is an {@link

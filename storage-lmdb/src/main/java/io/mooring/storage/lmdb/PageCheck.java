@@ -271,7 +271,8 @@ final class PageCheck implements FileCheck {
   }
 
   private static byte[] storedKey(ByteBuffer page, int node) {
-    return Arrays.copyOfRange(
-        page.array(), node + PageFormat.NODE_HEADER_BYTES, PageFormat.valueAt(page, node));
+    byte[] key = new byte[page.getChar(node + PageFormat.NODE_KEY_BYTES_AT)];
+    page.get(node + PageFormat.NODE_HEADER_BYTES, key);
+    return key;
   }
 }

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -140,15 +141,21 @@ public final class StateHash {
         live += liveTerm(digest.of(key), at);
       }
     }
+    return new Sums(live, rowSum(reader));
+  }
+
+  /** Computes {@link Sums#rows} by a scan of the tables that a machine keeps in memory. */
+  public static long rowSum(VersionReader reader) {
+    Digest digest = new Digest();
     long rows = 0;
-    for (Table table : Table.values()) {
+    for (Table table : EnumSet.complementOf(EnumSet.of(Table.LEASE_KEY))) {
       try (TableCursor at = reader.tableScan(table, new byte[0], null)) {
         while (at.next()) {
           rows += rowTerm(digest, table, at);
         }
       }
     }
-    return new Sums(live, rows);
+    return rows;
   }
 
   /** Returns what the version at a cursor adds to {@link Sums#live}. */

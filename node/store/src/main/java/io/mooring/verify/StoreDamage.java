@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Proofs that a store is damaged: an {@link EngineException} of kind {@code CORRUPT}, and no other.
  */
-public final class Damage {
+public final class StoreDamage {
 
-  private Damage() {}
+  private StoreDamage() {}
 
   /** Returns the proof of damage among a failure and its causes, or null. */
   public static @Nullable EngineException proofIn(Throwable failure) {

@@ -1,0 +1,30 @@
+package io.mooring.cli.admin;
+
+import io.mooring.cli.process.Program;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that name the data directory of a stopped member. */
+final class DataDirOptions {
+
+  @Option(names = "--config-file", paramLabel = "FILE", description = "the member's settings")
+  private @Nullable String configFile;
+
+  @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "the member's data")
+  private @Nullable String dataDir;
+
+  NodeConfig settings(Map<String, String> environment) {
+    Map<String, String> flags = new HashMap<>();
+    if (configFile != null) {
+      flags.put("config-file", configFile);
+    }
+    if (dataDir != null) {
+      flags.put("data-dir", dataDir);
+    }
+    return NodeConfig.read(Settings.resolve(flags, environment), Program.engineNames());
+  }
+}

@@ -1,0 +1,55 @@
+package io.mooring.cli.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mooring.cli.Terminal;
+import io.mooring.testing.TestNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VerifyCommandTest {
+
+  private static final String VALUE = "find-this-value";
+
+  @TempDir private Path directory;
+  private final Terminal terminal = new Terminal();
+
+  @ParameterizedTest
+  @CsvSource({"engine-1, a record of", "log, .seg is damaged"})
+  @Tag("long")
+  void passesASoundMemberAndNamesDamage(String folder, String finding) throws IOException {
+    try (TestNode node = TestNode.start(directory, "lmdb")) {
+      terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
+      assertThatThrownBy(this::verify).hasMessageContaining("in use");
+    }
+    assertThat(verify()).contains("are sound, up to revision 2");
+
+    try (Stream<Path> files = Files.list(directory.resolve("member").resolve(folder))) {
+      for (Path file : files.toList()) {
+        String content = Files.readString(file, StandardCharsets.ISO_8859_1);
+        Files.writeString(
+            file, content.replace(VALUE, VALUE.replace('f', 'g')), StandardCharsets.ISO_8859_1);
+      }
+    }
+    assertThatThrownBy(this::verify).hasMessageContaining(finding);
+  }
+
+  @Test
+  void aDirectoryWithoutAMemberIsRefusedAndLeftAlone() {
+    assertThatThrownBy(this::verify).hasMessageContaining("nothing to verify");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  private String verify() {
+    return terminal.output("verify --data-dir " + directory);
+  }
+}
