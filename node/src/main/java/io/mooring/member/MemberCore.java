@@ -484,4 +484,9 @@ public final class MemberCore {
   ClusterNetwork network() {
     return Check.present(network, "not started");
   }
+
+  /** Once started. */
+  SnapshotService snapshots() {
+    return Check.present(snapshots, "not started");
+  }
 }

@@ -104,7 +104,7 @@ public final class MemberStorage {
    * @param automatic takes the place of both with initial-cluster-state auto
    * @param listenForProbes listens on the metrics URLs, during a conversion
    * @param files the thread that prepares segments of the log
-   * @param fatal called when the engine fails in the background
+   * @param fatal called when the engine fails in the background; it also records damage
    * @throws StartException names the file or setting that cannot be used; nothing is left open
    */
   static MemberStorage open(
@@ -115,7 +115,7 @@ public final class MemberStorage {
       AutoBootstrap automatic,
       Function<StartProbes, InternalListeners> listenForProbes,
       Loop files,
-      FatalHandler fatal) {
+      FirstFault fatal) {
     FormatFile stored = MemberFolder.format(given.dataDir());
     EtcdDirectory.check(given, stored == null);
     Engines engines = Engines.find();
@@ -140,6 +140,7 @@ public final class MemberStorage {
     }
 
     MemberStorage storage = new MemberStorage(config, host, memory, held, bootstrap, fatal);
+    fatal.recordIn(storage.directory);
     InternalListeners probes = null;
     try {
       EngineConversion conversion = null;
@@ -161,11 +162,13 @@ public final class MemberStorage {
       storage.recordStart(forced);
       return storage;
     } catch (IOException | LogException | EngineException e) {
+      fatal.record(e);
       storage.close();
       throw new StartException("data-dir: " + storage.directory.root() + ": " + e.getMessage());
     } catch (AutoBootstrap.RemovedException e) {
       throw storage.closeAsRemoved(e);
     } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
       storage.close();
       throw e;
     } finally {
@@ -178,12 +181,11 @@ public final class MemberStorage {
   private void openEngineAndLog(
       ConfiguredEngine held, Function<StartProbes, InternalListeners> listenForProbes, Loop files)
       throws IOException {
-    SecureRandom random = new SecureRandom();
-    LogConfig logConfig =
-        LogConfig.of(identity().clusterId(), identity().memberId(), random::nextLong)
-            .withSegmentBytes(host.logSegmentBytes());
-    FileStore logFiles =
-        host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
+    if (directory.format().mark() != null) {
+      throw DataDirectory.refuse(directory.root(), "another process has just marked it as damaged");
+    }
+    LogConfig logConfig = logConfig(directory, host);
+    FileStore logFiles = logFiles(directory, config, host);
     SegmentLog.checkOwner(logFiles, logConfig);
 
     directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
@@ -202,6 +204,17 @@ public final class MemberStorage {
 
     Recovery.check(log, engine.state());
     RestoreCheck.check(config, log, engine);
+  }
+
+  static LogConfig logConfig(DataDirectory directory, Host host) {
+    Identity owner = directory.format().identity();
+    return LogConfig.of(owner.clusterId(), owner.memberId(), new SecureRandom()::nextLong)
+        .withSegmentBytes(host.logSegmentBytes());
+  }
+
+  static FileStore logFiles(DataDirectory directory, NodeConfig config, Host host)
+      throws IOException {
+    return host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
   }
 
   private void convert(EngineConversion conversion) throws IOException {

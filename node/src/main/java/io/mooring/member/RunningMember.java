@@ -72,6 +72,7 @@ import org.slf4j.LoggerFactory;
  * <p>The parts start in this order, and close in the opposite one:
  *
  * <ol>
+ *   <li>{@link Repair}, only if the member is damaged;
  *   <li>{@link MemberCore}: Raft listens for the other members and replays the log;
  *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
  *   <li>{@link DnsServer}: it answers SERVFAIL for services until the catalogue has its keys;
@@ -163,7 +164,7 @@ public final class RunningMember implements AutoCloseable {
    * @param checked called once on this thread, before the log is replayed
    */
   static RunningMember start(NodeConfig config, Host host, Consumer<MemberCore> checked) {
-    FirstFault fatal = new FirstFault(host.fatal());
+    FirstFault fatal = new FirstFault(host);
     MemberTls tls = MemberTls.open(config);
     ListenAddresses.checkFree(config);
     JwtKeys tokenKeys = Logins.readKeys(config.auth());
@@ -173,31 +174,15 @@ public final class RunningMember implements AutoCloseable {
             !config.catalogue().probedNetworks().isEmpty(),
             host,
             fatal);
-    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
-    MemberStorage storage = null;
     MemberCore core;
     try {
-      storage =
-          MemberStorage.open(
-              config,
-              host,
-              given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
-              ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
-              new AutoBootstrap(
-                  config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
-              probes -> listenForMonitors(loops.peer(), config, tls, probes),
-              loops.files(),
-              fatal);
-      core = new MemberCore(config, host, fatal, loops, tls, storage);
+      core = openRepaired(config, host, loops, tls, fatal);
     } catch (RuntimeException | LinkageError e) {
-      if (storage != null) {
-        storage.close();
-      }
       loops.close();
       throw e;
     }
     checked.accept(core);
-    storage.engineEvents().logFormat(storage.engine());
+    core.storage().engineEvents().logFormat(core.storage().engine());
     RunningMember member = new RunningMember(core);
     try {
       member.serve(tokenKeys, host.hooks());
@@ -207,7 +192,47 @@ public final class RunningMember implements AutoCloseable {
       core.exclusion().afterFailedStart();
       throw new StartException("ended before it could serve: " + e.getMessage());
     } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
       member.undoStart();
+      throw e;
+    }
+  }
+
+  /** Repairs damage that an earlier run has marked, or that the opening finds. */
+  private static MemberCore openRepaired(
+      NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+    Repair repair = new Repair(config, host, loops, tls, fatal);
+    while (true) {
+      repair.run(); // it refuses a second damage, which ends this loop
+      try {
+        return open(config, host, loops, tls, fatal);
+      } catch (RuntimeException e) {
+        if (fatal.happened() || !repair.isDue()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static MemberCore open(
+      NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
+    MemberStorage storage =
+        MemberStorage.open(
+            config,
+            host,
+            given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
+            ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
+            new AutoBootstrap(
+                config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
+            probes -> listenForMonitors(loops.peer(), config, tls, probes),
+            loops.files(),
+            fatal);
+    try {
+      return new MemberCore(config, host, fatal, loops, tls, storage);
+    } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
+      storage.close();
       throw e;
     }
   }
@@ -215,6 +240,8 @@ public final class RunningMember implements AutoCloseable {
   private void serve(@Nullable JwtKeys tokenKeys, Hooks hooks) {
     Auditor.Log auditLog = openAuditLog();
     core.start();
+    DamageWatch damage = new DamageWatch(core);
+    parts.push(new Part("stopping the comparison of states", damage::stop));
     parts.push(new Part("ending the calls to former members", Newcomers.announce(core)));
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
@@ -250,6 +277,7 @@ public final class RunningMember implements AutoCloseable {
       hooks.beforeClients();
       listenForClients(api);
     }
+    damage.start();
     registry = api.registry().verticle();
     parts.push(new Part("stopping the health checks", loops.deploy(registry, "health checks")));
   }
@@ -279,7 +307,7 @@ public final class RunningMember implements AutoCloseable {
     core.network().leaderRequests().openInquiries(api::inquire);
   }
 
-  private static InternalListeners listenForMonitors(
+  static InternalListeners listenForMonitors(
       VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
     return Futures.await(
         InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),

@@ -108,7 +108,7 @@ class CopiedDiskTest {
 
   @Test
   @Covers("F21")
-  void aMemberWhoseDiskWasSetBackSaysSo() throws IOException {
+  void aMemberWhoseDiskWasSetBackNeverVotesAgain() throws IOException {
     serve(c);
     // Only a leader that remembers what c has acknowledged notices the loss; a new one repairs it.
     while (!c.hasEnded()) {
@@ -118,9 +118,15 @@ class CopiedDiskTest {
       c.start();
       until(() -> c.hasEnded() || c.serves());
     }
-    assertThat(c.awaitEnd())
-        .contains("this member's disk was set back", "empty its data directory")
-        .doesNotContain("defect");
+    assertThat(c.awaitEnd()).contains("this member's disk was set back").doesNotContain("defect");
+
+    a.kill();
+    b.kill();
+    c.start(); // no member is left that could tell it again
+    assertThat(c.awaitEnd()).contains("disk was set back", "must not vote again", "member remove");
+    c.recover();
+    serve(c);
+    assertThat(c.keys()).contains("old");
   }
 
   @Test
@@ -131,13 +137,28 @@ class CopiedDiskTest {
     serve(b, c);
     b.put("other");
     a.start();
-    assertThat(a.awaitEnd())
-        .contains("the disk of another member was set back", "mooring recover")
-        .doesNotContain("defect");
+    assertThat(a.awaitEnd()).contains("the leader lacks committed writes").doesNotContain("defect");
+    a.start();
+    assertThat(a.awaitEnd()).contains("does not repair itself", "mooring recover");
 
     a.recover();
     serve(a); // although its former cluster runs
     assertThat(a.keys()).containsExactly("acknowledged", "old");
+  }
+
+  @Test
+  @Covers("F21")
+  void theLogThatHasTheLostWriteIsNotGivenUpForARepair() throws IOException {
+    writeWithoutB();
+    c.putBack(clone.dataDir);
+    serve(b, c);
+    List.of("1", "2", "3", "4").forEach(b::put); // beyond the log of a
+    a.damageStore();
+
+    a.start();
+
+    assertThat(a.awaitEnd())
+        .contains("the cluster lacks committed writes", "does not repair itself");
   }
 
   private static void copy(Machine from, Machine to) throws IOException {
@@ -158,6 +179,7 @@ class CopiedDiskTest {
     b.put("old");
     b.kill();
     a.put("acknowledged");
+    a.put("acknowledged"); // the log records a commit with the next write
     a.kill();
     c.kill();
   }

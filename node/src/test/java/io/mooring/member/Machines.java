@@ -22,6 +22,7 @@ import io.mooring.member.bootstrap.ClusterInit;
 import io.mooring.member.bootstrap.StoppedMember;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.MemberFolder;
@@ -37,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -245,6 +247,32 @@ final class Machines implements AutoCloseable {
       try (DataDirectory opened = DataDirectory.open(dataDir, format)) {
         opened.store(new DirectoryFile(opened.directories().ids(), false));
       }
+    }
+
+    /** Stops the member, and overwrites all but the headers of its store. */
+    void damageStore() throws IOException {
+      kill();
+      garble(new EngineGenerations(dataDir).live());
+    }
+
+    /** Stops the member, and overwrites the entries of its log. */
+    void damageLog() throws IOException {
+      kill();
+      garble(dataDir.resolve("member/log"));
+    }
+
+    private static void garble(Path directory) throws IOException {
+      try (Stream<Path> files = Files.list(directory)) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          byte[] bytes = Files.readAllBytes(file);
+          Arrays.fill(bytes, Math.min(150, bytes.length), bytes.length, (byte) 0x55);
+          Files.write(file, bytes);
+        }
+      }
+    }
+
+    MemberCore core() {
+      return Objects.requireNonNull(member.running()).core();
     }
 
     void putBack(Path disk) throws IOException {

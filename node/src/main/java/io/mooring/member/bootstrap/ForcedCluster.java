@@ -3,7 +3,6 @@ package io.mooring.member.bootstrap;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
-import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.config.NodeConfig;
 import io.mooring.log.LogReader;
@@ -13,7 +12,6 @@ import io.mooring.machine.cluster.MemberTable;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.KnownClusterFile;
-import io.mooring.member.datadir.Syncs;
 import io.mooring.membership.ForceDecision;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.CommandEntry;
@@ -96,13 +94,8 @@ public final class ForcedCluster {
     members.stream()
         .filter(member -> member.getID() != memberId)
         .forEach(member -> formerUrls.addAll(member.getPeerURLsList()));
-    KnownCluster former =
-        KnownCluster.newBuilder()
-            .setClusterId(identity.clusterId())
-            .addAllPeerUrls(formerUrls)
-            .build();
-    file.write(directory.root(), former, Syncs.ON);
-
+    directory.record(file, List.copyOf(formerUrls));
+    directory.record(KnownClusterFile.PEERS, List.of()); // no repair may bring their state back
     Member alone = Member.newBuilder().setID(memberId).addAllPeerURLs(peerUrls).build();
     FoundCluster forced = FoundCluster.newBuilder().addMembers(alone).setForce(true).build();
     InitialEntries.force(log, memberId, Command.newBuilder().setFoundCluster(forced).build());

@@ -164,6 +164,7 @@ public final class StoppedMember implements AutoCloseable {
       Location location = file.location() != null ? file.location() : CopyCheck.location(config);
       ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
       checkNoFailure();
+      directory.clearMark(); // last: only now it has no votes that it could have forgotten
     } catch (IOException | LogException e) {
       throw DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()));
     }

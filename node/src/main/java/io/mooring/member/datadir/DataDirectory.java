@@ -1,10 +1,12 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.os.CurrentProcess;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
+import io.mooring.damage.Damage;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -31,6 +33,7 @@ import org.slf4j.LoggerFactory;
  *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
  *   member/engine-1/   one generation of one engine
  *   member/DIRECTORIES the ids of this directory and those of others, see {@link DirectoryFile}
+ *   member/PEERS       where the other members are, for a repair; see also {@link RepairRecords}
  *   member/dns-labels  the service that each DNS label stands for; only with listen-dns
  *   member/revisions   past revisions, by which history is compacted; only with a retention time
  *   fixtures/          certificates of auto-tls and peer-auto-tls
@@ -59,7 +62,8 @@ public final class DataDirectory implements AutoCloseable {
   private final EngineGenerations engines;
   private final boolean fresh;
   private final Path log;
-  private FormatFile format;
+  private volatile FormatFile format;
+  private boolean closed;
 
   private DataDirectory(
       Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
@@ -171,6 +175,7 @@ public final class DataDirectory implements AutoCloseable {
         FileOps.syncDirectory(root);
         Files.deleteIfExists(root.resolve(FormatFile.FILE));
         Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
+        KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
         new LogDirectory(root, null).discard();
         new EngineGenerations(root).discard();
@@ -265,8 +270,8 @@ public final class DataDirectory implements AutoCloseable {
    * Makes the next engine generation, which is complete and durable, the live one, and records its
    * other engine. The rename of member/FORMAT decides; {@link #seal} updates the copy.
    */
-  public void switchEngine(ConfiguredEngine engine) throws IOException {
-    FormatFile converted = engine.format(format.identity());
+  public synchronized void switchEngine(ConfiguredEngine engine) throws IOException {
+    FormatFile converted = engine.format(format.identity()).withMark(format.mark());
     engines.announceConversion(converted.engine());
     converted.write(root.resolve(FormatFile.FILE), syncs);
     format = converted;
@@ -277,7 +282,7 @@ public final class DataDirectory implements AutoCloseable {
    * Ends a start whose log and engine fit the format. After a first start they must exist from now
    * on.
    */
-  public void seal() {
+  public synchronized void seal() {
     try {
       if (fresh) {
         engines.syncLive();
@@ -288,6 +293,56 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw refuse(root, e);
     }
+  }
+
+  /**
+   * Marks the member as damaged, durably, unless it has a mark that is at least as grave. Any
+   * thread; blocks.
+   *
+   * @return false if there is no member to mark: the directory is closed, or its first start has
+   *     not completed
+   */
+  public synchronized boolean mark(Damage damage, long nowUnixMs) throws IOException {
+    Path file = root.resolve(FormatFile.FILE);
+    if (closed || (fresh && !Files.exists(file))) {
+      return false;
+    }
+    DamageMark before = format.mark();
+    if (before != null && !damage.isGraverThan(before.damage())) {
+      return true;
+    }
+    FormatFile marked =
+        format.withMark(new DamageMark(damage, before == null ? nowUnixMs : before.foundUnixMs()));
+    try {
+      marked.write(file, syncs);
+    } catch (IOException noSpace) {
+      syncs.overwrite(file, marked.bytes()); // a torn FORMAT keeps the member from voting, too
+    }
+    format = marked;
+    completeFormatFiles();
+    return true;
+  }
+
+  /** Removes the mark of damage, if there is one. Blocks. */
+  public synchronized void clearMark() throws IOException {
+    if (format.mark() != null) {
+      FormatFile sound = format.withMark(null);
+      sound.write(root.resolve(FormatFile.FILE), syncs);
+      format = sound;
+      completeFormatFiles();
+    }
+  }
+
+  /** What repairs have left in this directory. */
+  public RepairRecords repairs() {
+    return new RepairRecords(this, syncs);
+  }
+
+  /** Replaces one of the files that name a cluster. One thread at a time; blocks. */
+  public void record(KnownClusterFile file, List<String> peerUrls) throws IOException {
+    KnownCluster.Builder cluster =
+        KnownCluster.newBuilder().setClusterId(format.identity().clusterId());
+    file.write(root, cluster.addAllPeerUrls(peerUrls).build(), syncs);
   }
 
   /** One of the two files is enough for this start, which must also succeed on a full disk. */
@@ -328,7 +383,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    closed = true;
     try {
       lock.close();
     } catch (IOException e) {
@@ -375,9 +431,6 @@ public final class DataDirectory implements AutoCloseable {
   private void checkEngine() throws IOException {
     if (!Files.exists(root.resolve("member/CURRENT"))) {
       throw incomplete(root, "member/CURRENT");
-    }
-    if (!Files.isDirectory(engines.live())) {
-      throw incomplete(root, "member/" + engines.current());
     }
   }
 

@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  *   it is committed                       engine-2: CURRENT is written, the others are removed
  *   CURRENT names engine-2                engine-2
  * </pre>
+ *
+ * <p>A third file, INHERITED, has the index of the last snapshot until a comparison has confirmed
+ * it. Until then this member's hash only repeats that of the sender.
  */
 public final class EngineGenerations implements EngineDirectories {
 
@@ -49,6 +52,9 @@ public final class EngineGenerations implements EngineDirectories {
   private final Path member;
   private final Syncs syncs;
   private final DirectorySync sync;
+
+  /** What INHERITED says; 0 without that file. */
+  private volatile long inheritedIndex;
 
   /** Makes creations and renames in a directory durable. */
   interface DirectorySync {
@@ -121,6 +127,7 @@ public final class EngineGenerations implements EngineDirectories {
    * @param logBeginning the entry after which the log begins, if a snapshot has replaced the log
    */
   public void settle(EntryId logBeginning) throws IOException {
+    inheritedIndex = readInherited();
     Announced announced = announced();
     if (announced != null) {
       if (isCommitted(announced, logBeginning)) {
@@ -171,15 +178,41 @@ public final class EngineGenerations implements EngineDirectories {
   @Override
   public Path prepareNext() throws IOException {
     long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
-    Path next = member.resolve("engine-" + (newest + 1));
+    // The directory of a damaged store may be missing.
+    Path next = member.resolve("engine-" + (Math.max(newest, number(current())) + 1));
     Files.createDirectory(next, FileModes.privateDirectory());
     sync.run(member);
     return next;
   }
 
   @Override
-  public void announce(EntryId last) throws IOException {
+  public synchronized void announce(EntryId last) throws IOException {
+    inheritedIndex = last.index();
+    write("INHERITED", last.index() + "\n");
     announceNext(logBeginsAfter(last));
+  }
+
+  /** Whether the store has come from another member, and is not confirmed yet. Never blocks. */
+  public boolean isInherited() {
+    return inheritedIndex != 0;
+  }
+
+  /** Records that a comparison has confirmed the state at an index. Any thread. */
+  public synchronized void confirm(long index) throws IOException {
+    if (isInherited() && index >= inheritedIndex) {
+      inheritedIndex = 0;
+      Files.deleteIfExists(member.resolve("INHERITED"));
+    }
+  }
+
+  /** A file that has lost its number still counts, until the next comparison. */
+  private long readInherited() throws IOException {
+    Path file = member.resolve("INHERITED");
+    if (!Files.exists(file)) {
+      return 0;
+    }
+    String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+    return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 1;
   }
 
   /** Durably records that the next engine holds the whole live store, converted to an engine. */
@@ -218,6 +251,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Deletes all generations, and the files that name them. */
   void discard() throws IOException {
+    Files.deleteIfExists(member.resolve("INHERITED"));
     Files.deleteIfExists(member.resolve("INSTALL"));
     Files.deleteIfExists(member.resolve("CURRENT"));
     for (String name : names()) {

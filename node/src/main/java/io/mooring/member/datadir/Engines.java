@@ -141,4 +141,11 @@ public final class Engines {
             : root.toString();
     return line.replaceAll("\\p{Cc}+", " ");
   }
+
+  /** Returns the engine that has written a store, whether or not the settings name another one. */
+  public ConfiguredEngine configureStored(String name, NodeConfig config) {
+    return MemberFolder.engine(config).equals(name)
+        ? configure(config)
+        : configureFormer(name, config);
+  }
 }

@@ -29,12 +29,23 @@ import org.jspecify.annotations.Nullable;
  * @param engineFormat version of the engine's files
  * @param identity cluster and member
  * @param writtenBy release of Mooring that has created the directory, or converted its store
+ * @param mark null unless the member is damaged
  */
 public record FormatFile(
-    int format, String engine, int engineFormat, Identity identity, String writtenBy) {
+    int format,
+    String engine,
+    int engineFormat,
+    Identity identity,
+    String writtenBy,
+    @Nullable DamageMark mark) {
 
   /** Version of the layout that this release writes. */
   static final int FORMAT = 1;
+
+  /**
+   * That layout with a {@link DamageMark}. A release that would ignore the mark refuses the number.
+   */
+  private static final int MARKED_FORMAT = 2;
 
   /** Its path in the data directory. */
   static final String FILE = "member/FORMAT";
@@ -46,7 +57,23 @@ public record FormatFile(
 
   /** Returns the format of a new directory. */
   public static FormatFile of(String engine, int engineFormat, Identity identity) {
-    return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING);
+    return new FormatFile(FORMAT, engine, engineFormat, identity, Version.MOORING, null);
+  }
+
+  /** Returns this file with another mark, or without one. */
+  FormatFile withMark(@Nullable DamageMark changed) {
+    return new FormatFile(
+        changed == null ? FORMAT : MARKED_FORMAT,
+        engine,
+        engineFormat,
+        identity,
+        writtenBy,
+        changed);
+  }
+
+  /** Whether this release does not know the layout. */
+  boolean isNewer() {
+    return format > FORMAT && mark == null;
   }
 
   /**
@@ -85,14 +112,16 @@ public record FormatFile(
       throw DataDirectory.refuse(root, name + " is not a file of Mooring");
     }
     try {
+      int format = Integer.parseInt(required(values, "format"));
       return new FormatFile(
-          Integer.parseInt(required(values, "format")),
+          format,
           required(values, "engine"),
           Integer.parseInt(required(values, "engine-format")),
           new Identity(
               Long.parseUnsignedLong(required(values, "cluster-id"), 16),
               Long.parseUnsignedLong(required(values, "member-id"), 16)),
-          values.getOrDefault("written-by", "unknown"));
+          values.getOrDefault("written-by", "unknown"),
+          format == MARKED_FORMAT ? DamageMark.parse(values) : null);
     } catch (IllegalArgumentException e) {
       throw DataDirectory.refuse(root, name + " is damaged: " + e.getMessage());
     }
@@ -100,7 +129,7 @@ public record FormatFile(
 
   /** Refuses a directory of another engine or a newer format. */
   void checkReadableBy(FormatFile wanted, Path root) {
-    if (format > wanted.format) {
+    if (isNewer()) {
       throw DataDirectory.refuse(
           root,
           "format %s written by Mooring %s, this is Mooring %s, which reads up to format %s"
@@ -122,6 +151,10 @@ public record FormatFile(
 
   /** Writes the file atomically. */
   void write(Path file, Syncs syncs) throws IOException {
+    syncs.replace(file, bytes());
+  }
+
+  byte[] bytes() {
     String text =
         """
         product=mooring
@@ -139,7 +172,7 @@ public record FormatFile(
                 Long.toHexString(identity.clusterId()),
                 Long.toHexString(identity.memberId()),
                 writtenBy);
-    syncs.replace(file, text.getBytes(StandardCharsets.UTF_8));
+    return (mark == null ? text : text + mark.lines()).getBytes(StandardCharsets.UTF_8);
   }
 
   private static String required(Map<String, String> values, String key) {

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The files that keep a second cluster from being founded beside a known one. Releases that do not
- * know them leave them alone. All methods block.
+ * The files that say where the members of a cluster are. The first two keep a second cluster from
+ * being founded beside it. Releases that do not know them leave them alone. All methods block.
  *
  * <pre>
  *   cluster=cdf818194e3a8c32
@@ -25,7 +25,10 @@ public enum KnownClusterFile {
   MET("member/MET-CLUSTER"),
 
   /** The members that a recovery of this one has removed. */
-  FORMER_PEERS("member/FORMER-PEERS");
+  FORMER_PEERS("member/FORMER-PEERS"),
+
+  /** The other members. A repair cannot read them from the damaged store. */
+  PEERS("member/PEERS");
 
   private static final String CLUSTER = "cluster=";
   private static final String PEER_URL = "peer-url=";
@@ -71,5 +74,9 @@ public enum KnownClusterFile {
       lines.append(PEER_URL).append(url).append('\n');
     }
     syncs.replace(root.resolve(file), lines.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  void delete(Path root) throws IOException {
+    Files.deleteIfExists(root.resolve(file));
   }
 }

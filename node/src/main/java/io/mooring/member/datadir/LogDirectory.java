@@ -97,7 +97,10 @@ public final class LogDirectory {
     if (!Files.exists(entry)) {
       throw DataDirectory.incomplete(root, "member/log" + target());
     }
-    if (!holdsLog(entry)) {
+    // An empty directory may be a disk that is not mounted. Beside the log's other files, missing
+    // segments are damage, which opening the log reports.
+    if (names(entry).stream()
+        .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
       throw DataDirectory.incomplete(root, "every segment of member/log" + target());
     }
     removeMoved();
@@ -227,7 +230,7 @@ public final class LogDirectory {
     return names(directory).stream().filter(SegmentLog::isFile).toList();
   }
 
-  private static List<String> names(Path directory) throws IOException {
+  static List<String> names(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }

@@ -49,7 +49,7 @@ public final class MemberFolder {
 
   private static @Nullable FormatFile read(Path root) throws IOException {
     FormatFile copy = FormatFile.readIfValid(root, FormatFile.COPY);
-    if (copy != null && copy.format() > FormatFile.FORMAT) {
+    if (copy != null && copy.isNewer()) {
       return copy; // a newer layout may keep its data elsewhere
     }
     Path member = root.resolve(NAME);

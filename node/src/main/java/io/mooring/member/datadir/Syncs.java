@@ -3,6 +3,7 @@ package io.mooring.member.datadir;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -48,6 +49,17 @@ public enum Syncs {
     Path parent = file.getParent();
     if (parent != null) {
       directory(parent);
+    }
+  }
+
+  /** Overwrites a small file in its place. That needs no free space, but is not atomic. */
+  void overwrite(Path file, byte[] content) throws IOException {
+    try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+      open.write(content);
+      open.setLength(content.length);
+      if (this == ON) {
+        open.getFD().sync();
+      }
     }
   }
 }

@@ -12,15 +12,23 @@ import java.util.function.Supplier;
  *
  * @param check the name of the failed check in {@code /readyz}
  * @param reason what the member is doing or waiting for; called on the listener's event loop
+ * @param metrics the page /metrics; empty for none
  */
-public record StartProbes(String check, Supplier<String> reason)
+public record StartProbes(String check, Supplier<String> reason, String metrics)
     implements Handler<HttpServerRequest> {
+
+  /** Creates probes without metrics. */
+  public StartProbes(String check, Supplier<String> reason) {
+    this(check, reason, "");
+  }
 
   @Override
   public void handle(HttpServerRequest request) {
     String path = String.valueOf(request.path());
     if (path.equals("/livez") || path.startsWith("/livez/")) {
       respond(request, 200, "ok");
+    } else if (path.equals("/metrics") && !metrics.isEmpty()) {
+      respond(request, 200, metrics);
     } else if (path.equals("/health")) {
       boolean ofLiveness = String.valueOf(request.query()).contains("serializable=true");
       JsonObject health =

@@ -2,11 +2,14 @@ package io.mooring.member.peers;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
+import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
@@ -117,15 +120,9 @@ public final class ClusterNetwork
         new PeerNetwork(
             raftLoop,
             peerLoop,
-            new PeerIdentity(
-                info.clusterId(),
-                info.memberId(),
-                info.ownVersion(),
-                new SecureRandom().nextLong() | 1,
-                config.urls().advertisePeer(),
-                self.tls()),
+            identity(config, info.clusterId(), info.memberId(), self.tls()),
             self.directories(),
-            PeerConfig.of(MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs()),
+            peerConfig(config),
             this,
             leaderRequests);
   }
@@ -301,6 +298,16 @@ public final class ClusterNetwork
     return network.inquire(caller, memberId, question, timeoutNs);
   }
 
+  /** See {@link PeerNetwork#compare}; on the peer loop. */
+  public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
+    return network.compare(peerLoop, memberId, request, timeoutNs);
+  }
+
+  /** See {@link PeerNetwork#sendForRepair}. */
+  public boolean sendForRepair(long memberId, SnapshotSource source) {
+    return network.sendForRepair(memberId, source);
+  }
+
   /** The traffic with each member, by its id. Any thread. */
   public Map<Long, PeerMeter> meters() {
     return network.meters();
@@ -310,7 +317,17 @@ public final class ClusterNetwork
     return Check.present(raft, "the network is not connected with Raft");
   }
 
-  private static Map<Long, List<URI>> urls(List<Member> members) {
+  static PeerIdentity identity(NodeConfig config, long clusterId, long memberId, Tls tls) {
+    long process = new SecureRandom().nextLong() | 1;
+    return new PeerIdentity(
+        clusterId, memberId, Version.MOORING, process, config.urls().advertisePeer(), tls);
+  }
+
+  static PeerConfig peerConfig(NodeConfig config) {
+    return PeerConfig.of(MAX_PEER_ENTRY_BYTES, config.timing().electionTimeoutNs());
+  }
+
+  static Map<Long, List<URI>> urls(List<Member> members) {
     Map<Long, List<URI>> urls = new HashMap<>();
     for (Member member : members) {
       List<URI> reachable = PeerAddresses.reachable(member.getPeerURLsList());

@@ -5,11 +5,17 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.MemberInfo;
+import io.mooring.damage.RepairService;
+import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
@@ -44,6 +50,10 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   /** Null until this member serves. Takes a question and its deadline. */
   private volatile @Nullable BiFunction<String, Long, Future<String>> inquiries;
 
+  // Null until Raft has started. They need no leader.
+  private volatile @Nullable StateComparison comparison;
+  private volatile @Nullable RepairService repairs;
+
   private record Services(
       Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {}
 
@@ -62,6 +72,28 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   /** Accepts the questions of other members' consoles from now on. Any thread. */
   public void openInquiries(BiFunction<String, Long, Future<String>> answers) {
     inquiries = answers;
+  }
+
+  /** Accepts comparisons, and the requests of damaged members, from now on. Any thread. */
+  public void openForDamage(StateComparison states, RepairService service) {
+    comparison = states;
+    repairs = service;
+  }
+
+  @Override
+  public Future<CompareAnswer> compare(CompareRequest request) {
+    StateComparison states = comparison;
+    return states == null
+        ? Future.failedFuture("this member is starting")
+        : Future.succeededFuture(states.answer(request));
+  }
+
+  @Override
+  public Future<RepairAnswer> repair(RepairRequest request, long deadlineNs) {
+    RepairService service = repairs;
+    return service == null
+        ? Future.failedFuture("this member is starting")
+        : service.answer(request, deadlineNs);
   }
 
   @Override

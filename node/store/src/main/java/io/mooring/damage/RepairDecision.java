@@ -46,8 +46,8 @@ public final class RepairDecision {
           + " recover on this one. To give them up, empty its data directory, and replace the member";
     }
     if (facts.alone) {
-      return "No other member has its data. Move its data directory away, and restore a backup with"
-          + " mooring snapshot restore";
+      return "It knows no other member that has its data. Move its data directory away, and restore"
+          + " a backup with mooring snapshot restore";
     }
     if (facts.recurring) {
       return "This is its second damage within a day: change the disk, and replace the member. To"

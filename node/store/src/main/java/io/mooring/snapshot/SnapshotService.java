@@ -162,6 +162,11 @@ public final class SnapshotService implements SnapshotTransport {
     return meter;
   }
 
+  /** Provides snapshots of this member. */
+  public SnapshotSource source() {
+    return outgoing;
+  }
+
   /** Receives the snapshots of other members. */
   public SnapshotSink sink() {
     return incoming;

@@ -1,0 +1,300 @@
+package io.mooring.member;
+
+import io.mooring.admission.DiskSpace;
+import io.mooring.api.internalpb.KnownCluster;
+import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.internalpb.RepairRequest.Need;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.Check;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.damage.Damage;
+import io.mooring.damage.RepairDecision;
+import io.mooring.damage.RepairSearch;
+import io.mooring.damage.StoreRepair;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
+import io.mooring.log.FileStore;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.AutoBootstrap;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DamageMark;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.KnownClusterFile;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.Syncs;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartProbes;
+import io.mooring.member.peers.RepairNetwork;
+import io.mooring.metrics.DamageMetrics;
+import io.mooring.raft.core.EntryId;
+import io.mooring.snapshot.ReplacementStore;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The start of a marked member, before it opens its store: it gets a sound store, or empties its
+ * directory to join anew, or is refused. The package {@code damage} has the states and the rules.
+ * Runs on the thread that starts the member, and blocks for as long as no other member can help.
+ */
+final class Repair {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Repair.class);
+
+  private static final long CHECK_CLOSING_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private final NodeConfig config;
+  private final Host host;
+  private final Loops loops;
+  private final MemberTls tls;
+  private final FirstFault fatal;
+
+  Repair(NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+    this.config = config;
+    this.host = host;
+    this.loops = loops;
+    this.tls = tls;
+    this.fatal = fatal;
+  }
+
+  /** Whether the data directory has a mark of damage. */
+  boolean isDue() {
+    return markedFormat() != null;
+  }
+
+  /**
+   * Returns when the data directory has no mark any more.
+   *
+   * @throws StartException names the damage, and what an operator can do
+   */
+  void run() {
+    for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
+      ConfiguredEngine engine = Engines.find().configureStored(marked.engine(), config);
+      boolean leaves;
+      try (DataDirectory directory =
+              DataDirectory.open(
+                  config.dataDir(),
+                  engine.format(marked.identity()),
+                  config.disk().walDir(),
+                  Syncs.of(config.disk().syncs()));
+          Attempt attempt = new Attempt(directory, engine)) {
+        leaves = attempt.run();
+      } catch (IOException e) {
+        throw DataDirectory.refuse(config.dataDir(), e);
+      }
+      if (leaves) {
+        DataDirectory.discardMember(config.dataDir().toAbsolutePath().normalize());
+      }
+    }
+  }
+
+  private @Nullable FormatFile markedFormat() {
+    FormatFile stored = MemberFolder.format(config.dataDir());
+    return stored == null || stored.mark() == null ? null : stored;
+  }
+
+  /** The repair of one mark, in a locked directory. It may find a graver damage instead. */
+  private final class Attempt implements AutoCloseable {
+
+    private final DataDirectory directory;
+    private final ConfiguredEngine engine;
+    private final DamageMark mark;
+    private final Identity identity;
+    private final List<String> peerUrls;
+    private final RepairNetwork network;
+
+    /** What is open, the newest first. */
+    private final Deque<Supplier<Future<?>>> toClose = new ArrayDeque<>();
+
+    private volatile Supplier<String> progress = () -> "checking the log";
+
+    Attempt(DataDirectory directory, ConfiguredEngine engine) throws IOException {
+      this.directory = directory;
+      this.engine = engine;
+      this.mark = Check.present(directory.format().mark(), "another process has removed the mark");
+      this.identity = directory.format().identity();
+      this.peerUrls = knownPeerUrls();
+      this.network =
+          new RepairNetwork(
+              loops.peer(), config, tls.peers(), identity, directory.directories().ids(), peerUrls);
+      toClose.push(network::close);
+    }
+
+    /** The settings stand in for the record that an earlier release has not written. */
+    private List<String> knownPeerUrls() {
+      KnownCluster recorded = KnownClusterFile.PEERS.read(directory.root());
+      Set<String> urls = new TreeSet<>(recorded.getPeerUrlsList());
+      boolean recordedAlone = recorded.getClusterId() != 0 && urls.isEmpty();
+      if (!recordedAlone) {
+        Map<String, List<String>> founders = AutoBootstrap.founders(config);
+        founders.remove(config.name());
+        founders.values().forEach(urls::addAll);
+      }
+      return List.copyOf(urls);
+    }
+
+    /** Returns whether the member is to be discarded, so that it joins under a new id. */
+    boolean run() throws IOException {
+      Damage.Kind kind = mark.damage().kind();
+      String refusal =
+          RepairDecision.refusal(
+              new RepairDecision.Facts(
+                  kind,
+                  peerUrls.isEmpty(),
+                  config.cluster().auto(),
+                  directory.repairs().isRecurrence(mark)));
+      if (refusal != null) {
+        await(search(RepairRequest.newBuilder().setNeed(Need.OPERATOR).build()).otherwiseEmpty());
+        throw DataDirectory.refuse(
+            directory.root(), mark.describe() + ". " + refusal + ". See docs/reference/damage.md");
+      }
+      LOG.warn("repairing this member, which was {}", mark.describe());
+      listenForProbes();
+      if (kind == Damage.Kind.LOG) {
+        leave();
+        return true;
+      }
+      try {
+        replaceStore();
+      } catch (RuntimeException e) {
+        Damage found = Damage.provenBy(e);
+        if (found == null || !found.isGraverThan(mark.damage())) {
+          throw e instanceof LogException
+              ? DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()))
+              : e;
+        }
+        directory.mark(found, mark.foundUnixMs());
+      }
+      return false;
+    }
+
+    private void leave() throws IOException {
+      await(search(RepairRequest.newBuilder().setNeed(Need.QUORUM).build()));
+      Path kept = directory.repairs().keep(mark);
+      directory.record(KnownClusterFile.MET, peerUrls);
+      directory.repairs().repaired(mark);
+      LOG.warn(
+          "repair: the others have a leader, so this member joins under a new id; its files stay in {} until it votes",
+          kept);
+    }
+
+    private void replaceStore() throws IOException {
+      long beganNs = System.nanoTime();
+      Loop work = loops.transfer();
+      EngineGenerations engines = directory.engines();
+      FileStore logFiles = MemberStorage.logFiles(directory, config, host);
+      LogConfig logConfig = MemberStorage.logConfig(directory, host);
+      engines.settle(SegmentLog.beginning(logFiles, logConfig));
+      if (mark.damage().kind() == Damage.Kind.OUTVOTED) {
+        LOG.warn("repair: the outvoted store is kept in {}", directory.repairs().keep(mark));
+      }
+      StoreRepair repair =
+          new StoreRepair(
+              work,
+              mark.damage().kind(),
+              engines,
+              anchor -> SegmentLog.open(logFiles, logConfig, work, anchor));
+      RepairRequest request =
+          Futures.awaitWithoutLimit(fatal.or(repair.checkLog()), "checking the log");
+
+      long marginBytes =
+          host.hooks()
+              .disk(DiskSpace.Disk.of(directory.root().resolve(MemberFolder.NAME)))
+              .marginBytes();
+      ReplacementStore receiver =
+          new ReplacementStore(
+              work, engines, this::openEmpty, engines.liveBytes(), marginBytes, repair);
+      toClose.push(() -> fatal.or(receiver.stop()));
+      InternalListeners listeners =
+          Futures.await(network.listen(config.urls().listenPeer(), receiver.sink()), "listening");
+      toClose.push(listeners::close);
+      Promise<EntryId> installed = Promise.promise();
+      repair.installed().onComplete(installed::tryComplete, installed::tryFail);
+      search(request).onFailure(installed::tryFail);
+      EntryId last = await(installed.future());
+
+      directory.repairs().repaired(mark);
+      directory.clearMark();
+      LOG.info(
+          "repaired the store in {} ms, with the state of {}",
+          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
+          last);
+    }
+
+    private MvccEngine openEmpty(Path empty, EngineListener listener, long storeBytes) {
+      return engine.open(
+          EngineConfig.of(
+              empty, listener, new PinRegistry(), storeBytes, host.resources().heapBytes()));
+    }
+
+    private Future<Void> search(RepairRequest request) {
+      RepairSearch search =
+          new RepairSearch(loops.peer(), network, request, config.timing().electionTimeoutNs());
+      progress = search::progress;
+      Future<Void> outcome = search.start();
+      toClose.push(
+          () -> {
+            search.stop();
+            return outcome.otherwiseEmpty();
+          });
+      return outcome;
+    }
+
+    /** The finding stays in the log: it may name a key, and these pages need no login. */
+    private void listenForProbes() {
+      StartProbes probes =
+          new StartProbes(
+              "data_corruption",
+              () -> "this member is damaged, and repairs itself: " + progress.get(),
+              DamageMetrics.pageDuringRepair(identity.memberId()));
+      toClose.push(RunningMember.listenForMonitors(loops.peer(), config, tls, probes)::close);
+    }
+
+    /** Waits for a step, unless the member fails or its host closes it. */
+    private <T> T await(Future<T> step) {
+      Promise<T> ended = Promise.promise();
+      fatal.or(step).onComplete(ended::tryComplete, ended::tryFail);
+      loops.peer().execute(() -> checkClosing(ended));
+      return Futures.awaitWithoutLimit(ended.future(), "repairing this member");
+    }
+
+    private void checkClosing(Promise<?> step) {
+      if (host.closing().getAsBoolean()) {
+        step.tryFail(new StartException("ended during its repair: " + progress.get()));
+      } else if (!step.future().isComplete()) {
+        loops.peer().timer(CHECK_CLOSING_NS, () -> checkClosing(step));
+      }
+    }
+
+    @Override
+    public void close() {
+      CloseSequence closing = new CloseSequence();
+      for (Supplier<Future<?>> part : toClose) {
+        closing.then(
+            "ending the repair", () -> Futures.awaitWithoutLimit(part.get(), "ending the repair"));
+      }
+    }
+  }
+}

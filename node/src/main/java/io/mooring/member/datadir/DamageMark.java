@@ -1,0 +1,52 @@
+package io.mooring.member.datadir;
+
+import io.mooring.damage.Damage;
+import java.time.Instant;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The record in {@link FormatFile} that a member is damaged:
+ *
+ * <pre>
+ *   damage=STORE
+ *   damage-found=1798681200000      Unix time in milliseconds; it identifies the incident
+ *   damage-finding=...              one line for the operator
+ * </pre>
+ */
+public record DamageMark(Damage damage, long foundUnixMs) {
+
+  private static final int MAX_FINDING_CHARS = 800;
+
+  /**
+   * Reads the lines of a mark; null if there are none.
+   *
+   * @throws IllegalArgumentException if they are malformed
+   */
+  static @Nullable DamageMark parse(Map<String, String> values) {
+    String kind = values.get("damage");
+    if (kind == null) {
+      return null;
+    }
+    return new DamageMark(
+        new Damage(Damage.Kind.valueOf(kind), values.getOrDefault("damage-finding", "")),
+        Long.parseLong(values.getOrDefault("damage-found", "")));
+  }
+
+  String lines() {
+    String finding = damage.finding().replaceAll("\\p{Cntrl}", " ");
+    return "damage=%s\ndamage-found=%s\ndamage-finding=%s\n"
+        .formatted(
+            damage.kind(),
+            foundUnixMs,
+            finding.substring(0, Math.min(finding.length(), MAX_FINDING_CHARS)));
+  }
+
+  /** Says what was found, and when. */
+  public String describe() {
+    return "marked as damaged at "
+        + Instant.ofEpochSecond(foundUnixMs / 1_000)
+        + ": "
+        + damage.finding();
+  }
+}

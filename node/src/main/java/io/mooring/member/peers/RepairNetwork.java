@@ -1,0 +1,167 @@
+package io.mooring.member.peers;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DescribeCluster;
+import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.config.NodeConfig;
+import io.mooring.damage.RepairSearch;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.net.tls.Tls;
+import io.mooring.peer.DirectoryGuard;
+import io.mooring.peer.NewcomerNetwork;
+import io.mooring.peer.PeerAddresses;
+import io.mooring.peer.PeerEvents;
+import io.mooring.peer.PeerIdentity;
+import io.mooring.peer.PeerNetwork;
+import io.mooring.peer.PeerRequestHandler;
+import io.mooring.peer.SnapshotSink;
+import io.mooring.raft.core.Message;
+import io.vertx.core.Future;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The network of a marked member. It finds the others by their peer URLs, calls them, and receives
+ * a snapshot. It carries no messages of Raft. Runs on the peer loop.
+ */
+public final class RepairNetwork implements RepairSearch.Calls {
+
+  private final VertxLoop loop;
+  private final PeerIdentity self;
+  private final NewcomerNetwork descriptions;
+  private final PeerNetwork network;
+
+  /** Where members may be; it grows by what they say. */
+  private final Set<String> peerUrls;
+
+  /**
+   * Creates a network without connections.
+   *
+   * @param directories shown to the others, so that a cluster with another history sends nothing
+   * @param peerUrls of the other members, as far as they are known
+   */
+  public RepairNetwork(
+      VertxLoop loop,
+      NodeConfig config,
+      Tls tls,
+      Identity identity,
+      DirectoryIds directories,
+      List<String> peerUrls) {
+    this.loop = loop;
+    this.peerUrls = new TreeSet<>(peerUrls);
+    this.self = ClusterNetwork.identity(config, identity.clusterId(), identity.memberId(), tls);
+    this.descriptions = new NewcomerNetwork(loop, tls, config.timing().electionTimeoutNs());
+    WithoutRaft none = new WithoutRaft();
+    this.network =
+        new PeerNetwork(
+            loop,
+            loop,
+            self,
+            new DirectoryGuard(identity.memberId(), directories, none),
+            ClusterNetwork.peerConfig(config),
+            none,
+            none);
+    network.restrictToRepair();
+  }
+
+  /** Listens for snapshots. Any thread. */
+  public Future<InternalListeners> listen(List<URI> urls, SnapshotSink sink) {
+    network.receiveSnapshots(sink);
+    return InternalListeners.start(loop, urls, self.tls(), network.endpoint());
+  }
+
+  @Override
+  public Future<List<Long>> members(long timeoutNs) {
+    List<ClusterDescription> answers = new ArrayList<>();
+    List<Future<ClusterDescription>> calls = new ArrayList<>();
+    for (String url : peerUrls) {
+      calls.add(
+          descriptions
+              .describe(url, DescribeCluster.getDefaultInstance(), timeoutNs)
+              .onSuccess(answers::add));
+    }
+    return Future.join(calls).otherwiseEmpty().map(all -> followNewest(answers));
+  }
+
+  private List<Long> followNewest(List<ClusterDescription> answers) {
+    ClusterDescription newest =
+        answers.stream()
+            .filter(answer -> answer.getClusterId() == self.clusterId())
+            .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))
+            .orElse(ClusterDescription.getDefaultInstance());
+    List<Member> others =
+        newest.getMembersList().stream()
+            .filter(member -> member.getID() != self.memberId())
+            .toList();
+    others.forEach(member -> peerUrls.addAll(member.getPeerURLsList()));
+    network.update(new PeerAddresses(ClusterNetwork.urls(others), Set.of()));
+    return others.stream().map(Member::getID).toList();
+  }
+
+  @Override
+  public Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs) {
+    return network.repair(loop, memberId, request, timeoutNs);
+  }
+
+  /** Closes the connections of its calls. Any thread. */
+  public Future<Void> close() {
+    loop.execute(descriptions::close);
+    return network.close();
+  }
+
+  /** A network that is restricted to a repair has none of these events and requests. */
+  private static final class WithoutRaft
+      implements PeerEvents, PeerRequestHandler, DirectoryGuard.Listener {
+    @Override
+    public boolean received(List<Message> messages, long bytes) {
+      return false;
+    }
+
+    @Override
+    public void unreachable(long memberId) {}
+
+    @Override
+    public void seemsDown(long memberId) {}
+
+    @Override
+    public void removed() {}
+
+    @Override
+    public void refusedAsCopy(long witnessId) {}
+
+    @Override
+    public List<Long> voters() {
+      return List.of();
+    }
+
+    @Override
+    public void changed(DirectoryIds ids) {}
+
+    @Override
+    public void dataLost(long witnessId) {}
+
+    @Override
+    public void otherHistory(List<Long> voterIds) {}
+
+    @Override
+    public ClusterDescription describe() {
+      return ClusterDescription.getDefaultInstance();
+    }
+
+    @Override
+    public Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs) {
+      return Future.failedFuture("this member is damaged");
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.mooring.metrics;
+
+import io.mooring.damage.RepairService;
+import io.mooring.verify.Scrubber;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+
+/** The metrics of damage, repair and verification. */
+public final class DamageMetrics {
+
+  private static final String DAMAGED = "mooring_member_damaged";
+
+  private DamageMetrics() {}
+
+  /**
+   * Registers those of a running member.
+   *
+   * @param lastDamageUnixMs when the last damage that it has repaired was found; 0 for none
+   */
+  public static void register(
+      Registrar metrics, Scrubber scrubber, RepairService repairs, long lastDamageUnixMs) {
+    metrics.gauge(
+        "mooring_store_verified_timestamp_seconds",
+        "Unix time of the last complete verification of the store; 0 for none since the start.",
+        () -> TimeUnit.MILLISECONDS.toSeconds(scrubber.lastCompletedUnixMs()));
+    metrics.gauge(
+        "mooring_repaired_damage_timestamp_seconds",
+        "Unix time of the last damage that this member has repaired; 0 for none.",
+        () -> TimeUnit.MILLISECONDS.toSeconds(lastDamageUnixMs));
+    metrics.gauges(
+        DAMAGED,
+        "1 for each member that has reported damage, and has not returned.",
+        new String[] {"member", "state"},
+        series ->
+            repairs
+                .damagedMembers()
+                .forEach(
+                    (id, state) ->
+                        series.show(
+                            1, Long.toHexString(id), state.name().toLowerCase(Locale.ROOT))));
+  }
+
+  /** Returns the whole page of a member that repairs itself. */
+  public static String pageDuringRepair(long memberId) {
+    return "# TYPE %s gauge\n%s{member=\"%s\",state=\"repairing\"} 1"
+        .formatted(DAMAGED, DAMAGED, Long.toHexString(memberId));
+  }
+}

@@ -1,0 +1,296 @@
+package io.mooring.member;
+
+import static io.mooring.member.Machines.serve;
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.os.FileOps;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.WriteBatch;
+import io.mooring.api.testing.Covers;
+import io.mooring.machine.hash.StateHash;
+import io.mooring.member.Machines.Machine;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.member.datadir.Engines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A damaged member beside others: the transitions of the package {@code damage}. */
+@Covers("P24")
+class RepairTest {
+
+  @TempDir Path directory;
+  private Machines machines;
+  private Machine a;
+  private Machine b;
+  private Machine c;
+
+  @BeforeEach
+  void prepare() {
+    prepare("http");
+  }
+
+  private void prepare(String peerScheme) {
+    machines = new Machines(directory, peerScheme);
+    a = machines.add("a");
+    b = machines.add("b");
+    c = machines.add("c");
+  }
+
+  @AfterEach
+  void stop() {
+    machines.close();
+  }
+
+  @Test
+  void aDamagedStoreIsRepairedOnceADay() throws Exception {
+    found(a, b, c);
+    long id = a.id();
+    a.damageStore();
+    b.put("while away");
+
+    serve(a);
+
+    assertThat(a.id()).isEqualTo(id);
+    assertThat(a.keys()).containsExactly("old", "while away");
+    assertThat(a.dataDir.resolve("member/engine-1")).doesNotExist();
+    assertThat(a.dataDir.resolve("FORMAT"))
+        .content()
+        .contains("\nformat=1\n")
+        .doesNotContain("damage");
+    until(() -> a.probe("/metrics").contains("danger=\"repaired-damage\"} 1"));
+
+    a.damageStore();
+    until(() -> b.core().raft().links().connectedNs(id) < 0);
+    a.start();
+
+    assertThat(a.awaitEnd()).contains("second damage within a day", "change the disk");
+    assertThat(a.dataDir.resolve("FORMAT")).content().contains("\nformat=2\n", "damage=STORE");
+    assertThat(b.probe("/metrics")).contains(damaged(id, "stopped"));
+  }
+
+  /** Of the running members only the damaged one has the last write, so no other can lead. */
+  @ParameterizedTest
+  @MethodSource("io.mooring.testing.TestNode#engines")
+  @Tag("long")
+  void aRepairNeedsNoLeaderAndKeepsTheLog(String engine) throws Exception {
+    a.flags.put("storage-engine", engine);
+    found(a, b, c);
+    long id = a.id();
+    b.kill();
+    a.put("acknowledged");
+    c.kill();
+    a.damageStore();
+
+    a.start();
+    a.awaitNotReady("data_corruption.*no other member answers");
+    assertThat(a.probe("/livez")).startsWith("200");
+    assertThat(a.probe("/metrics")).contains(damaged(id, "repairing"));
+    a.kill();
+    assertThat(a.dataDir.resolve("member/engine-1")).isNotEmptyDirectory();
+    serve(a, b);
+
+    assertThat(b.keys()).containsExactly("acknowledged", "old");
+    assertThat(b.probe("/metrics")).doesNotContain("mooring_member_damaged{");
+  }
+
+  @Test
+  @Tag("long")
+  void aRepairWorksOverTlsWithoutTheFoundersAndBeforeAConversion() throws Exception {
+    prepare("https");
+    machines.flag("peer-auto-tls", "true");
+    found(a, b, c);
+    a.kill();
+    FileOps.deleteTree(a.dataDir.resolve("member/engine-1"));
+    machines.list(a);
+    a.flags.put("storage-engine", "lmdb");
+
+    serve(a);
+
+    assertThat(a.keys()).containsExactly("old");
+    assertThat(a.dataDir.resolve("FORMAT")).content().contains("engine=lmdb");
+  }
+
+  @Test
+  @Tag("long")
+  void aStoreGoesOnlyToTheAddressThatTheClusterLists() throws Exception {
+    found(a, b, c);
+    a.damageStore();
+    Machine stranger = machines.add("stranger");
+    stranger.flags.put("data-dir", a.dataDir.toString());
+
+    stranger.start();
+
+    stranger.awaitNotReady("its last transfer has failed");
+    assertThat(a.dataDir.resolve("member/engine-2")).doesNotExist();
+  }
+
+  @Test
+  void aSingleMemberNamesTheWayByABackup() throws Exception {
+    a.flags.put("storage-engine", "lmdb");
+    found(a);
+    a.damageStore();
+
+    a.start();
+
+    assertThat(a.awaitEnd()).contains("marked as damaged", "mooring snapshot restore");
+  }
+
+  @Test
+  @Tag("long")
+  void aRemovedMemberIsNotRepaired() throws Exception {
+    found(a, b, c);
+    long id = a.id();
+    a.damageStore();
+    b.removeMember(id);
+    c.put("after the removal");
+
+    a.start();
+
+    assertThat(a.awaitEnd()).contains("permanently removed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("long")
+  void aMemberWithADamagedLogReplacesItselfOnceTheOthersHaveALeader(boolean walDir)
+      throws Exception {
+    machines.flag("initial-cluster-state", "auto");
+    if (walDir) {
+      a.flags.put("wal-dir", directory.resolve("wal").toString());
+    }
+    found(a, b, c);
+    long id = a.id();
+    b.takeLead();
+    a.damageStore(); // found first, and then replaced by the graver mark
+    a.damageLog();
+    c.kill(); // b takes itself for the leader for some time
+
+    a.start();
+    a.awaitNotReady("the others to have a leader without this member");
+    assertThat(a.dataDir.resolve("member/FORMAT")).content().contains("damage=LOG");
+    serve(c);
+    until(() -> !kept(a, "damaged-").isEmpty());
+    a.awaitServing();
+
+    assertThat(a.id()).isNotEqualTo(id);
+    assertThat(a.keys()).containsExactly("old");
+    assertThat(a.members()).hasSize(3).noneMatch(Member::getIsLearner);
+    until(() -> kept(a, "damaged-").isEmpty());
+  }
+
+  @Test
+  @Tag("long")
+  void anOutvotedLeaderStopsAloneAndItsStoreIsKept() throws Exception {
+    found(a, b, c);
+    diverge(a);
+    a.takeLead();
+
+    passCheckpoint(a);
+
+    assertThat(a.awaitEnd()).contains("a majority has another state");
+    b.put("new");
+    serve(a);
+    assertThat(a.keys()).contains("new", "old");
+    assertThat(List.of(b, c)).noneMatch(Machine::hasEnded);
+    until(() -> a.probe("/metrics").contains("danger=\"outvoted-store\"} 1"));
+    assertThat(a.dataDir.resolve("member/INHERITED")).exists();
+    passCheckpoint(a);
+    until(() -> !Files.exists(a.dataDir.resolve("member/INHERITED")));
+
+    machines.close();
+    a.putBack(Files.move(kept(a, "outvoted-").get(0), directory.resolve("kept")));
+    a.start();
+    assertThat(a.awaitEnd()).contains("mooring recover");
+    a.recover();
+    serve(a);
+    assertThat(a.keys()).contains("old").doesNotContain("new");
+  }
+
+  @Test
+  @Tag("long")
+  void twoVerifiedVotersThatDisagreeRaiseTheAlarm() throws Exception {
+    found(a, b);
+    diverge(a);
+
+    passCheckpoint(a);
+
+    b.awaitNotReady("alarm activated: CORRUPT");
+    assertThat(List.of(a, b)).noneMatch(Machine::hasEnded);
+  }
+
+  private void found(Machine... founders) {
+    a.flags.putIfAbsent("storage-engine", "lmdb");
+    machines.list(founders);
+    serve(founders);
+    for (Machine founder : founders) {
+      founder.put("old");
+      until(() -> Files.exists(founder.dataDir.resolve("member/PEERS")));
+    }
+  }
+
+  /** Restarts a member with a store that verifies, but has applied other writes. */
+  private static void diverge(Machine machine) throws IOException {
+    ConfiguredEngine configured = Engines.find().configure(machine.core().config());
+    machine.kill();
+    Path files = new EngineGenerations(machine.dataDir).live();
+    try (MvccEngine engine =
+        configured.open(EngineConfig.of(files, failure -> {}, new PinRegistry(), 0, 64 << 20))) {
+      EngineState state = engine.state();
+      WriteBatch batch = engine.begin();
+      StateHash hash = StateHash.restore(batch);
+      hash.compact(1);
+      hash.store(batch);
+      batch.commit(
+          state.appliedIndex(), state.appliedTerm(), state.revision(), state.compactRevision());
+      engine.sync();
+    }
+    serve(machine);
+  }
+
+  private static void passCheckpoint(Machine machine) {
+    MemberCore core = machine.core();
+    long before = core.raft().view().hashCheckpoint().index();
+    Command put =
+        Command.newBuilder()
+            .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("old")))
+            .build();
+    until(
+        () -> {
+          for (int i = 0; i < 100; i++) {
+            core.raft().propose(core.loops().caller(), put, Long.MAX_VALUE);
+          }
+          return core.raft().view().hashCheckpoint().index() > before;
+        });
+  }
+
+  private static List<Path> kept(Machine machine, String prefix) throws IOException {
+    try (Stream<Path> files = Files.list(machine.dataDir.resolve("member"))) {
+      return files.filter(file -> file.getFileName().toString().startsWith(prefix)).toList();
+    }
+  }
+
+  private static String damaged(long id, String state) {
+    return "mooring_member_damaged{member=\"%s\",state=\"%s\"} 1"
+        .formatted(Long.toHexString(id), state);
+  }
+}
