@@ -88,7 +88,21 @@ groups:
           description: >-
             NOSPACE: writes are refused until keys are deleted or compacted, or the quota is raised;
             if mooring_disk_full is 1, until the disk has room.
-            CORRUPT: this member's data differs from that of the others; replace the member.
+            CORRUPT: the members' data differs, and none has a majority; see docs/reference/damage.md.
+      - alert: MooringMemberDamaged
+        expr: max by (job, member, state) (mooring_member_damaged{job=~".*(mooring|etcd).*"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: member {{ $labels.member }} is damaged ({{ $labels.state }})'
+          description: 'Check its disk. Its log says how far the repair is, or what to do.'
+      # The timestamp is 0 until the first verification after a start.
+      - alert: MooringStoreNotVerified
+        expr: time() - mooring_store_verified_timestamp_seconds{job=~".*(mooring|etcd).*"} > 36 * 3600
+        for: 12h
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ $labels.instance }} has not completed the daily verification of its store'
+          description: 'Damage may go unnoticed. The log of the member says why the verification fails.'
       # A member without mooring_quota_used_bytes, such as one of etcd, is judged by its bytes in use.
       - alert: MooringQuotaNearlyUsed
         expr: |
@@ -219,7 +233,7 @@ groups:
   - name: mooring-dangers
     rules:
       - alert: MooringDanger
-        expr: mooring_danger{job=~".*(mooring|etcd).*", danger!="probes-held"} > 0
+        expr: mooring_danger{job=~".*(mooring|etcd).*", danger!~"probes-held|damaged-member"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -91,7 +91,8 @@ final class Repair {
    */
   void run() {
     for (FormatFile marked = markedFormat(); marked != null; marked = markedFormat()) {
-      ConfiguredEngine engine = Engines.find().configureStored(marked.engine(), config);
+      ConfiguredEngine stored = Engines.find().configureStored(marked.engine(), config);
+      ConfiguredEngine engine = MemberMemory.of(config, host.resources(), stored).engine();
       boolean leaves;
       try (DataDirectory directory =
               DataDirectory.open(

@@ -9,17 +9,9 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.os.FileOps;
-import io.mooring.api.storage.EngineConfig;
-import io.mooring.api.storage.EngineState;
-import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.storage.PinRegistry;
-import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
-import io.mooring.machine.hash.StateHash;
 import io.mooring.member.Machines.Machine;
-import io.mooring.member.datadir.ConfiguredEngine;
-import io.mooring.member.datadir.EngineGenerations;
-import io.mooring.member.datadir.Engines;
+import io.mooring.testing.Divergence;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -248,22 +240,9 @@ class RepairTest {
     }
   }
 
-  /** Restarts a member with a store that verifies, but has applied other writes. */
   private static void diverge(Machine machine) throws IOException {
-    ConfiguredEngine configured = Engines.find().configure(machine.core().config());
     machine.kill();
-    Path files = new EngineGenerations(machine.dataDir).live();
-    try (MvccEngine engine =
-        configured.open(EngineConfig.of(files, failure -> {}, new PinRegistry(), 0, 64 << 20))) {
-      EngineState state = engine.state();
-      WriteBatch batch = engine.begin();
-      StateHash hash = StateHash.restore(batch);
-      hash.compact(1);
-      hash.store(batch);
-      batch.commit(
-          state.appliedIndex(), state.appliedTerm(), state.revision(), state.compactRevision());
-      engine.sync();
-    }
+    Divergence.plantIn(machine.dataDir);
     serve(machine);
   }
 

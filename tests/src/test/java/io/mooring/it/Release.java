@@ -26,7 +26,10 @@ public enum Release {
   DIALECTS("0b211f89"),
 
   /** The first whose members found a cluster and join it by themselves, in the state "auto". */
-  AUTO_MEMBERSHIP("eca7e0e8");
+  AUTO_MEMBERSHIP("eca7e0e8"),
+
+  /** The last whose followers trust the hash of their leader, and that repairs no damage. */
+  LEADER_HASH("728e54ad");
 
   private final String commit;
 

@@ -6,7 +6,10 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,9 +23,37 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   private static final int TIMEOUT_MS = 3_000;
 
+  private static final Pattern DAMAGED_MEMBER =
+      Pattern.compile("(?m)^mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
+
   /** The release and the storage engine of a member; each is empty if it cannot be known. */
   record Build(String release, String engine) {
     static final Build UNKNOWN = new Build("", "");
+  }
+
+  /**
+   * What a member knows about damage.
+   *
+   * @param verified the end of the last complete verification of its store; null for none
+   * @param damagedMembers the state of each, by its id in hexadecimal digits
+   */
+  record Integrity(@Nullable Instant verified, Map<String, String> damagedMembers) {
+    static final Integrity UNKNOWN = new Integrity(null, Map.of());
+  }
+
+  Integrity integrity() {
+    try {
+      String metrics = MemberHttp.text(open("/metrics"));
+      long verified = gauge(metrics, "mooring_store_verified_timestamp_seconds");
+      Map<String, String> damaged = new HashMap<>();
+      DAMAGED_MEMBER
+          .matcher(metrics)
+          .results()
+          .forEach(line -> damaged.put(line.group(1), line.group(2)));
+      return new Integrity(verified == 0 ? null : Instant.ofEpochSecond(verified), damaged);
+    } catch (IOException | NumberFormatException e) {
+      return Integrity.UNKNOWN;
+    }
   }
 
   /** The status has only the version of etcd's API, which is the same for many releases. */

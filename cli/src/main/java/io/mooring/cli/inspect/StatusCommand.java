@@ -6,6 +6,7 @@ import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.inspect.PublicPages.Build;
+import io.mooring.cli.inspect.PublicPages.Integrity;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
 import io.mooring.client.MemberStatus;
@@ -13,10 +14,15 @@ import io.mooring.client.MooringException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.raft.FailureTolerance;
 import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +42,10 @@ public final class StatusCommand extends ClientCommand {
 
   /** The answer of a member, or why there is none. */
   private record Answer(
-      String url, @Nullable MemberState status, @Nullable RuntimeException failure) {
+      String url,
+      @Nullable MemberState status,
+      @Nullable RuntimeException failure,
+      Integrity integrity) {
 
     boolean isOf(Member member) {
       return status == null ? member.clientUrls().contains(url) : status.id() == member.id();
@@ -72,25 +81,39 @@ public final class StatusCommand extends ClientCommand {
         new Table(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
     FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, answers);
+    // A damaged member serves no clients, but has told the others.
+    Map<String, String> damaged = new TreeMap<>();
+    answers.forEach(answer -> damaged.putAll(answer.integrity.damagedMembers()));
+    damaged.forEach(
+        (id, state) -> problems.add("member %s is damaged (%s); see its log".formatted(id, state)));
     for (Answer answer : answers) {
       List<String> errors = errors(answer, cluster);
       problems.addAll(errors);
+      String damage =
+          members.stream()
+              .filter(answer::isOf)
+              .findFirst()
+              .map(member -> damaged.get(Long.toHexString(member.id())))
+              .orElse("");
       Build build =
           answer.status == null ? Build.UNKNOWN : new PublicPages(cluster, answer.url).build();
       if (json()) {
         JsonObject object = object(answer, members, build).put("errors", errors);
+        if (!damage.isEmpty()) {
+          object.put("damage", damage);
+        }
         if (tolerance != null) {
           object.put("failure_tolerance", tolerance.failures());
         }
         invocation.out().println(SafeText.json(object));
       } else {
-        table.add(row(answer, members, build));
+        table.add(row(answer, members, build, damage));
       }
     }
     if (!json() && answers.stream().anyMatch(answer -> answer.status != null)) {
       invocation.out().print(table);
       if (tolerance != null) {
-        invocation.out().println("\n" + tolerance.describe());
+        invocation.out().println("\n" + verifications(answers, members) + tolerance.describe());
       }
     }
     members.stream()
@@ -115,15 +138,34 @@ public final class StatusCommand extends ClientCommand {
     }
     List<Answer> answers = new ArrayList<>();
     for (int i = 0; i < urls.size(); i++) {
+      PublicPages pages = new PublicPages(cluster, urls.get(i));
+      MemberState state;
+      RuntimeException failure = null;
       try {
-        answers.add(
-            new Answer(urls.get(i), MemberState.of(BlockingClient.await(calls.get(i))), null));
+        state = MemberState.of(BlockingClient.await(calls.get(i)));
       } catch (MooringException | IllegalArgumentException e) {
-        answers.add(
-            new Answer(urls.get(i), new PublicPages(cluster, urls.get(i)).stateWithoutLeader(), e));
+        state = pages.stateWithoutLeader();
+        failure = e;
       }
+      answers.add(
+          new Answer(
+              urls.get(i), state, failure, state == null ? Integrity.UNKNOWN : pages.integrity()));
     }
     return answers;
+  }
+
+  /** Returns a line with the age of each store's last verification; nothing if none is known. */
+  private static String verifications(List<Answer> answers, List<Member> members) {
+    StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
+    for (Answer answer : answers) {
+      Instant verified = answer.integrity.verified();
+      if (verified != null) {
+        long minutes = Math.max(0, Duration.between(verified, Instant.now()).toMinutes());
+        String age = minutes < 120 ? minutes + " min" : minutes / 60 + " h";
+        line.add(SafeText.of(name(answer, members)) + " " + age + " ago");
+      }
+    }
+    return line.toString();
   }
 
   /** Counts a voter as up if it answers and knows a leader. */
@@ -155,10 +197,16 @@ public final class StatusCommand extends ClientCommand {
         .toList();
   }
 
-  private static List<String> row(Answer answer, List<Member> members, Build build) {
+  private static List<String> row(Answer answer, List<Member> members, Build build, String damage) {
     MemberState status = answer.status;
     if (status == null) {
-      return List.of(name(answer, members), answer.url, "", "no answer");
+      String role =
+          switch (damage) {
+            case "" -> "no answer";
+            case "repairing" -> damage;
+            default -> "damaged";
+          };
+      return List.of(name(answer, members), answer.url, "", role);
     }
     return List.of(
         name(answer, members),
@@ -187,6 +235,10 @@ public final class StatusCommand extends ClientCommand {
           .put("applied_index", status.appliedIndex())
           .put("revision", status.revision())
           .put("size_bytes", status.sizeBytes());
+    }
+    Instant verified = answer.integrity.verified();
+    if (verified != null) {
+      object.put("verified", verified.toString());
     }
     return object.put("release", build.release()).put("engine", build.engine());
   }

@@ -1,11 +1,14 @@
 package io.mooring.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.cli.Terminal;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -18,10 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class StatusCommandTest {
 
+  @TempDir Path directory;
   private TestCluster cluster;
 
   @BeforeEach
-  void start(@TempDir Path directory) {
+  void start() {
     cluster = new TestCluster(directory);
     cluster.found("a", "b", "c");
   }
@@ -71,6 +75,21 @@ class StatusCommandTest {
     assertThat(survivor.getLong("applied_index"))
         .isEqualTo((long) metric("etcd_server_proposals_applied_total"));
     assertThat(terminal.err()).contains("no leader");
+  }
+
+  @Test
+  void theOthersTellOfADamagedMember() throws IOException {
+    awaitStatus("Stores verified: a 0 min ago, b 0 min ago, c 0 min ago.");
+    String id = Long.toHexString(cluster.id("c"));
+    cluster.stop("c");
+    Files.writeString(directory.resolve("c/member/log/CLEAN"), "noise");
+    assertThatThrownBy(() -> cluster.start("c")).hasMessageContaining("must not vote again");
+
+    awaitStatus(" damaged");
+    Terminal terminal = terminal();
+    assertThat(terminal.run("status -w json")).isEqualTo(1);
+    assertThat(terminal.out()).contains("\"damage\":\"stopped\"", "\"verified\":\"20");
+    assertThat(terminal.err()).contains("member " + id + " is damaged (stopped)");
   }
 
   private Terminal terminal() {

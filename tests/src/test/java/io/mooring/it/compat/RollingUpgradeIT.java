@@ -10,12 +10,17 @@ import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.Workload;
+import io.mooring.machine.hash.StateHash;
+import io.mooring.testing.Divergence;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,9 +72,14 @@ class RollingUpgradeIT {
 
   @ParameterizedTest
   @CsvSource({
-    "FIRST_PROTOCOL, false", "FIRST_PROTOCOL, true",
-    "SEPARATE_VALUES, false", "SEPARATE_VALUES, true",
-    "AUTO_MEMBERSHIP, false", "AUTO_MEMBERSHIP, true"
+    "FIRST_PROTOCOL, false",
+    "FIRST_PROTOCOL, true",
+    "SEPARATE_VALUES, false",
+    "SEPARATE_VALUES, true",
+    "AUTO_MEMBERSHIP, false",
+    "AUTO_MEMBERSHIP, true",
+    "LEADER_HASH, false",
+    "LEADER_HASH, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
     Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);
@@ -89,5 +99,42 @@ class RollingUpgradeIT {
       Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
     }
+  }
+
+  @Test
+  void aClusterThatAWrongLeaderHasStoppedStartsAgain() throws IOException {
+    Program previous = Program.of(Release.LEADER_HASH, temp, "lmdb");
+    Program present = Program.mooring("lmdb");
+    try (ServerCluster cluster = ServerCluster.start(temp, previous, 3);
+        Puts puts = new Puts(cluster, 2_000)) {
+      cluster.sigterm(0);
+      Divergence.plantIn(cluster.dataDir(0));
+      cluster.restart(0);
+      cluster.makeLeader(0);
+      for (int i = 0; i < StateHash.CHECKPOINT_ENTRIES && cluster.isAlive(1); i++) {
+        puts.put(0, "k", "v");
+      }
+      assertThat(List.of(cluster.awaitEnd(1), cluster.awaitEnd(2))).containsOnly(2);
+
+      IntStream.range(0, 3).forEach(cluster::kill9);
+      IntStream.range(0, 3).forEach(member -> restartAs(cluster, member, present));
+      assertThat(cluster.awaitEnd(0)).isEqualTo(2);
+      assertThat(cluster.output(0)).contains("a majority has another state");
+
+      restartAs(cluster, 0, previous);
+      assertThat(cluster.awaitEnd(0)).isEqualTo(1);
+      assertThat(cluster.output(0)).contains("reads up to format 1");
+
+      restartAs(cluster, 0, present);
+      cluster.awaitLeaderAmong(0, 1, 2);
+      cluster.sigterm(0);
+      restartAs(cluster, 0, previous); // a repaired member can be rolled back
+      assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  private static void restartAs(ServerCluster cluster, int member, Program program) {
+    cluster.becomes(member, program);
+    cluster.restart(member);
   }
 }

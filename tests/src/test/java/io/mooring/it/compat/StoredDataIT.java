@@ -74,7 +74,10 @@ class StoredDataIT {
     "SEPARATE_VALUES, rocksdb, 3, " + SEPARATE,
     "AUTO_MEMBERSHIP, lmdb, 3, " + SEPARATE,
     "AUTO_MEMBERSHIP, rocksdb, 3, " + SEPARATE,
-    "AUTO_MEMBERSHIP, memory, 0,"
+    "AUTO_MEMBERSHIP, memory, 0,",
+    "LEADER_HASH, lmdb, 3, " + SEPARATE,
+    "LEADER_HASH, rocksdb, 3, " + SEPARATE,
+    "LEADER_HASH, memory, 0,"
   })
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
     List<String> old = with(release.command(temp), flag);

@@ -2,11 +2,11 @@ package io.mooring.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -32,19 +32,20 @@ class DamagedFilesIT extends ProcessFaults {
 
   @Test
   @Covers("F20")
-  void aMemberThatHasLostADirectoryDoesNotStart() throws IOException {
+  void aMemberStartsWithoutItsStoreButNotWithoutItsLog() throws IOException {
     for (int member = 0; member < MEMBERS; member++) {
       stopCleanly(member);
       Path root = cluster.dataDir(member).resolve("member");
-      for (String name : List.of("log", Files.readString(root.resolve("CURRENT")).strip())) {
-        Path away = Files.move(root.resolve(name), temp.resolve("away"));
-        cluster.restart(member);
-        assertThat(cluster.awaitEnd(member)).isNotZero();
-        assertThat(cluster.output(member)).contains("member/" + name + " is missing");
-        Files.move(away, root.resolve(name));
-        count("missing directories", 1);
-      }
+      Path away = Files.move(root.resolve("log"), temp.resolve("away"));
+      cluster.restart(member);
+      assertThat(cluster.awaitEnd(member)).isNotZero();
+      assertThat(cluster.output(member)).contains("member/log is missing");
+      Files.move(away, root.resolve("log"));
+
+      FileOps.deleteTree(root.resolve(Files.readString(root.resolve("CURRENT")).strip()));
       restart(member);
+      assertThat(cluster.output(member)).contains("repaired the store");
+      count("missing directories", 2);
     }
     judge();
   }

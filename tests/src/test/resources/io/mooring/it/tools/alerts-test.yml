@@ -216,3 +216,22 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringClientsNearCapacity", alertstate="firing", severity="warning", job="mooring", instance="a", resource="memory"}
             value: 1
+  - name: one member is damaged, and another has not verified its store for two days
+    interval: 5m
+    input_series:
+      - series: mooring_member_damaged{job="mooring", instance="a", member="c3", state="stopped"}
+        values: 1x600
+      - series: mooring_member_damaged{job="mooring", instance="b", member="c3", state="stopped"}
+        values: 1x600
+      - series: mooring_store_verified_timestamp_seconds{job="mooring", instance="a"}
+        values: 1x600
+      - series: mooring_store_verified_timestamp_seconds{job="mooring", instance="b"}
+        values: 1x300 90000x300
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 49h
+        exp_samples:
+          - labels: ALERTS{alertname="MooringMemberDamaged", alertstate="firing", severity="critical", job="mooring", member="c3", state="stopped"}
+            value: 1
+          - labels: ALERTS{alertname="MooringStoreNotVerified", alertstate="firing", severity="warning", job="mooring", instance="a"}
+            value: 1

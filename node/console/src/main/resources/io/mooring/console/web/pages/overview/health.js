@@ -94,8 +94,8 @@ function alarm(type, name, raiser) {
       }
     : {
         tone: 'bad',
-        title: `Alarm ${type}: the data of ${name} is marked as damaged`,
-        advice: html`Writes are refused. Replace the member, then run <code>mooring alarm disarm</code>.`,
+        title: `Alarm ${type}: ${name} reports that the members' data differs`,
+        advice: html`Writes are refused. Remove the members whose data is wrong, then run <code>mooring alarm disarm</code>.`,
       };
 }
 
