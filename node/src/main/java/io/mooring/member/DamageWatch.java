@@ -71,7 +71,11 @@ final class DamageWatch {
 
     lastDamageUnixMs = directory.repairs().lastDamageUnixMs();
     hasKeptFiles = true; // until the first check has looked
-    DamageMetrics.register(core.metrics(), core.scrubber(), repairs, lastDamageUnixMs);
+    DamageMetrics.register(
+        core.metrics(),
+        core.scrubber()::lastCompletedUnixMs,
+        repairs::damagedMembers,
+        lastDamageUnixMs);
     Dangers dangers = core.dangers();
     damagedMember = dangers.declare("damaged-member", "Another member is damaged");
     repairedDamage = dangers.declare("repaired-damage", "This member has repaired damage");

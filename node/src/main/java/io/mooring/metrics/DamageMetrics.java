@@ -1,9 +1,11 @@
 package io.mooring.metrics;
 
 import io.mooring.damage.RepairService;
-import io.mooring.verify.Scrubber;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** The metrics of damage, repair and verification. */
 public final class DamageMetrics {
@@ -18,11 +20,14 @@ public final class DamageMetrics {
    * @param lastDamageUnixMs when the last damage that it has repaired was found; 0 for none
    */
   public static void register(
-      Registrar metrics, Scrubber scrubber, RepairService repairs, long lastDamageUnixMs) {
+      Registrar metrics,
+      LongSupplier verifiedUnixMs,
+      Supplier<Map<Long, RepairService.State>> damagedMembers,
+      long lastDamageUnixMs) {
     metrics.gauge(
         "mooring_store_verified_timestamp_seconds",
         "Unix time of the last complete verification of the store; 0 for none since the start.",
-        () -> TimeUnit.MILLISECONDS.toSeconds(scrubber.lastCompletedUnixMs()));
+        () -> TimeUnit.MILLISECONDS.toSeconds(verifiedUnixMs.getAsLong()));
     metrics.gauge(
         "mooring_repaired_damage_timestamp_seconds",
         "Unix time of the last damage that this member has repaired; 0 for none.",
@@ -32,8 +37,8 @@ public final class DamageMetrics {
         "1 for each member that has reported damage, and has not returned.",
         new String[] {"member", "state"},
         series ->
-            repairs
-                .damagedMembers()
+            damagedMembers
+                .get()
                 .forEach(
                     (id, state) ->
                         series.show(

@@ -11,8 +11,10 @@ import io.mooring.api.etcdserverpb.MemberAddRequest;
 import io.mooring.api.etcdserverpb.MemberAddResponse;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.damage.RepairService;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.metrics.CatalogueMetrics;
+import io.mooring.metrics.DamageMetrics;
 import io.mooring.metrics.Registrar;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
@@ -27,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.MethodOrderer;
@@ -70,7 +73,7 @@ class MetricsManualTest {
   @Test
   @Order(1)
   void theManualIsUpToDate(@TempDir Path directory) throws IOException {
-    String page = pageWithAllSeries(directory) + pageOfDialects();
+    String page = pageWithAllSeries(directory) + pageOfOtherSeries();
     String manual =
         TEMPLATE.formatted(table(page, "mooring_.*"), table(page, "(?!mooring_|jvm_|process_).*"));
     if (Boolean.getBoolean("metrics.rewrite")) {
@@ -135,14 +138,15 @@ class MetricsManualTest {
     }
   }
 
-  /** No member of this module has a dialect, since those depend on it. */
-  private static String pageOfDialects() throws IOException {
+  /** No member of this module has a dialect, since those depend on it; and none is damaged. */
+  private static String pageOfOtherSeries() throws IOException {
     DialectMeter requests = new DialectMeter();
     requests.count("any", 200);
     requests.countPeerRefusal("any");
     requests.countReread("any");
     Registrar metrics = new Registrar();
     CatalogueMetrics.registerDialects(metrics, requests);
+    DamageMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     ExpositionFormats.init()
         .getPrometheusTextFormatWriter()
@@ -161,6 +165,7 @@ class MetricsManualTest {
               return "| `%s%s` | %s | %s |\n"
                   .formatted(family.group(1), labels(series), family.group(3), family.group(2));
             })
+        .distinct()
         .sorted()
         .collect(Collectors.joining("", "| metric | type | meaning |\n|---|---|---|\n", ""));
   }

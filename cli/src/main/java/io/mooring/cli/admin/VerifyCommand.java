@@ -13,7 +13,8 @@ import picocli.CommandLine.Mixin;
     description = {
       "Checks all of the store and the log of a stopped member for damage.",
       "",
-      "It exits with 0 if both are sound, and otherwise names the first damage."
+      "It exits with 0 if both are sound, and otherwise names the first damage,"
+          + " and marks the member for a repair. A store that passes loses such a mark."
           + " MOORING_ variables count, as at a start."
     })
 public final class VerifyCommand implements Command {
@@ -25,6 +26,9 @@ public final class VerifyCommand implements Command {
     invocation.host().silenceLog();
     try (StoppedMember member =
         StoppedMember.openToVerify(location.settings(invocation.environment()))) {
+      if (member.clearRefutedMark()) {
+        invocation.out().println("The mark of damage is removed.");
+      }
       Survivor found = member.survivor();
       invocation
           .out()

@@ -26,21 +26,37 @@ class VerifyCommandTest {
   @ParameterizedTest
   @CsvSource({"engine-1, a record of", "log, .seg is damaged"})
   @Tag("long")
-  void passesASoundMemberAndNamesDamage(String folder, String finding) throws IOException {
+  void marksDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding) throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb")) {
       terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
       assertThatThrownBy(this::verify).hasMessageContaining("in use");
     }
     assertThat(verify()).contains("are sound, up to revision 2");
 
+    String damaged = VALUE.replace('f', 'g');
+    replace(folder, VALUE, damaged);
+    assertThatThrownBy(this::verify).hasMessageContaining(finding);
+
+    replace(folder, damaged, VALUE);
+    assertThatThrownBy(() -> TestNode.start(directory, "lmdb"))
+        .hasMessageContaining("marked as damaged");
+    if (folder.equals("log")) {
+      assertThatThrownBy(this::verify)
+          .hasMessageContaining("its files verify, but it stays marked");
+      terminal.output("recover --confirm default --data-dir " + directory);
+    } else {
+      assertThat(verify()).contains("The mark of damage is removed.");
+    }
+    TestNode.start(directory, "lmdb").close();
+  }
+
+  private void replace(String folder, String text, String by) throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve("member").resolve(folder))) {
       for (Path file : files.toList()) {
         String content = Files.readString(file, StandardCharsets.ISO_8859_1);
-        Files.writeString(
-            file, content.replace(VALUE, VALUE.replace('f', 'g')), StandardCharsets.ISO_8859_1);
+        Files.writeString(file, content.replace(text, by), StandardCharsets.ISO_8859_1);
       }
     }
-    assertThatThrownBy(this::verify).hasMessageContaining(finding);
   }
 
   @Test

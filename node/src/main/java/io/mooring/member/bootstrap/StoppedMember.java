@@ -7,9 +7,11 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.IoReason;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
+import io.mooring.damage.Damage;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.log.FileStore;
 import io.mooring.log.LogConfig;
@@ -17,6 +19,7 @@ import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DamageMark;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Engines;
@@ -33,6 +36,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +93,8 @@ public final class StoppedMember implements AutoCloseable {
       try (MvccEngine engine = openEngine(configured)) {
         if (purpose == Purpose.VERIFY) { // also the segments that only a lagging member would need
           SegmentLog.open(logFiles, logConfig, files, 0).close(false);
+          // Opening removes temporary files, so the closed log must have finished with its own.
+          CompletableFuture.runAsync(() -> {}, files::execute).join();
         }
         opened = SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
         Recovery.check(opened, engine.state());
@@ -128,20 +134,52 @@ public final class StoppedMember implements AutoCloseable {
           root, "holds no member: there is nothing to " + purpose.name().toLowerCase(Locale.ROOT));
     }
     checkUser(root);
-    Engines engines = Engines.find();
-    ConfiguredEngine engine =
-        MemberFolder.engine(config).equals(stored.engine())
-            ? engines.configure(config)
-            : engines.configureFormer(stored.engine(), config);
+    ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config);
     DataDirectory directory = DataDirectory.open(root, engine.format(stored.identity()));
     try {
       return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {
-      directory.close();
-      throw DataDirectory.refuse(root, String.valueOf(e.getMessage()));
+      try (directory) {
+        throw DataDirectory.refuse(root, e.getMessage() + mark(directory, e));
+      }
     } catch (RuntimeException e) {
       directory.close();
       throw e;
+    }
+  }
+
+  /** Marks the directory if a failure proves damage, and returns the words for that. */
+  private static String mark(DataDirectory directory, Exception failure) {
+    Damage damage = Damage.provenBy(failure);
+    try {
+      return damage != null && directory.mark(damage, System.currentTimeMillis())
+          ? ". The member is marked as damaged; see docs/reference/damage.md"
+          : "";
+    } catch (IOException e) {
+      return ". The member cannot be marked as damaged: " + IoReason.of(e);
+    }
+  }
+
+  /**
+   * Removes a mark that the passed verification has refuted, and returns whether there was one.
+   *
+   * @throws StartException for a mark that no verification can refute
+   */
+  public boolean clearRefutedMark() {
+    DamageMark mark = directory.format().mark();
+    if (mark == null) {
+      return false;
+    }
+    if (mark.damage().kind() != Damage.Kind.STORE) {
+      throw DataDirectory.refuse(
+          directory.root(),
+          "its files verify, but it stays " + mark.describe() + ". See docs/reference/damage.md");
+    }
+    try {
+      directory.clearMark();
+      return true;
+    } catch (IOException e) {
+      throw DataDirectory.refuse(directory.root(), e);
     }
   }
 

@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.StartException;
+import io.mooring.damage.Damage;
 import io.mooring.raft.core.EntryId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -270,10 +272,12 @@ class DataDirectoryTest {
     Path log = root().resolve("member/log");
     Path away = root().resolve("away");
     Path segment = log.resolve(SEGMENT);
-    for (String part : new String[] {"member/engine-1", "member/CURRENT"}) {
-      Files.move(root().resolve(part), away);
-      assertRefused(lmdb, part + " is missing");
-      Files.move(away, root().resolve(part));
+    Files.move(root().resolve("member/CURRENT"), away);
+    assertRefused(lmdb, "member/CURRENT is missing");
+    Files.move(away, root().resolve("member/CURRENT"));
+    Files.delete(root().resolve("member/engine-1")); // opening the engine reports it, for a repair
+    try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
+      assertThat(directory.fresh()).isFalse();
     }
     Files.delete(segment);
     assertRefused(lmdb, "every segment of member/log is missing");
@@ -393,6 +397,48 @@ class DataDirectoryTest {
     }
     try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
       assertThat(directory.format()).isEqualTo(lmdb);
+    }
+  }
+
+  @Test
+  void aMarkKeepsItsTimeAndOnlyBecomesGraver() throws IOException {
+    firstStart();
+    try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
+      directory.mark(new Damage(Damage.Kind.STORE, "first"), 1);
+      directory.mark(new Damage(Damage.Kind.LOG, "key\nformat=1"), 2);
+      directory.mark(new Damage(Damage.Kind.STORE, "third"), 3);
+      directory.seal();
+    }
+
+    assertThat(MemberFolder.format(root()).mark())
+        .isEqualTo(new DamageMark(new Damage(Damage.Kind.LOG, "key format=1"), 1));
+    assertThat(root().resolve("FORMAT")).content().contains("\nformat=2\n");
+  }
+
+  @Test
+  void aMarkIsStoredAlsoWhereNoFileCanBeCreated() throws IOException {
+    firstStart();
+    Files.createDirectories(root().resolve("member/FORMAT.tmp/obstacle"));
+    Damage damage = new Damage(Damage.Kind.LOG, "set back");
+    try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
+      directory.mark(damage, 1);
+    }
+
+    assertThat(MemberFolder.format(root()).mark()).isEqualTo(new DamageMark(damage, 1));
+  }
+
+  @Test
+  void aRepeatedRepairIsNoSecondDamageAndNorIsOneAfterADay() throws IOException {
+    firstStart();
+    Damage damage = new Damage(Damage.Kind.STORE, "");
+    long dayMs = Duration.ofDays(1).toMillis();
+    try (DataDirectory directory = DataDirectory.open(root(), lmdb)) {
+      RepairRecords repairs = directory.repairs();
+      repairs.repaired(new DamageMark(damage, dayMs));
+
+      assertThat(repairs.isRecurrence(new DamageMark(damage, dayMs))).isFalse();
+      assertThat(repairs.isRecurrence(new DamageMark(damage, 2 * dayMs - 1))).isTrue();
+      assertThat(repairs.isRecurrence(new DamageMark(damage, 2 * dayMs))).isFalse();
     }
   }
 }
