@@ -9,15 +9,13 @@ import java.io.IOException;
 import java.util.function.Supplier;
 
 /**
- * Decides whether disk and heap suffice for an {@link EngineConversion}. It estimates before
- * anything is written. An engine may need more than that, so the load is measured, too.
+ * Decides whether disk and heap suffice for an {@link EngineConversion}. It estimates the heap
+ * before anything is written, and measures both during the load. The size on disk cannot be known
+ * before: an engine may compress the store to a tenth, or take twice its size.
  *
  * <p>All methods block, and refuse with an {@link IOException} that has the figures.
  */
 final class ConversionCapacity {
-
-  /** A disk engine has a key in its history and in its index; one on the heap keeps two files. */
-  private static final int DISK_FACTOR = 2;
 
   /** What the transfer format adds to the key and the value of a version. */
   private static final int VERSION_STREAM_BYTES = 45;
@@ -68,9 +66,11 @@ final class ConversionCapacity {
     if (exceedsQuota(storeHeapBytes, heapBytes)) {
       throw heapTooSmall(storeHeapBytes);
     }
-    long storeDiskBytes = DISK_FACTOR * streamBytes(store);
-    if (space.usableBytes() < storeDiskBytes) {
-      throw diskTooFull(storeDiskBytes, 0);
+    if (space.usableBytes() <= 0) {
+      throw new IOException(
+          ("the disk is too full for a second store: %s MiB are free, and the member needs"
+                  + " %s MiB more before it can try")
+              .formatted(space.disk().freeBytes() / MEBIBYTE, mebibytes(1 - space.usableBytes())));
     }
   }
 

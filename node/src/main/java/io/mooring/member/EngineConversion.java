@@ -7,9 +7,8 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
-import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.TransferReader;
-import io.mooring.api.storage.transfer.TransferWriter;
+import io.mooring.api.storage.transfer.TransferSource;
 import io.mooring.base.Check;
 import io.mooring.base.LogThrottle;
 import io.mooring.base.StartException;
@@ -17,10 +16,12 @@ import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.verify.StoreDamage;
+import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,10 +33,10 @@ import org.slf4j.LoggerFactory;
  * the applied index of the old one, and the start replays the rest as usual.
  *
  * <ol>
- *   <li>Refuse if disk or heap do not suffice.
+ *   <li>Refuse if the heap does not suffice, or the disk is full.
  *   <li>Copy the old store into the next engine generation, and hash it on the way. Sync the copy,
  *       and close both.
- *   <li>Open the new store from its files, and compare its hash.
+ *   <li>Open the new store from its files, compare its hash, and verify it.
  *   <li>Switch the directory to it, in one atomic step ({@link DataDirectory#switchEngine}).
  *   <li>Delete the old store.
  * </ol>
@@ -67,6 +68,11 @@ final class EngineConversion {
     this.host = host;
   }
 
+  /** Returns an open store as {@link #run} takes it. */
+  static TransferSource sourceOf(MvccEngine engine) {
+    return TransferSource.of(engine, CHUNK_BYTES);
+  }
+
   /** Says what the conversion is doing. Any thread. */
   String progress() {
     return "converting the store from %s to %s: %s".formatted(from, to(), step);
@@ -81,7 +87,8 @@ final class EngineConversion {
    * @throws StartException if the store cannot be converted; the old one stays in use
    * @throws IOException if the switch fails; the next start completes or undoes it
    */
-  MvccEngine run(DataDirectory directory, MvccEngine old, EngineListener listener, PinRegistry pins)
+  MvccEngine run(
+      DataDirectory directory, TransferSource old, EngineListener listener, PinRegistry pins)
       throws IOException {
     EngineGenerations generations = directory.engines();
     Path oldFiles = generations.live();
@@ -100,11 +107,12 @@ final class EngineConversion {
       }
       begin("verifying the new store");
       converted = open(newFiles, listener, pins, storeBytes);
-      String newHash = read(converted, storeBytes, (chunk, share) -> {});
+      String newHash = read(sourceOf(converted), storeBytes, (chunk, share) -> {});
       if (!newHash.equals(hash)) {
         throw new IOException(
             "the new store has the hash %s instead of %s".formatted(newHash, hash));
       }
+      verify(converted);
     } catch (IOException | RuntimeException e) {
       close(converted);
       if (newFiles != null) {
@@ -138,7 +146,7 @@ final class EngineConversion {
   }
 
   /** Copies a store into an empty directory, durably, and returns its hash. */
-  private String copy(MvccEngine old, Path files, long storeBytes, ConversionCapacity capacity)
+  private String copy(TransferSource old, Path files, long storeBytes, ConversionCapacity capacity)
       throws IOException {
     AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
     String hash;
@@ -167,18 +175,26 @@ final class EngineConversion {
    * Reads a store in the transfer format, and returns its hash: SHA-256 of the position, the small
    * tables and all versions that can be read. Equal content has the same hash in all engines.
    */
-  private String read(MvccEngine engine, long storeBytes, Receiver receiver) throws IOException {
+  private String read(TransferSource store, long storeBytes, Receiver receiver) throws IOException {
     String reading = step;
-    try (Snapshot snapshot = engine.snapshot()) {
-      TransferWriter stream = new TransferWriter(snapshot, CHUNK_BYTES);
-      long bytes = 0;
-      for (byte[] chunk = stream.nextChunk(); chunk != null; chunk = stream.nextChunk()) {
-        bytes += chunk.length;
-        double share = (double) bytes / Math.max(bytes, storeBytes);
-        receiver.accept(chunk, share);
-        advance(reading + ", " + (int) (100 * share) + " %");
+    AtomicLong readBytes = new AtomicLong();
+    byte[] digest =
+        store.read(
+            chunk -> {
+              long bytes = readBytes.addAndGet(chunk.length);
+              double share = (double) bytes / Math.max(bytes, storeBytes);
+              receiver.accept(chunk, share);
+              advance(reading + ", " + (int) (100 * share) + " %");
+            });
+    return HexFormat.of().formatHex(digest);
+  }
+
+  /** A store that was streamed from its file has passed only its checksums so far. */
+  private void verify(MvccEngine converted) throws IOException {
+    try (StoreVerifier verifier = new StoreVerifier(converted)) {
+      while (verifier.step()) {
+        advance(step);
       }
-      return HexFormat.of().formatHex(stream.contentDigest());
     }
   }
 

@@ -5,8 +5,10 @@ import io.mooring.admission.SpaceQuota;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.transfer.TransferSource;
 import io.mooring.base.Check;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
@@ -66,6 +68,10 @@ public final class MemberStorage {
 
   // Set by the steps of open.
   private @Nullable MvccEngine engine;
+
+  /** Stands for the engine until its conversion, if the store is too large to be loaded. */
+  private @Nullable TransferSource oversized;
+
   private @Nullable SegmentLog log;
   private @Nullable DirectoryRecords directories;
   private Bootstrap bootstrap;
@@ -152,6 +158,7 @@ public final class MemberStorage {
       if (conversion != null) {
         storage.convert(conversion);
       }
+      RestoreCheck.check(config, storage.log(), storage.engine());
       boolean forced = storage.establishCluster(owner, files);
       if (owner != null && storage.hasCommittedNothing()) {
         storage.bootstrap =
@@ -193,17 +200,22 @@ public final class MemberStorage {
     long heapBytes = host.resources().heapBytes();
     Path live = directory.engines().live();
     EngineConfig engineConfig = EngineConfig.of(live, engineEvents, pins, storeBytes, heapBytes);
-    engine =
-        held.equals(configured)
-            ? verification.open(held, engineConfig, storeBytes, listenForProbes)
-            : verification.openVerified(held, engineConfig); // a conversion must not copy damage
+    if (!held.equals(configured) && held.provider() instanceof TransferSource.Provider saved) {
+      oversized = saved.oversizedStore(engineConfig);
+    }
+    if (oversized == null) {
+      engine =
+          held.equals(configured)
+              ? verification.open(held, engineConfig, storeBytes, listenForProbes)
+              : verification.openVerified(held, engineConfig); // a conversion must not copy damage
+    }
+    EngineState state = oversized == null ? engine().state() : oversized.state();
     log =
         directory.fresh() && !SegmentLog.exists(logFiles)
             ? SegmentLog.create(logFiles, logConfig, files)
-            : SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
+            : SegmentLog.open(logFiles, logConfig, files, state.appliedIndex());
 
-    Recovery.check(log, engine.state());
-    RestoreCheck.check(config, log, engine);
+    Recovery.check(log, state);
   }
 
   static LogConfig logConfig(DataDirectory directory, Host host) {
@@ -218,7 +230,7 @@ public final class MemberStorage {
   }
 
   private void convert(EngineConversion conversion) throws IOException {
-    MvccEngine old = engine();
+    TransferSource old = oversized == null ? EngineConversion.sourceOf(engine()) : oversized;
     engine = null; // the conversion closes it
     engine = conversion.run(directory, old, engineEvents, pins);
   }

@@ -127,17 +127,25 @@ class EngineConversionTest {
   }
 
   @Test
-  void aDiskThatIsTooSmallIsRefusedBeforeAnythingIsWritten() {
+  void aDiskThatIsFullIsRefusedBeforeAnythingIsWritten() {
     StoreContent before = fill("memory", 3);
     UnaryOperator<DiskSpace.Disk> tight =
         real -> {
           assertThat(data.resolve("member/engine-2")).doesNotExist();
-          return new DiskSpace.Disk(6 * MEBIBYTE, 32 * MEBIBYTE);
+          return new DiskSpace.Disk(0, 32 * MEBIBYTE);
         };
     assertThatThrownBy(() -> start("lmdb", Resources.PROCESS, tight, () -> false))
-        .hasMessageContaining("needs about 6 MiB of disk beside the old one")
-        .hasMessageContaining("of the 6 MiB that are free");
+        .hasMessageContaining("the disk is too full for a second store: 0 MiB are free");
     assertUnchanged("memory", before);
+  }
+
+  @Test
+  void aStoreAboveTheLimitOfTheHeapIsConvertedFromItsFile() {
+    StoreContent before = fill("memory", 6);
+
+    start("lmdb", new Resources(32 * MEBIBYTE, 1), disk -> disk, () -> false).close();
+
+    assertServes("lmdb", before);
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.transfer.TransferReader;
+import io.mooring.api.storage.transfer.TransferSource;
 import io.mooring.api.storage.transfer.TransferWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -120,7 +121,7 @@ final class CheckpointFiles {
       disk.force(channel);
       try (TransferReader verifier = TransferReader.verifying()) {
         channel.position(0);
-        EngineState readBack = read(channel, temporary, verifier);
+        EngineState readBack = read(channel, temporary, verifier, chunk -> {});
         if (!readBack.equals(writer.state().withLogicalBytes(0))) {
           throw new IOException(
               temporary + " was read back with a different state than was written");
@@ -140,16 +141,25 @@ final class CheckpointFiles {
    * @throws EngineException if the file is damaged; the message names the file
    */
   static EngineState read(Path file, TransferReader into) throws IOException {
+    return read(file, into, chunk -> {});
+  }
+
+  /** Reads a whole file, and also passes on each chunk that the reader has accepted. */
+  static EngineState read(Path file, TransferReader into, TransferSource.Receiver also)
+      throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      return read(channel, file, into);
+      return read(channel, file, into, also);
     }
   }
 
-  private static EngineState read(FileChannel channel, Path file, TransferReader into)
+  private static EngineState read(
+      FileChannel channel, Path file, TransferReader into, TransferSource.Receiver also)
       throws IOException {
     try {
       while (channel.position() < channel.size()) {
-        into.accept(readChunk(channel));
+        byte[] chunk = readChunk(channel);
+        into.accept(chunk);
+        also.accept(chunk);
       }
       return into.finish();
     } catch (EngineException e) {

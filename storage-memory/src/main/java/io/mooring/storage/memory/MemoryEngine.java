@@ -13,6 +13,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ReaderEpoch;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.transfer.TransferReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,6 +85,10 @@ final class MemoryEngine implements MvccEngine {
         try {
           return load(config, files, file);
         } catch (EngineException e) {
+          if (e.kind() == Kind.FULL) { // the load knows only the size that it has reached
+            throw HeapLimit.PROCESS.exceededBy(
+                Math.max(HeapLimit.PROCESS.maxBytes(), Checkpoint.measure(file).heapBytes()));
+          }
           if (e.kind() != Kind.CORRUPT) {
             throw e;
           }

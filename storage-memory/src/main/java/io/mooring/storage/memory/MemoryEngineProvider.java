@@ -1,12 +1,17 @@
 package io.mooring.storage.memory;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.transfer.HeapLimit;
+import io.mooring.api.storage.transfer.TransferSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the memory engine. */
-public final class MemoryEngineProvider implements EngineProvider {
+public final class MemoryEngineProvider implements EngineProvider, TransferSource.Provider {
 
   /** For {@link java.util.ServiceLoader}. */
   public MemoryEngineProvider() {}
@@ -30,5 +35,25 @@ public final class MemoryEngineProvider implements EngineProvider {
   public MvccEngine open(EngineConfig config) {
     return MemoryEngine.open(
         config, config.syncs() ? new CheckpointDisk() : CheckpointDisk.withoutSyncs());
+  }
+
+  /** Whatever is wrong with the files is left to {@link #open}, which reports it. */
+  @Override
+  public @Nullable TransferSource oversizedStore(EngineConfig config) {
+    try {
+      for (Path file : new CheckpointFiles(config.directory(), new CheckpointDisk()).list()) {
+        try {
+          Checkpoint newest = Checkpoint.measure(file);
+          return newest.heapBytes() > defaultQuotaBytes(config.heapBytes()) ? newest : null;
+        } catch (EngineException e) {
+          if (e.kind() != EngineException.Kind.CORRUPT) {
+            return null;
+          }
+        }
+      }
+      return null;
+    } catch (IOException e) {
+      return null;
+    }
   }
 }

@@ -22,8 +22,10 @@ public final class TransferReader implements AutoCloseable {
 
   private final TransferSink sink;
 
-  /** Set by the header of a stream with a digest. */
+  /** Null unless the stream ends with a digest, or the caller wants one. */
   private @Nullable MessageDigest digest;
+
+  private boolean endsWithDigest;
 
   private boolean headerSeen;
   private int sequence;
@@ -49,6 +51,13 @@ public final class TransferReader implements AutoCloseable {
   /** A reader that only checks the stream. */
   public static TransferReader verifying() {
     return new TransferReader(TransferSink.NOTHING);
+  }
+
+  /** A reader that checks the stream, and computes the digest that a file does not have. */
+  public static TransferReader digesting() {
+    TransferReader reader = verifying();
+    reader.digest = TransferFormat.newDigest();
+    return reader;
   }
 
   /**
@@ -107,7 +116,7 @@ public final class TransferReader implements AutoCloseable {
 
   /**
    * SHA-256 of the content; equal content has equal digests. Available when {@link #complete()} is
-   * true, but not for the files of the memory engine.
+   * true; for a file of the memory engine, only from {@link #digesting}.
    */
   public byte[] contentDigest() {
     byte[] known = contentDigest;
@@ -115,6 +124,11 @@ public final class TransferReader implements AutoCloseable {
       throw new IllegalStateException("the stream has not ended, or has no digest");
     }
     return known.clone();
+  }
+
+  /** Returns the number of records so far. */
+  public long recordCount() {
+    return records;
   }
 
   /** Gives up a stream that is not complete. */
@@ -156,6 +170,7 @@ public final class TransferReader implements AutoCloseable {
           null);
     }
     if (magic == TransferFormat.DIGESTED_MAGIC) {
+      endsWithDigest = true;
       digest = TransferFormat.newDigest();
     }
   }
@@ -299,18 +314,19 @@ public final class TransferReader implements AutoCloseable {
   private void end(ByteBuffer in) {
     long announcedRecords = in.getLong();
     byte @Nullable [] announcedDigest =
-        digest == null ? null : bytes(in, TransferFormat.DIGEST_BYTES);
+        endsWithDigest ? bytes(in, TransferFormat.DIGEST_BYTES) : null;
     if (announcedRecords != records) {
       throw TransferFormat.damaged(records + " records where " + announcedRecords + " were sent");
     }
-    if (digest != null && !Arrays.equals(announcedDigest, digest.digest())) {
+    byte @Nullable [] computed = digest == null ? null : digest.digest();
+    if (endsWithDigest && !Arrays.equals(announcedDigest, computed)) {
       throw TransferFormat.damaged("digest of the whole stream");
     }
     if (in.hasRemaining()) {
       throw TransferFormat.damaged("records after its end");
     }
     sink.end(announced());
-    contentDigest = announcedDigest;
+    contentDigest = computed;
     complete = true;
     over = true;
   }
