@@ -145,7 +145,8 @@ final class DamageWatch {
     hasKeptFiles = !outvoted.isEmpty();
     if (hasKeptFiles) {
       outvotedStore.raise(
-          "If a disk was set back, it may hold writes that the cluster has lost; see docs/reference/damage.md."
+          "If a disk was set back, it may hold writes that the cluster has lost; see"
+              + " docs/reference/damage.md."
               + " Otherwise delete member/"
               + outvoted.get(0).getFileName()
               + " in the data directory.");
@@ -168,7 +169,7 @@ final class DamageWatch {
     @Override
     public void confirm(long index) {
       if (isInherited()) {
-        core.loops().files().execute(() -> recordConfirmation(index));
+        core.loops().transfer().execute(() -> recordConfirmation(index));
       }
     }
 

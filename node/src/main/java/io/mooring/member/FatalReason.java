@@ -24,7 +24,8 @@ public record FatalReason(String text, boolean defect) {
     if (damage != null) {
       return new FatalReason(
           damage.finding()
-              + ". Its next start repairs the member, or says what to do; see docs/reference/damage.md",
+              + ". Its next start repairs the member, or says what to do; see"
+              + " docs/reference/damage.md",
           false);
     }
     for (@Nullable Throwable cause = thrown; cause != null; cause = cause.getCause()) {

@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
 import io.mooring.damage.Damage;
 import io.mooring.eventloop.FatalHandler;
@@ -7,12 +8,10 @@ import io.mooring.log.LogException;
 import io.mooring.member.datadir.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.FutureTask;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +30,10 @@ final class FirstFault implements FatalHandler {
 
   private final Host host;
   private final Promise<Void> fault = Promise.promise();
+
+  /** Completes when all faults so far are recorded, one after the other. */
+  private final AtomicReference<CompletableFuture<Void>> recorded =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
 
   private volatile @Nullable DataDirectory directory;
 
@@ -60,41 +63,42 @@ final class FirstFault implements FatalHandler {
    * <p>Blocks, also on an event loop: Raft must not go on meanwhile, nor a second fault end the
    * process.
    */
-  synchronized void record(Throwable failure) {
+  void record(Throwable failure) {
     DataDirectory locked = directory;
-    if (locked == null) {
+    if (locked == null || failure instanceof OutOfMemoryError) {
       return;
     }
-    Damage damage = Damage.provenBy(failure);
-    if (damage != null) {
-      write(() -> locked.mark(damage, host.hooks().clock().unixMs()));
-    } else if (mayComeFromDamage(failure)) {
-      write(Executors.callable(() -> StartVerification.request(locked.root())));
+    CompletableFuture<Void> done =
+        new CompletableFuture<Void>()
+            .completeOnTimeout(null, RECORD_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    recorded.getAndSet(done).join();
+    Thread writer = new Thread(() -> write(locked, failure, done), host.threadPrefix() + "fault");
+    writer.setDaemon(true);
+    writer.start();
+    done.join();
+  }
+
+  private void write(DataDirectory locked, Throwable failure, CompletableFuture<Void> done) {
+    try {
+      Damage damage = Damage.provenBy(failure);
+      if (damage != null) {
+        locked.mark(damage, host.hooks().clock().unixMs());
+      } else if (mayComeFromDamage(failure)) {
+        StartVerification.request(locked.root());
+      }
+    } catch (IOException e) {
+      LOG.error(
+          "data-dir: {}: cannot be marked as damaged, so do not start the member with it: {}",
+          locked.root(),
+          IoReason.of(e));
+    } finally {
+      done.complete(null);
     }
   }
 
   private static boolean mayComeFromDamage(Throwable failure) {
-    boolean explained =
-        failure instanceof StartException
-            || failure instanceof LogException
-            || failure instanceof OutOfMemoryError;
+    boolean explained = failure instanceof StartException || failure instanceof LogException;
     return !explained && FatalReason.of("", failure).defect();
-  }
-
-  private void write(Callable<?> record) {
-    FutureTask<?> task = new FutureTask<>(record);
-    Thread writer = new Thread(task, host.threadPrefix() + "damage-mark");
-    writer.setDaemon(true);
-    writer.start();
-    try {
-      task.get(RECORD_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.error(
-          "the data directory cannot record the fault; do not start the member with it: {}",
-          e.toString());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   boolean happened() {

@@ -197,7 +197,8 @@ final class Repair {
       directory.record(KnownClusterFile.MET, peerUrls);
       directory.repairs().repaired(mark);
       LOG.warn(
-          "repair: the others have a leader, so this member joins under a new id; its files stay in {} until it votes",
+          "repair: the others have a leader, so this member joins under a new id; its files"
+              + " stay in {} until it votes",
           kept);
     }
 

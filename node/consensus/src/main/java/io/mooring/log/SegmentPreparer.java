@@ -41,6 +41,9 @@ final class SegmentPreparer {
   /** Hands a finished file, synced under a temporary name, to the log thread. */
   private final AtomicReference<@Nullable Prepared> done = new AtomicReference<>();
 
+  /** Set at once, so that a log that was opened only to be read prepares no file. */
+  private volatile boolean closing;
+
   // Confined to the background loop.
   private final ArrayDeque<String> undeleted = new ArrayDeque<>(); // oldest first
 
@@ -113,6 +116,7 @@ final class SegmentPreparer {
 
   /** Closes the prepared file; the next start deletes it. */
   void close() {
+    closing = true;
     background.execute(
         () -> {
           closed = true;
@@ -124,7 +128,7 @@ final class SegmentPreparer {
   }
 
   private void create(String name) {
-    if (closed || filling != null || done.get() != null) {
+    if (closing || filling != null || done.get() != null) {
       return;
     }
     if (store.freeBytes() < 2 * segmentBytes) {

@@ -63,7 +63,7 @@ public final class DataDirectory implements AutoCloseable {
   private final boolean fresh;
   private final Path log;
   private volatile FormatFile format;
-  private boolean closed;
+  private volatile boolean closed;
 
   private DataDirectory(
       Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
@@ -270,7 +270,7 @@ public final class DataDirectory implements AutoCloseable {
    * Makes the next engine generation, which is complete and durable, the live one, and records its
    * other engine. The rename of member/FORMAT decides; {@link #seal} updates the copy.
    */
-  public synchronized void switchEngine(ConfiguredEngine engine) throws IOException {
+  public void switchEngine(ConfiguredEngine engine) throws IOException {
     FormatFile converted = engine.format(format.identity()).withMark(format.mark());
     engines.announceConversion(converted.engine());
     converted.write(root.resolve(FormatFile.FILE), syncs);
@@ -282,7 +282,7 @@ public final class DataDirectory implements AutoCloseable {
    * Ends a start whose log and engine fit the format. After a first start they must exist from now
    * on.
    */
-  public synchronized void seal() {
+  public void seal() {
     try {
       if (fresh) {
         engines.syncLive();
@@ -296,13 +296,13 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Marks the member as damaged, durably, unless it has a mark that is at least as grave. Any
-   * thread; blocks.
+   * Marks the member as damaged, durably, unless it has a mark that is at least as grave. One
+   * thread at a time; blocks.
    *
    * @return false if there is no member to mark: the directory is closed, or its first start has
    *     not completed
    */
-  public synchronized boolean mark(Damage damage, long nowUnixMs) throws IOException {
+  public boolean mark(Damage damage, long nowUnixMs) throws IOException {
     Path file = root.resolve(FormatFile.FILE);
     if (closed || (fresh && !Files.exists(file))) {
       return false;
@@ -324,7 +324,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Removes the mark of damage, if there is one. Blocks. */
-  public synchronized void clearMark() throws IOException {
+  public void clearMark() throws IOException {
     if (format.mark() != null) {
       FormatFile sound = format.withMark(null);
       sound.write(root.resolve(FormatFile.FILE), syncs);
@@ -383,7 +383,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
     closed = true;
     try {
       lock.close();

@@ -186,7 +186,7 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   @Override
-  public synchronized void announce(EntryId last) throws IOException {
+  public void announce(EntryId last) throws IOException {
     inheritedIndex = last.index();
     write("INHERITED", last.index() + "\n");
     announceNext(logBeginsAfter(last));
@@ -197,8 +197,8 @@ public final class EngineGenerations implements EngineDirectories {
     return inheritedIndex != 0;
   }
 
-  /** Records that a comparison has confirmed the state at an index. Any thread. */
-  public synchronized void confirm(long index) throws IOException {
+  /** Records that a comparison has confirmed the state at an index. On the transfer loop. */
+  public void confirm(long index) throws IOException {
     if (isInherited() && index >= inheritedIndex) {
       inheritedIndex = 0;
       Files.deleteIfExists(member.resolve("INHERITED"));

@@ -71,7 +71,7 @@ class EngineGenerationsTest {
     engines.announce(SNAPSHOT);
     engines = new EngineGenerations(root);
     engines.settle(new EntryId(500, 2));
-    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-1");
+    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-1");
     assertThat(live()).isEqualTo("old");
   }
 
@@ -83,7 +83,7 @@ class EngineGenerationsTest {
     for (int start = 0; start < 2; start++) {
       engines = new EngineGenerations(root);
       engines.settle(SNAPSHOT);
-      assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-2");
+      assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-2");
       assertThat(live()).isEqualTo("new");
     }
   }
@@ -100,7 +100,7 @@ class EngineGenerationsTest {
     Files.write(install, announced);
     engines = new EngineGenerations(root);
     engines.settle(SNAPSHOT);
-    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "engine-2");
+    assertThat(entries()).containsExactlyInAnyOrder("CURRENT", "INHERITED", "engine-2");
     assertThat(live()).isEqualTo("new");
   }
 
@@ -138,5 +138,19 @@ class EngineGenerationsTest {
     try (Stream<Path> files = Files.list(root.resolve("member"))) {
       return files.map(file -> file.getFileName().toString()).toList();
     }
+  }
+
+  @Test
+  void aStoreStaysInheritedUntilAComparisonAfterItsSnapshot() throws IOException {
+    load();
+    engines.announce(SNAPSHOT);
+    engines.confirm(SNAPSHOT.index() - 1);
+    engines = new EngineGenerations(root);
+    engines.settle(SNAPSHOT);
+    assertThat(engines.isInherited()).isTrue();
+
+    engines.confirm(SNAPSHOT.index());
+    engines.settle(SNAPSHOT);
+    assertThat(engines.isInherited()).isFalse();
   }
 }

@@ -41,9 +41,10 @@ public final class RepairDecision {
   /** Returns why the member may not repair itself, and what an operator can do; or null. */
   public static @Nullable String refusal(Facts facts) {
     if (facts.kind == Damage.Kind.CONTRADICTED) {
-      return "It may hold the last copy of acknowledged writes, so it does not repair itself. To keep"
-          + " these writes and lose the cluster's newer ones, stop all members and run mooring"
-          + " recover on this one. To give them up, empty its data directory, and replace the member";
+      return "It may hold the last copy of acknowledged writes, so it does not repair itself. To"
+          + " keep these writes and lose the cluster's newer ones, stop all members and run"
+          + " mooring recover on this one. To give them up, empty its data directory, and replace"
+          + " the member";
     }
     if (facts.alone) {
       return "It knows no other member that has its data. Move its data directory away, and restore"

@@ -127,7 +127,8 @@ public final class RepairSearch {
     if (answer.getRemoved()) {
       outcome.tryFail(
           new StartException(
-              "the member has been permanently removed from the cluster; empty its data directory"));
+              "the member has been permanently removed from the cluster; empty its"
+                  + " data directory"));
     } else if (answer.getOtherHistory()) {
       outcome.tryFail(Damage.contradictedAt(request.getCommitted().getIndex()).exception());
     } else if (!answer.getObstacle().isEmpty()) {

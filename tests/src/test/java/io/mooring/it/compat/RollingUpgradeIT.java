@@ -118,7 +118,7 @@ class RollingUpgradeIT {
 
       IntStream.range(0, 3).forEach(cluster::kill9);
       IntStream.range(0, 3).forEach(member -> restartAs(cluster, member, present));
-      assertThat(cluster.awaitEnd(0)).isEqualTo(2);
+      assertThat(cluster.process(0).awaitEnd(90)).isEqualTo(2);
       assertThat(cluster.output(0)).contains("a majority has another state");
 
       restartAs(cluster, 0, previous);
