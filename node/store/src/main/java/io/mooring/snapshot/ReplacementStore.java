@@ -93,6 +93,7 @@ public final class ReplacementStore {
     StandbyEngine next = incoming.take(metadata);
     try {
       next.engine().close();
+      stopped = true; // if the installer throws, the log may rely on this store already
       stopped = installer.install(metadata.last());
       return stopped;
     } finally {
