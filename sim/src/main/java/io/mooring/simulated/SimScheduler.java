@@ -10,6 +10,7 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,6 +165,7 @@ public final class SimScheduler {
     private final long originNs;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private boolean dead;
+    private Predicate<RuntimeException> failureHandler = failure -> false;
     private long pausedUntilNs;
     private LongSupplier slownessNs = () -> 0;
 
@@ -222,6 +224,13 @@ public final class SimScheduler {
       slownessNs = nextNs;
     }
 
+    /**
+     * Offers the failures of tasks to a handler. A step throws those for which it returns false.
+     */
+    public void onFailure(Predicate<RuntimeException> handler) {
+      failureHandler = handler;
+    }
+
     private void beSlow() {
       long forNs = slownessNs.getAsLong();
       if (forNs > 0) {
@@ -269,6 +278,10 @@ public final class SimScheduler {
       current = this;
       try {
         tasks.remove().run();
+      } catch (RuntimeException e) {
+        if (!failureHandler.test(e)) {
+          throw e;
+        }
       } finally {
         current = outer;
       }

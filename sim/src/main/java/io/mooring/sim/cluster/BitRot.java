@@ -2,21 +2,26 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.ReferenceStore.that;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.internalpb.Command;
 import io.mooring.log.LogException;
 import io.mooring.log.SegmentLog;
+import io.mooring.machine.CommandCodec;
 import io.mooring.raft.core.Append;
+import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Persisted;
+import io.mooring.sim.KeySpace;
 import io.mooring.simulated.SimFileStore;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a flipped bit in a log never loses synced data silently (S5). The log must refuse to
- * open, unless the bit meant nothing. A member with such a log could not return, so the check uses
- * a copy of its disk.
+ * Damages logs and entries. Checks that a flipped bit in a log never loses synced data silently
+ * (S5). The log must refuse to open, unless the bit meant nothing.
  */
 final class BitRot {
 
@@ -24,9 +29,18 @@ final class BitRot {
 
   /** Flips a bit in a copy of the newest segment of a member that has stopped. */
   static void check(Member member) {
-    SimFileStore disk = member.disk.crash();
+    flip(member, member.disk.crash());
+  }
+
+  /** Flips a bit in that segment itself. */
+  static void damage(Member member) {
+    member.logDamaged = flip(member, member.disk);
+  }
+
+  /** Returns whether the log refuses to open afterwards. */
+  private static boolean flip(Member member, SimFileStore disk) {
     SimLoop idle = member.world.scheduler.loop("bit rot");
-    idle.kill(); // the copy needs no further segments
+    idle.kill(); // this log needs no further segments
     SegmentLog log = SegmentLog.open(disk, member.logConfig(), idle, 0);
     String name = newestSegment(disk);
     int at = member.random.nextInt(endOfData(disk.bytes(name)));
@@ -43,12 +57,31 @@ final class BitRot {
       log = SegmentLog.open(disk, member.logConfig(), idle, 0);
     } catch (LogException refused) {
       member.world.count("flipped bit found");
-      return;
+      return true;
     }
     that(
         synced.equals(new Persisted(log.hardState(), log.last())),
         "S5 a flipped bit at offset " + at + " of " + name + " cuts the log of " + member);
     log.close(false);
+    return false;
+  }
+
+  /** Returns a put with another value, or null if the entry is no put. */
+  static @Nullable Entry withOtherValue(Entry entry) {
+    if (entry.kind() != Entry.Kind.COMMAND) {
+      return null;
+    }
+    Command.Builder command = CommandCodec.decode(entry.data()).toBuilder();
+    if (!command.hasPut()) {
+      return null;
+    }
+    command.setPut(command.getPut().toBuilder().setValue(KeySpace.bytes("altered")));
+    ByteString header = ByteString.copyFrom(entry.data(), 0, CommandCodec.HEADER_BYTES);
+    return new Entry(
+        entry.index(),
+        entry.term(),
+        entry.kind(),
+        header.concat(command.build().toByteString()).toByteArray());
   }
 
   /** The name of a segment begins with its first index. */

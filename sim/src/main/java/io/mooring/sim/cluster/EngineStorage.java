@@ -3,11 +3,14 @@ package io.mooring.sim.cluster;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.ValueLayout;
 import io.mooring.raft.core.EntryId;
+import io.mooring.simulated.ConfigBuilder;
 import io.mooring.snapshot.EngineDirectories;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import java.io.IOException;
@@ -18,6 +21,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +44,16 @@ final class EngineStorage implements EngineDirectories {
   /** The durable data of ordered engines, by directory. */
   private final Map<Path, HeapStore.Disk> disks = new HashMap<>();
 
-  private final Map<Path, HeapStore> stores = new HashMap<>();
+  private final Map<Path, DecayingStore> stores = new HashMap<>();
+
+  /** The flaw of the live store. */
+  Flaw flaw = Flaw.NONE;
+
+  /** The flaw of the snapshot that has arrived last. */
+  Flaw incomingFlaw = Flaw.NONE;
+
+  /** The index of the last snapshot, until a comparison has confirmed it; otherwise 0. */
+  private long inheritedIndex;
 
   /**
    * Creates the storage with an empty engine directory.
@@ -56,8 +69,11 @@ final class EngineStorage implements EngineDirectories {
   }
 
   /** Opens an engine, which a crash closes. */
-  MvccEngine open(EngineConfig config) {
-    Path directory = config.directory();
+  MvccEngine open(Path directory, EngineListener listener, PinRegistry pins) {
+    EngineConfig config =
+        ConfigBuilder.from(EngineConfig.of(directory, listener, pins))
+            .with(EngineConfig::maxBacklogEntries, 100)
+            .build();
     ValueLayout layout = kind.layout;
     MvccEngine engine =
         layout == null
@@ -68,17 +84,45 @@ final class EngineStorage implements EngineDirectories {
     return engine;
   }
 
-  private HeapStore newStore(Path directory) {
-    HeapStore store = new HeapStore(disk(directory), true);
+  private DecayingStore newStore(Path directory) {
+    DecayingStore store = new DecayingStore(disk(directory));
     stores.put(directory, store);
     return store;
   }
 
   /** Makes the writes of the live engine fail, if it is an ordered one; null ends that. */
   void failWrites(@Nullable EngineException fault) {
-    HeapStore store = stores.get(live);
+    DecayingStore store = stores.get(live);
     if (store != null) {
-      store.failCommits(fault);
+      store.heap.failCommits(fault);
+    }
+  }
+
+  /** See {@link DecayingStore#damage}. The memory engine has no such rows. */
+  boolean damageRows(SplittableRandom random, boolean stale) {
+    DecayingStore store = stores.get(live);
+    if (store == null || !store.damage(random, stale)) {
+      return false;
+    }
+    flaw = Flaw.LOST_DATA;
+    return true;
+  }
+
+  /** Deletes all files of the live store, which is closed. */
+  void loseFiles() {
+    remove(live);
+    live = make("engine");
+    flaw = Flaw.LOST_DATA;
+  }
+
+  boolean isInherited() {
+    return inheritedIndex != 0;
+  }
+
+  /** Records that a comparison has confirmed the state at an index. */
+  void confirm(long index) {
+    if (index >= inheritedIndex) {
+      inheritedIndex = 0;
     }
   }
 
@@ -106,6 +150,7 @@ final class EngineStorage implements EngineDirectories {
     live = copy(source, source.live);
     next = source.next == null ? null : copy(source, source.next);
     announced = source.announced;
+    inheritedIndex = source.inheritedIndex;
   }
 
   /** Closes every engine and deletes their directories, except the live one. */
@@ -127,6 +172,7 @@ final class EngineStorage implements EngineDirectories {
       adopt();
     }
     announced = null;
+    incomingFlaw = Flaw.NONE;
     next = null;
   }
 
@@ -145,6 +191,7 @@ final class EngineStorage implements EngineDirectories {
   @Override
   public void announce(EntryId last) {
     announced = last;
+    inheritedIndex = last.index();
     List<Path> all = List.copyOf(open.keySet());
     next = all.get(all.size() - 1);
   }
@@ -152,6 +199,7 @@ final class EngineStorage implements EngineDirectories {
   @Override
   public void adopt() {
     live = java.util.Objects.requireNonNull(next, "no engine was announced");
+    flaw = incomingFlaw;
     next = null;
     announced = null;
   }

@@ -350,6 +350,13 @@ final class FaultInjector {
         });
   }
 
+  /** Lets a member crash, sometimes, in a file call of the switch to a repaired store. */
+  void switchesStore(Member member) {
+    if (!over && world.settings.crashes() && random.nextBoolean()) {
+      member.disk.crashAtCall = member.disk.calls() + 1 + random.nextInt(40);
+    }
+  }
+
   /** Kills the leader, sometimes, while another member loads a snapshot. */
   void loads() {
     if (!over && world.settings.crashes() && random.nextInt(3) == 0) {
@@ -369,7 +376,7 @@ final class FaultInjector {
   private String state(Member member) {
     Incarnation life = member.life();
     if (life == null) {
-      return "nobody";
+      return "one that repairs itself";
     }
     if (!life.serving) {
       return "one that replays";

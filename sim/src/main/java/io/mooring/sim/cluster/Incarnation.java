@@ -7,7 +7,6 @@ import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
-import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
@@ -22,6 +21,7 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
+import io.mooring.damage.Damage;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
 import io.mooring.eventloop.Clock;
@@ -31,6 +31,7 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
 import io.mooring.log.LogWriter;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.Membership;
@@ -49,6 +50,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftTransport;
 import io.mooring.raft.Recovery;
 import io.mooring.raft.SnapshotTransport;
+import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
@@ -66,17 +68,16 @@ import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.OpenAccess;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
+import io.mooring.verify.StoreVerifier;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,6 +127,16 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   LeaseService lease;
   private ServiceFactory services;
   private PinExpiry pinExpiry;
+  DamageServices damage;
+  private boolean verified;
+
+  /** Exempts its answers and its state from the checks. It stays, since reads outlive a store. */
+  Flaw flaw = Flaw.NONE;
+
+  /** Whether a flaw has led to another hash than that of the committed log. */
+  boolean diverged;
+
+  private boolean altersNextPut;
 
   /** Whether the process has applied every entry that was committed before it started. */
   boolean serving;
@@ -166,8 +177,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
             100 * Settings.MS, ledger.account(MemoryUse.PREVIOUS_VALUES), task -> {}, largeDeletes);
     apply = new ApplyDriver(applySettings, applyLoop, engine, pins, this, this::fatal);
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
-    world.reference.published(member.id, apply.view());
-    world.reference.content(member.id, apply.view());
+    checkOpenedState(apply.view());
     world.invariants.opened(this);
     states =
         new SnapshotService(
@@ -175,7 +185,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
             this::readRange,
             apply,
             member.engines,
-            (directory, listener, bytes) -> openEngine(directory, listener),
+            (directory, listener, bytes) -> member.engines.open(directory, listener, pins),
             new Listener(),
             this);
     raft =
@@ -191,6 +201,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
             new SlowLoading(),
             this::fatal);
     serve();
+    damage = new DamageServices(this, loop("verify"), this::fatal);
     apply.start();
     raft.start(clientLoop, this::committed).onSuccess(this::begin);
     syncLater();
@@ -204,7 +215,9 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
       if (exists) {
         member.engines.settle(SegmentLog.beginning(member.disk, config));
       }
-      MvccEngine engine = openEngine(member.engines.live(), new Listener());
+      flaw = member.engines.flaw;
+      MvccEngine engine = member.engines.open(member.engines.live(), new Listener(), pins);
+      verify(engine);
       log =
           exists
               ? SegmentLog.open(member.disk, config, filesLoop, engine.state().appliedIndex())
@@ -229,11 +242,39 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     return Command.newBuilder().setFoundCluster(found).build();
   }
 
-  private MvccEngine openEngine(Path directory, EngineListener listener) {
-    return member.engines.open(
-        ConfigBuilder.from(EngineConfig.of(directory, listener, pins))
-            .with(EngineConfig::maxBacklogEntries, 100)
-            .build());
+  /** Some starts treat the store as a large one, which the scrubber verifies while it serves. */
+  private void verify(MvccEngine engine) {
+    verified = member.verificationDue || world.injector.isOver() || member.random.nextBoolean();
+    if (verified) {
+      StoreVerifier.verify(engine);
+      member.verificationDue = false;
+    } else {
+      StoreVerifier.verifyTables(engine);
+    }
+  }
+
+  /** A store that has passed the verifier, and has the right hash, must pass all other checks. */
+  private void checkOpenedState(View view) {
+    if (flaw != Flaw.NONE && verified && world.reference.agrees(view)) {
+      world.count("damage undone");
+      flaw = Flaw.NONE;
+      member.engines.flaw = Flaw.NONE;
+    }
+    checkState(view);
+    if (flaw == Flaw.NONE) {
+      world.reference.content(member.id, view);
+    }
+  }
+
+  private void checkState(View view) {
+    if (flaw == Flaw.NONE) {
+      flaw = member.engines.flaw; // a snapshot may have brought one
+    }
+    if (flaw == Flaw.NONE) {
+      world.reference.published(member.id, view);
+    } else if (!(view.engine() instanceof RangeTombstoneEngine)) {
+      diverged = !world.reference.agrees(view);
+    }
   }
 
   private DriverConfig driverConfig() {
@@ -371,6 +412,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     leases.start();
     capacity.measure();
     pinExpiry.start();
+    damage.start(verified);
     world.injector.serves(this);
   }
 
@@ -429,11 +471,33 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
         reply.promise().future().onSuccess(outcome -> answered(index, outcome));
       }
     }
-    apply.apply(batch);
+    apply.apply(altersNextPut ? withAlteredPut(batch) : batch);
+  }
+
+  /** Lets the machine write another value than the log has, as after a flipped bit in memory. */
+  void diverge() {
+    altersNextPut = true;
+    flaw = Flaw.DIVERGED;
+  }
+
+  private Committed withAlteredPut(Committed batch) {
+    List<Entry> entries = new ArrayList<>();
+    for (Entry entry : batch.entries()) {
+      Entry altered = altersNextPut ? BitRot.withOtherValue(entry) : null;
+      if (altered != null) {
+        altersNextPut = false;
+        diverged = true;
+        member.engines.flaw = Flaw.DIVERGED;
+      }
+      entries.add(altered == null ? entry : altered);
+    }
+    return new Committed(entries, batch.replies());
   }
 
   private void answered(long index, Outcome outcome) {
-    world.reference.outcome(member.id, index, outcome);
+    if (flaw == Flaw.NONE) {
+      world.reference.outcome(member.id, index, outcome);
+    }
   }
 
   @Override
@@ -445,7 +509,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   public void applied(View view) {
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
-    world.reference.published(member.id, view);
+    checkState(view);
     if (view.engine() instanceof RangeTombstoneEngine) {
       world.count("large delete");
     }
@@ -493,12 +557,21 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   // The end.
 
   private void fatal(String where, Throwable cause) {
-    if (engineFails && cause instanceof EngineException) {
+    if (engineFails && cause instanceof EngineException && Damage.provenBy(cause) == null) {
       engineLoop.resume();
       engineLoop.execute(this::endAfterEngineFault);
     } else {
       world.fatal(member, where, cause);
     }
+  }
+
+  /** Takes the failure of a task if damage may explain it. The world handles those of disks. */
+  private boolean failedByDamage(String where, RuntimeException failure) {
+    boolean explained = flaw == Flaw.LOST_DATA && !(failure instanceof LogException);
+    if (explained) {
+      fatal(where, failure);
+    }
+    return explained;
   }
 
   private void endAfterEngineFault() {
@@ -529,6 +602,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     stopping = true;
     leases.stop();
     pinExpiry.stop();
+    damage.stop();
     return raft.stop(caller, 0)
         .compose(done -> apply.stop(caller))
         .compose(durable -> states.stop(caller))
@@ -582,6 +656,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
 
   private SimLoop loop(String name) {
     SimLoop loop = world.scheduler.loop(name + "-" + member.id, member.driftPpm, clockOriginNs);
+    loop.onFailure(failure -> failedByDamage(name, failure));
     loops.add(loop);
     return loop;
   }
@@ -590,23 +665,15 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   private final class OtherLeader implements LeaderClient {
     @Override
     public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
-      Promise<long[]> promise = loop.promise();
-      loop.timer(timeoutNs, () -> promise.tryFail(new TimeoutException("no answer")));
-      world.network.ask(
-          Incarnation.this,
+      return world.network.call(
+          member,
+          loop,
           leaderId,
+          timeoutNs,
           leader ->
-              LeaderRouter.isLeader(leader.raft, leaderId)
+              leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
                   ? leader.leases.renew(leader.peerLoop, ids)
-                  : Future.failedFuture(EtcdError.NOT_LEADER.exception()),
-          answer -> {
-            if (answer.succeeded()) {
-              promise.tryComplete(answer.result());
-            } else {
-              promise.tryFail(answer.cause());
-            }
-          });
-      return promise.future();
+                  : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.damage.Damage;
 import io.mooring.log.LogConfig;
 import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
@@ -36,6 +38,21 @@ final class Member {
 
   SimFileStore disk;
   @Nullable Incarnation life;
+
+  /** Runs instead of {@link #life} while the member is marked. */
+  private @Nullable RepairProcess repair;
+
+  /** The mark in its data directory. */
+  @Nullable Damage mark;
+
+  /** Whether the simulator has damaged its log. */
+  boolean logDamaged;
+
+  /** Whether a defect has requested a verification at the next start. */
+  boolean verificationDue;
+
+  /** Whether its repair has found that it may give up its id. */
+  boolean leaving;
 
   /** Highest term in any message that the member sent. */
   long sentTerm;
@@ -116,28 +133,61 @@ final class Member {
   }
 
   boolean up() {
-    return life != null;
+    return life != null || repair != null;
+  }
+
+  /** Whether its store or its process has a flaw. */
+  boolean hasFlaw() {
+    return engines.flaw != Flaw.NONE || (life != null && life.flaw != Flaw.NONE);
+  }
+
+  PeerGreeting greeting() {
+    return PeerGreeting.newBuilder().setFrom(id).build();
+  }
+
+  /** Returns where a snapshot with this term arrives, or null if it is refused. */
+  Transmission.@Nullable Receiver receiver(long term) {
+    if (repair != null) {
+      return repair.receiver;
+    }
+    return life == null || term == Transmission.REPAIR_TERM
+        ? null
+        : new Transmission.Receiver(this, life.peerLoop, life.states.sink());
   }
 
   /** Starts a process on the present content of the disk. */
   void start() {
-    ReferenceStore.that(life == null && !buried, "started twice");
+    ReferenceStore.that(!up() && !buried, "started twice");
     if (world.settings.fileCrashes() && !world.injector.isOver() && random.nextInt(3) == 0) {
       disk.crashAtCall = disk.calls() + 1 + random.nextInt(200);
     }
     disk.shortWrites = random.nextInt(4) == 0;
     disk.capacityBytes = diskFull ? disk.usedBytes() : Long.MAX_VALUE;
-    Incarnation begun = new Incarnation(this);
-    life = begun;
-    begun.open();
+    if (mark == null) {
+      life = new Incarnation(this);
+      life.open();
+    } else {
+      repair = new RepairProcess(this, mark.kind());
+      repair.start();
+    }
+  }
+
+  private void endProcess() {
+    if (life != null) {
+      life.kill();
+      life = null;
+    }
+    if (repair != null) {
+      repair.kill();
+      repair = null;
+    }
+    world.network.died(this);
   }
 
   /** Cleans up after a process that stopped in the normal way. */
   void stopped() {
-    if (life != null) {
-      life.kill();
-      life = null;
-      world.network.died(this);
+    if (up()) {
+      endProcess();
       engines.closeAll();
       disk = disk.kill();
     }
@@ -149,14 +199,14 @@ final class Member {
    * @param powerLoss whether data that its disk has not synced is lost, too
    */
   void crash(boolean powerLoss) {
-    Incarnation dying = life;
-    if (dying == null) {
+    if (!up()) {
       return;
     }
+    if (repair != null) {
+      world.count("crash during a repair");
+    }
     world.trace.note(powerLoss ? "member %d loses its power" : "member %d is killed", id);
-    life = null;
-    dying.kill();
-    world.network.died(this);
+    endProcess();
     engines.crash();
     disk = powerLoss ? disk.crash() : disk.kill();
   }

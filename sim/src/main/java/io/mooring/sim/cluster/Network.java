@@ -2,12 +2,13 @@ package io.mooring.sim.cluster;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mooring.api.internalpb.PeerMessage;
+import io.mooring.eventloop.Loop;
 import io.mooring.peer.MessageCodec;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.core.Message;
 import io.mooring.simulated.SimScheduler.SimLoop;
-import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,7 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -149,33 +150,38 @@ final class Network {
   }
 
   /**
-   * Sends a request to the leader on another member, and its answer back. Either may be lost.
+   * Sends a request to another member, and its answer back. Either may be lost.
    *
+   * @param caller the sender's loop, on which the future completes
    * @param serve answers the request on the other member's peer loop
-   * @param done gets the answer on the client loop of the sender
    */
-  <T> void ask(
-      Incarnation from,
-      long to,
-      Function<Incarnation, Future<T>> serve,
-      Consumer<AsyncResult<T>> done) {
+  <T> Future<T> call(
+      Member from, Loop caller, long to, long timeoutNs, Function<Incarnation, Future<T>> serve) {
+    Promise<T> answer = caller.promise();
+    caller.timer(
+        timeoutNs,
+        () -> {
+          if (!answer.future().isComplete()) {
+            answer.tryFail(new TimeoutException("no answer"));
+          }
+        });
+    Link back = new Link(to, from.id);
     pass(
-        new Link(from.member.id, to),
+        new Link(from.id, to),
         () -> {
           Member member = world.member(to);
           Incarnation there = member == null ? null : member.life();
-          if (there != null && there.serving) {
+          if (there != null) {
             there.peerLoop.execute(
                 () ->
                     serve
                         .apply(there)
                         .onComplete(
-                            answer ->
-                                pass(
-                                    new Link(to, from.member.id),
-                                    () -> from.clientLoop.execute(() -> done.accept(answer)))));
+                            value -> pass(back, () -> answer.tryComplete(value)),
+                            cause -> pass(back, () -> answer.tryFail(cause))));
           }
         });
+    return answer.future();
   }
 
   private void pass(Link link, Runnable task) {
@@ -203,8 +209,7 @@ final class Network {
    * Runs a task at the other end of a connection after a delay. A cut link or a loss breaks the
    * connection.
    */
-  void cross(Transmission connection, Incarnation from, Incarnation to, Runnable task) {
-    Link link = new Link(from.member.id, to.member.id);
+  void cross(Transmission connection, Link link, SimLoop end, Runnable task) {
     wire.timer(
         1 + random.nextLong(world.settings.delayNs()),
         () -> {
@@ -213,7 +218,7 @@ final class Network {
           if (reset || cut.contains(link) || percent(world.settings.lossPercent() / 4)) {
             connection.broken();
           } else {
-            to.peerLoop.execute(task);
+            end.execute(task);
           }
         });
   }
@@ -270,8 +275,12 @@ final class Network {
     }
   }
 
+  boolean carries(Incarnation from, long to) {
+    return transmissions.stream().anyMatch(each -> each.isOf(from) && each.isTo(to));
+  }
+
   boolean receives(Member member) {
-    return transmissions.stream().anyMatch(each -> each.isTo(member));
+    return transmissions.stream().anyMatch(each -> each.isTo(member.id));
   }
 
   boolean sends(Member member) {

@@ -1,5 +1,7 @@
 package io.mooring.sim.cluster;
 
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineState;
@@ -134,6 +136,14 @@ final class ReferenceStore implements AutoCloseable {
     }
   }
 
+  /** Whether the hash that a machine has computed is the one of the committed log. */
+  boolean agrees(View view) {
+    try (Snapshot snapshot = view.engine().snapshot()) {
+      long index = snapshot.state().appliedIndex();
+      return index == 0 || hasStateAt(index, view, snapshot);
+    }
+  }
+
   /** A preview of a large delete has no hash, so its content is read instead. */
   private boolean hasStateAt(long index, View view, Snapshot snapshot) {
     if (view.engine() instanceof RangeTombstoneEngine) {
@@ -201,6 +211,13 @@ final class ReferenceStore implements AutoCloseable {
   /** Returns the members as they are committed. */
   MemberTable members() {
     return machine.view(engine).members();
+  }
+
+  /** Returns the members for which the alarm CORRUPT is committed. */
+  List<Long> corruptMembers() {
+    return machine.view(engine).alarms().list(AlarmType.CORRUPT).stream()
+        .map(AlarmMember::getMemberID)
+        .toList();
   }
 
   AuthTable auth() {

@@ -198,6 +198,39 @@ record Settings(
         Guard.OFF);
   }
 
+  /** Returns random settings for a {@link DamageRun}, which changes members only to replace one. */
+  static Settings ofDamage(SplittableRandom random) {
+    Settings some = random(random, null);
+    // With a short log most members have received a snapshot, and so cannot outvote another.
+    long retainedBytes = random.nextInt(3) == 0 ? some.retainedBytes : 1 << 20;
+    return new Settings(
+        some.voters,
+        some.segmentBytes,
+        retainedBytes,
+        some.retainedEntries,
+        some.syncNs,
+        some.diskNs,
+        some.loadingNs,
+        some.delayNs,
+        some.lossPercent,
+        some.doublePercent,
+        some.reorders,
+        some.driftPpm,
+        some.linksKnow,
+        some.crashes,
+        some.fileCrashes,
+        some.partitions,
+        some.pauses,
+        some.hangs,
+        some.slowDisks,
+        some.fullDisks,
+        some.engine,
+        some.encodes,
+        false,
+        some.compactions,
+        Guard.OFF);
+  }
+
   /** Returns whether anything goes wrong in the run. Otherwise its first leader stays. */
   boolean hasFaults() {
     return crashes || partitions || pauses || hangs || slowDisks || fullDisks || lossPercent > 0;

@@ -47,14 +47,16 @@ final class SimulatedCapacity {
     long to = world.anyMember().id;
     MemberCapacity report = cluster.own();
     if (to != member.id) {
-      world.network.ask(
-          life,
-          to,
-          other -> {
-            other.capacity.cluster.reported(member.id, report);
-            return Future.succeededFuture();
-          },
-          answer -> {});
+      var unused =
+          world.network.call(
+              member,
+              loop,
+              to,
+              Settings.SECOND,
+              other -> {
+                other.capacity.cluster.reported(member.id, report);
+                return Future.succeededFuture();
+              });
     }
     loop.timer(200 * Settings.MS, this::measure);
   }

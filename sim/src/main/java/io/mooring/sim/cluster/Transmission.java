@@ -4,6 +4,7 @@ import io.mooring.peer.ChunkWindow;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.core.Message;
+import io.mooring.simulated.SimScheduler.SimLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Transmission {
 
+  /** The term of a snapshot for a repair, which no Raft has requested. */
+  static final long REPAIR_TERM = 0;
+
   private static final int MAX_RESUMES = 5;
   private static final long RESUME_NS = 500 * Settings.MS;
 
@@ -21,7 +25,7 @@ final class Transmission {
   private final long toId;
   private final long term;
   private final SnapshotSource source;
-  private @Nullable Incarnation to;
+  private @Nullable Receiver to;
   private SnapshotSource.@Nullable Opened opened;
   private SnapshotSink.@Nullable Arriving arriving;
   private final ChunkWindow window = new ChunkWindow();
@@ -32,6 +36,9 @@ final class Transmission {
 
   private int resumes;
   private boolean over;
+
+  /** The process at the other end, which runs Raft or repairs its member. */
+  record Receiver(Member member, SimLoop peerLoop, SnapshotSink sink) {}
 
   Transmission(Network network, Incarnation from, long toId, long term, SnapshotSource source) {
     this.network = network;
@@ -49,8 +56,8 @@ final class Transmission {
 
   private void connect(SnapshotSource.Opened state) {
     Member receiver = network.world().member(toId);
-    Incarnation there = receiver == null ? null : receiver.life();
-    if (over || there == null || !there.serving && there.raft == null) {
+    Receiver there = receiver == null ? null : receiver.receiver(term);
+    if (over || there == null) {
       state.close();
       fail();
       return;
@@ -61,11 +68,19 @@ final class Transmission {
         new Message.InstallSnapshot(from.member.id, toId, term, state.metadata());
     SnapshotSink.Header header =
         new SnapshotSink.Header(message, state.leastBytes(), id, window.rewind());
-    network.cross(this, from, there, () -> arrive(there, header));
+    toReceiver(there, () -> arrive(there, header));
   }
 
-  private void arrive(Incarnation there, SnapshotSink.Header header) {
-    SnapshotSink.Arriving taken = over ? null : there.states.sink().begin(there.peerLoop, header);
+  private void toReceiver(Receiver there, Runnable task) {
+    network.cross(this, new Network.Link(from.member.id, toId), there.peerLoop, task);
+  }
+
+  private void toSender(Runnable task) {
+    network.cross(this, new Network.Link(toId, from.member.id), from.peerLoop, task);
+  }
+
+  private void arrive(Receiver there, SnapshotSink.Header header) {
+    SnapshotSink.Arriving taken = over ? null : there.sink.begin(there.peerLoop, header);
     if (taken == null) {
       fail();
       return;
@@ -75,19 +90,19 @@ final class Transmission {
     if (loadedChunks > 0) {
       network.world().count("resumed transfer");
     }
-    network.cross(this, there, from, this::next);
+    toSender(this::next);
   }
 
   private void next() {
     SnapshotSource.Opened state = opened;
-    Incarnation there = to;
+    Receiver there = to;
     if (over || state == null || there == null) {
       return;
     }
     byte[] unsent = window.poll();
     if (unsent != null) {
       byte[] sent = network.damages() ? damaged(unsent) : unsent;
-      network.cross(this, from, there, () -> take(there, sent));
+      toReceiver(there, () -> take(there, sent));
       return;
     }
     state
@@ -111,30 +126,35 @@ final class Transmission {
     return damaged;
   }
 
-  private void take(Incarnation there, byte[] chunk) {
+  private void take(Receiver there, byte[] chunk) {
     SnapshotSink.Arriving sink = arriving;
     if (over || sink == null) {
       return;
     }
     sink.chunk(chunk)
-        .onFailure(cause -> fail())
+        .onFailure(
+            cause -> {
+              source.refused();
+              fail();
+            })
         .onSuccess(
             last -> {
               if (over) {
                 return;
               }
               if (last) {
+                there.member.engines.incomingFlaw = from.diverged ? Flaw.DIVERGED : Flaw.NONE;
                 arriving = null; // from here on, consensus decides
                 sink.install()
                     .onComplete(
                         done -> {
                           boolean installed = done.succeeded() && done.result();
                           network.world().count(installed ? "installed" : "not installed");
-                          network.cross(this, there, from, this::fail);
+                          toSender(this::fail);
                         });
               } else {
                 loadedChunks++;
-                network.cross(this, there, from, this::acknowledged);
+                toSender(this::acknowledged);
               }
             });
   }
@@ -161,8 +181,8 @@ final class Transmission {
     return window.isResumable();
   }
 
-  boolean isTo(Member member) {
-    return toId == member.id;
+  boolean isTo(long memberId) {
+    return toId == memberId;
   }
 
   boolean isOf(Incarnation life) {
@@ -186,7 +206,9 @@ final class Transmission {
   void fail() {
     if (!over) {
       cancel();
-      from.peerLoop.execute(() -> from.raft.snapshotSent(toId));
+      if (term != REPAIR_TERM) {
+        from.peerLoop.execute(() -> from.raft.snapshotSent(toId));
+      }
     }
   }
 
@@ -206,7 +228,7 @@ final class Transmission {
 
   private void suspendReceiver() {
     SnapshotSink.Arriving sink = arriving;
-    Incarnation there = to;
+    Receiver there = to;
     if (sink != null && there != null) {
       there.peerLoop.execute(sink::suspend);
     }

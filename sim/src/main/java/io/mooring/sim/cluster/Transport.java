@@ -99,6 +99,10 @@ final class Transport {
     ask.apply(life, context)
         .onComplete(
             result -> {
+              if (life.flaw != Flaw.NONE) { // damage can be served until it is found
+                pass(() -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
+                return;
+              }
               Answer<R> answer =
                   result.succeeded()
                       ? new Answer<>(Outcome.DONE, result.result())

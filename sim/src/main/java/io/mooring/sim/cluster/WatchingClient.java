@@ -112,6 +112,10 @@ final class WatchingClient {
     if (from != stream) {
       return;
     }
+    if (from.life.flaw != Flaw.NONE) {
+      leave(); // damage can be served until it is found
+      return;
+    }
     if (response.getCanceled()) {
       ReferenceStore.that(
           response.getCompactRevision() > 0, () -> "P16 " + name + " was canceled: " + response);

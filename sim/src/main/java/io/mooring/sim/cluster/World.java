@@ -4,6 +4,7 @@ import static io.mooring.sim.cluster.ReferenceStore.that;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.damage.Damage;
 import io.mooring.log.LogException;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
@@ -39,6 +40,7 @@ final class World implements AutoCloseable {
   final Trace trace;
   ReferenceStore reference;
   RaftInvariants invariants;
+  final DamageInvariants damage = new DamageInvariants(this);
   final Network network;
   final Transport transport;
   final List<Client> clients = new ArrayList<>();
@@ -56,6 +58,10 @@ final class World implements AutoCloseable {
   private final Path root;
   private final TreeMap<Long, Member> members = new TreeMap<>();
   private List<Member> all = List.of();
+
+  /** The members whose process has failed in the current step. */
+  private final List<Member> exiting = new ArrayList<>();
+
   private int disks;
   private @Nullable AssertionError fault;
 
@@ -205,8 +211,14 @@ final class World implements AutoCloseable {
     } catch (SimCrash atOpening) {
       count("crash at opening");
       crash(member, random.nextBoolean());
-    } catch (LogException ofDisk) {
-      syncFailed(ofDisk);
+    } catch (RuntimeException e) {
+      if (e instanceof LogException ofDisk && !ofDisk.isDamage()) {
+        syncFailed(ofDisk);
+      } else {
+        fatal(member, "its start", e);
+        member.crash(false);
+        exiting.removeIf(member::equals);
+      }
     }
   }
 
@@ -231,13 +243,27 @@ final class World implements AutoCloseable {
   void committed(Incarnation life, Entry entry) {
     if (reference.committed(entry)) {
       trace.detail("member %d commits %d of term %d", life.member.id, entry.index(), entry.term());
+      damage.committed();
     }
     life.member.appliedIndex = Math.max(life.member.appliedIndex, entry.index());
   }
 
+  /** Ends a damaged member, with a mark if the cause is a proof. Any other end fails the run. */
   void fatal(Member member, String where, Throwable cause) {
-    if (fault == null) {
-      fault = new AssertionError(member + " ended in " + where + ": " + cause, cause);
+    Damage proven = Damage.provenBy(cause);
+    Incarnation life = member.life();
+    if (proven != null && DamageInvariants.has(member, proven)) {
+      trace.note("member %d is marked " + proven.kind() + " in " + where, member.id);
+      count("marked " + proven.kind());
+      member.mark = proven;
+      exiting.add(member);
+    } else if (proven == null && life != null && life.flaw == Flaw.LOST_DATA) {
+      count("defect without a proof");
+      member.verificationDue = true;
+      exiting.add(member);
+    } else if (fault == null) {
+      String what = proven == null ? " ended in " : " is wrongly called damaged in ";
+      fault = new AssertionError(member + what + where + ": " + cause, cause);
     }
   }
 
@@ -278,6 +304,8 @@ final class World implements AutoCloseable {
     } catch (LogException ofDisk) {
       syncFailed(ofDisk);
     }
+    exiting.forEach(member -> member.crash(false));
+    exiting.clear();
     invariants.look();
     if (fault != null) {
       throw fault;
@@ -297,7 +325,7 @@ final class World implements AutoCloseable {
    * Crashes each member whose disk failed a sync (S2), and data that was not synced before is lost.
    * Stops each member that found no room on its disk.
    */
-  private void syncFailed(LogException thrown) {
+  void syncFailed(LogException thrown) {
     boolean planned = false;
     for (Member member : all) { // also those that have not noticed the failure yet
       if (member.disk.syncs() >= member.disk.failSync) {
@@ -324,7 +352,8 @@ final class World implements AutoCloseable {
       Incarnation life = member.life();
       text.append(member).append(": ");
       text.append(life == null ? "down" : life.raft.status() + " serving=" + life.serving);
-      text.append("; ");
+      text.append(member.mark == null ? "" : ", marked " + member.mark.kind());
+      text.append(member.hasFlaw() ? ", with a flaw; " : "; ");
     }
     return text.toString();
   }

@@ -7,11 +7,14 @@
  * <pre>
  *   Simulation       runs one seed after the other, for users
  *   Run              runs one seed: first with faults, then without, then the final checks
+ *   DamageRun        a run in which members are also damaged, and must repair themselves
  *   World            the members, network, clients and faults of a run; advances the time
  *   Settings         the limits of a run and the kinds of faults that occur
  *
  *   Member           the part of a member that survives a crash: disk, engine directories, votes
  *   Incarnation    one process of a member, from the key-value service down to its files
+ *   DamageServices   its scrubber, its comparison of states, and its help for damaged members
+ *   RepairProcess    the process of a member that is marked as damaged
  *   EngineStorage    the engine directories of a member
  *   EngineKind       the storage engines, those on disk over a simulated store
  *
@@ -33,6 +36,7 @@
  *   LeaseHistory     records the lease calls, and checks that no lease ends early
  *   OutageCheck      checks that no lease ends late, and the limits of the expiry guard
  *   RaftInvariants   checks the rules of Raft on each message, step and restart
+ *   DamageInvariants checks that each mark, and the alarm CORRUPT, has a cause
  * </pre>
  *
  * <p>Internal: not a supported API.

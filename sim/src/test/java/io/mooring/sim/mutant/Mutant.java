@@ -1,6 +1,9 @@
 package io.mooring.sim.mutant;
 
+import io.mooring.sim.cluster.DamageRun;
+import io.mooring.sim.cluster.MembershipRun;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Planted bugs. Each replaces a piece of the program's source text, so that a reader sees what the
@@ -464,7 +467,39 @@ enum Mutant {
       "R2|R3|R11",
       "membership.CopyDecision",
       "return refusedAsCopy ||",
-      "return refusedAsCopy &&");
+      "return refusedAsCopy &&"),
+
+  // Damage and repair.
+  MINORITY_OUTVOTES(
+      "a member gives in to another hash that has no majority",
+      "wrongly called damaged",
+      "damage.ComparisonDecision",
+      "if (largest >= quorum) {",
+      "if (largest >= 1) {"),
+  SILENCE_RAISES_ALARM(
+      "CORRUPT is raised although a silent voter could complete a majority",
+      "CORRUPT",
+      "damage.ComparisonDecision",
+      "largest + undecided < quorum",
+      "largest < quorum"),
+  INHERITED_HASH_VOTES(
+      "the receiver of a snapshot is a second vote for its sender's hash",
+      "wrongly called damaged",
+      "damage.ComparisonDecision",
+      ".filter(vote -> !vote.getInherited())",
+      ""),
+  REPAIR_DROPS_LOG(
+      "a repair drops the entries after the fetched store",
+      "R9|R11|R24",
+      "damage.RepairDecision",
+      "return Fit.KEEP_LOG;",
+      "return Fit.RESTART_LOG;"),
+  REPAIR_FORGETS_VOTE(
+      "a repair restarts the log without the member's vote",
+      "R3",
+      "damage.StoreRepair",
+      "HardState own = log.hardState();",
+      "HardState own = new HardState(log.hardState().term(), 0);");
 
   /** What the bug does, for readers. */
   final String description;
@@ -481,9 +516,12 @@ enum Mutant {
     this.change = new SourceChange(className, correct, wrong);
   }
 
-  /** Whether the bug shows only when disks are emptied and newcomers start. */
-  boolean concernsMembership() {
-    return compareTo(ANY_DIRECTORY) >= 0;
+  /** The class of the runs in which the bug shows; null for those of {@code mooring sim}. */
+  @Nullable Class<?> scenario() {
+    if (compareTo(MINORITY_OUTVOTES) >= 0) {
+      return DamageRun.class;
+    }
+    return compareTo(ANY_DIRECTORY) >= 0 ? MembershipRun.class : null;
   }
 
   @Override

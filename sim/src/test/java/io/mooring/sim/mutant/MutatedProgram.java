@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The program with a planted bug. It compiles the changed class alone, and loads all classes of the
@@ -21,14 +22,12 @@ final class MutatedProgram implements AutoCloseable {
 
   private static final String SIMULATOR = "io.mooring.sim.cluster.Simulation";
 
-  private static final String MEMBERSHIP_RUN = "io.mooring.sim.cluster.MembershipRun";
-
   /** As in {@code mooring sim}, so that the command repeats a seed that has found a bug. */
   private static final long SECONDS = 15;
 
   private final Loader loader;
   private final Pattern rules;
-  private final boolean ofMembership;
+  private final @Nullable Class<?> scenario;
 
   /**
    * What the simulator said about a program.
@@ -41,7 +40,7 @@ final class MutatedProgram implements AutoCloseable {
   private MutatedProgram(Mutant mutant, Loader loader) {
     this.rules = Pattern.compile("\\b(" + mutant.rules + ")\\b");
     this.loader = loader;
-    this.ofMembership = mutant.concernsMembership();
+    this.scenario = mutant.scenario();
   }
 
   /**
@@ -67,7 +66,7 @@ final class MutatedProgram implements AutoCloseable {
     Verdict other = new Verdict(0, "", "");
     for (int runs = 1; runs <= seeds; runs++) {
       long seed = firstSeed + runs - 1;
-      String text = ofMembership ? membershipFailureOf(seed) : failureOf(seed);
+      String text = scenario == null ? failureOf(seed) : failureOf(scenario, seed);
       List<String> problems = text.lines().takeWhile(line -> !line.isEmpty()).toList();
       for (String problem : problems) {
         if (rules.matcher(problem).find()) {
@@ -101,9 +100,9 @@ final class MutatedProgram implements AutoCloseable {
     return status == 0 ? "" : bytes.toString(StandardCharsets.UTF_8);
   }
 
-  private String membershipFailureOf(long seed) throws ReflectiveOperationException {
+  private String failureOf(Class<?> run, long seed) throws ReflectiveOperationException {
     try {
-      loader.loadClass(MEMBERSHIP_RUN).getMethod("of", long.class).invoke(null, seed);
+      loader.loadClass(run.getName()).getMethod("of", long.class).invoke(null, seed);
       return "";
     } catch (InvocationTargetException e) {
       if (e.getCause() instanceof AssertionError broken) {

@@ -1,0 +1,134 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.api.internalpb.RepairAnswer;
+import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.damage.Damage;
+import io.mooring.damage.RepairSearch;
+import io.mooring.damage.StoreRepair;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.SegmentLog;
+import io.mooring.raft.core.EntryId;
+import io.mooring.simulated.SimScheduler.SimLoop;
+import io.mooring.snapshot.ReplacementStore;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The process of a marked member, which runs no Raft. It connects the real parts of a repair as the
+ * {@code member} package does, for a member with {@code join} whose last damage is long ago.
+ */
+final class RepairProcess implements RepairSearch.Calls {
+
+  private final Member member;
+  private final World world;
+  private final Damage.Kind kind;
+  private final SimLoop peerLoop;
+  private final SimLoop transferLoop;
+
+  /** Null until the log has been checked. */
+  Transmission.@Nullable Receiver receiver;
+
+  RepairProcess(Member member, Damage.Kind kind) {
+    this.member = member;
+    this.world = member.world;
+    this.kind = kind;
+    peerLoop = world.scheduler.loop("repair-peer-" + member.id);
+    transferLoop = world.scheduler.loop("repair-transfer-" + member.id);
+    transferLoop.slowDown(() -> member.random.nextLong(20 * Settings.MS));
+  }
+
+  /** Begins the repair. A simulated crash of the disk may be thrown here. */
+  void start() {
+    world.trace.note("member %d begins a repair", member.id);
+    if (kind == Damage.Kind.LOG) {
+      search(RepairRequest.newBuilder().setNeed(RepairRequest.Need.QUORUM).build())
+          .onSuccess(proven -> member.leaving = true);
+      return;
+    }
+    LogConfig config = member.logConfig();
+    try {
+      member.engines.settle(SegmentLog.beginning(member.disk, config));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    StoreRepair repair =
+        new StoreRepair(
+            transferLoop,
+            kind,
+            member.engines,
+            anchor -> SegmentLog.open(member.disk, config, transferLoop, anchor));
+    repair.checkLog().onComplete(request -> fetch(repair, request), this::failed);
+    repair.installed().onComplete(last -> transferLoop.execute(this::finish), this::failed);
+  }
+
+  private void fetch(StoreRepair repair, RepairRequest request) {
+    ReplacementStore store =
+        new ReplacementStore(
+            transferLoop,
+            member.engines,
+            (directory, listener, bytes) ->
+                member.engines.open(directory, listener, new PinRegistry()),
+            0,
+            0,
+            last -> install(repair, last));
+    receiver = new Transmission.Receiver(member, peerLoop, store.sink());
+    var unused = search(request);
+  }
+
+  private boolean install(StoreRepair repair, EntryId last) {
+    world.trace.note("member %d has fetched the store of index %d", member.id, last.index());
+    world.injector.switchesStore(member);
+    return repair.install(last);
+  }
+
+  private Future<Void> search(RepairRequest request) {
+    return new RepairSearch(peerLoop, this, request, Settings.SECOND)
+        .start()
+        .onFailure(this::failed);
+  }
+
+  private void finish() {
+    world.count("repaired " + kind);
+    if (world.leader() == null) {
+      world.count("repaired without a leader");
+    }
+    member.mark = null;
+    member.stopped();
+    world.start(member);
+  }
+
+  private void failed(Throwable cause) {
+    if (cause instanceof LogException ofDisk && !ofDisk.isDamage()) {
+      world.syncFailed(ofDisk);
+    } else {
+      world.fatal(member, "its repair", cause);
+    }
+  }
+
+  void kill() {
+    peerLoop.kill();
+    transferLoop.kill();
+  }
+
+  @Override
+  public Future<List<Long>> members(long timeoutNs) {
+    return Future.succeededFuture(
+        world.members().stream().filter(other -> other != member).map(other -> other.id).toList());
+  }
+
+  @Override
+  public Future<RepairAnswer> ask(long to, RepairRequest request, long timeoutNs) {
+    RepairRequest greeted = request.toBuilder().setGreeting(member.greeting()).build();
+    return world.network.call(
+        member,
+        peerLoop,
+        to,
+        timeoutNs,
+        other -> other.damage.repairs.answer(greeted, other.peerLoop.nowNs() + timeoutNs));
+  }
+}
