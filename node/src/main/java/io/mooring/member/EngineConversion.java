@@ -15,6 +15,7 @@ import io.mooring.base.StartException;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.snapshot.StandbyListener;
 import io.mooring.verify.StoreDamage;
 import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
@@ -94,6 +95,7 @@ final class EngineConversion {
     Path oldFiles = generations.live();
     Path newFiles = null;
     MvccEngine converted = null;
+    StandbyListener events = new StandbyListener(listener);
     String hash;
     try {
       EngineState state = old.state();
@@ -106,7 +108,7 @@ final class EngineConversion {
         hash = copy(old, newFiles, storeBytes, capacity);
       }
       begin("verifying the new store");
-      converted = open(newFiles, listener, pins, storeBytes);
+      converted = open(newFiles, events, pins, storeBytes);
       String newHash = read(sourceOf(converted), storeBytes, (chunk, share) -> {});
       if (!newHash.equals(hash)) {
         throw new IOException(
@@ -133,6 +135,7 @@ final class EngineConversion {
         to(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
         hash);
+    events.becomeLive();
     return converted;
   }
 

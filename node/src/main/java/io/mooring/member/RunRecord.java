@@ -39,6 +39,9 @@ final class RunRecord {
 
   private final Path file;
 
+  /** Until then the file describes an earlier run, which a start that fails must not forget. */
+  private volatile boolean written;
+
   RunRecord(Path root) {
     file = root.resolve("RUNNING");
   }
@@ -73,7 +76,9 @@ final class RunRecord {
 
   void stopped() {
     try {
-      Files.deleteIfExists(file);
+      if (written) {
+        Files.deleteIfExists(file);
+      }
     } catch (IOException e) {
       LOG.debug("cannot delete {}", file, e);
     }
@@ -99,6 +104,7 @@ final class RunRecord {
   }
 
   private void write(int unverifiedRuns) {
+    written = true;
     String line =
         ProcessHandle.current().pid()
             + " "

@@ -41,15 +41,16 @@ class StartVerificationTest {
   @Test
   void cleanStopsAreNoReason() throws IOException {
     for (int run = 0; run <= RunRecord.MAX_UNVERIFIED_RUNS; run++) {
-      assertThat(verifiesLargeStore()).isFalse();
-      new StartVerification(root, () -> false).stopped();
+      open(LARGE).stopped();
     }
+    assertThat(verifiesLargeStore()).isFalse();
   }
 
   @Test
   void onlyACrashReportOfTheLastRunIsAReason() throws IOException {
     Files.writeString(root.resolve("RUNNING"), "0 0 " + root + "\n");
     Path report = Files.createFile(root.resolve("hs_err_pid0.log"));
+    new StartVerification(root, () -> false).stopped(); // a start that has failed early
     assertThat(verifiesLargeStore()).isTrue();
     Files.setLastModifiedTime(report, FileTime.fromMillis(1_000));
     assertThat(verifiesLargeStore()).isFalse();
@@ -73,9 +74,10 @@ class StartVerificationTest {
     }
   }
 
-  private void open(long fileBytes) throws IOException {
+  private StartVerification open(long fileBytes) throws IOException {
     Path files = Files.createDirectories(root.resolve("engine"));
-    new StartVerification(root, () -> false)
+    StartVerification start = new StartVerification(root, () -> false);
+    start
         .open(
             new ConfiguredEngine(new MemoryEngineProvider(), Map.of(), false),
             EngineConfig.of(files, cause -> {}, new PinRegistry()),
@@ -84,5 +86,6 @@ class StartVerificationTest {
               throw new VerifyingException();
             })
         .close();
+    return start;
   }
 }

@@ -265,6 +265,24 @@ class BackupRestoreTest {
   }
 
   @Test
+  void aHistoryWithAGapIsCompactedSoThatTheStoreIsSound() throws Exception {
+    bucket("key").remove(revision(303, ""));
+    store(backup, false);
+    String data = "--data-dir=" + directory.resolve("data");
+    assertThat(restore("memory", data)).contains("has gaps, so it is compacted");
+    assertThat(new Terminal().output("verify", data)).contains("sound, up to revision 304");
+  }
+
+  @Test
+  void aKeyWhoseLeaseIsGoneIsNoDamage() throws Exception {
+    bucket("lease").clear();
+    store(backup, false);
+    String data = "--data-dir=" + directory.resolve("data");
+    assertThat(restore("memory", data)).doesNotContain("has gaps");
+    assertThat(new Terminal().output("verify", data)).contains("are sound");
+  }
+
+  @Test
   void bumpedRevisionsNeverGoBack() {
     restore(
         "lmdb", "--data-dir=" + directory.resolve("d"), "--bump-revision=1000", "--mark-compacted");

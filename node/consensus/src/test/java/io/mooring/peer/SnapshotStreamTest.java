@@ -140,15 +140,17 @@ class SnapshotStreamTest {
     connect(one, two.url());
     List<Long> endedNs = new CopyOnWriteArrayList<>();
     // Like Raft, request a new snapshot when the last one has ended.
+    Endless source = new Endless();
     Runnable[] again = new Runnable[1];
     again[0] =
         () -> {
           endedNs.add(System.nanoTime());
-          one.network.sendSnapshot(2, 3, new Endless(), again[0]);
+          one.network.sendSnapshot(2, 3, source, again[0]);
         };
-    one.network.sendSnapshot(2, 3, new Endless(), again[0]);
+    one.network.sendSnapshot(2, 3, source, again[0]);
     await().until(() -> endedNs.size() == 4);
     one.network.cancelSnapshots("enough");
+    assertThat(source.refused).as("told, so that it verifies its store").isTrue();
     long first = endedNs.get(1) - endedNs.get(0);
     long last = endedNs.get(3) - endedNs.get(2);
     // The second delay is 1 to 2 link timeouts, the fourth 4 to 8.
@@ -225,6 +227,13 @@ class SnapshotStreamTest {
 
   /** A snapshot without an end. */
   private static final class Endless implements SnapshotSource, SnapshotSource.Opened {
+    volatile boolean refused;
+
+    @Override
+    public void refused() {
+      refused = true;
+    }
+
     @Override
     public Future<Opened> open(Loop caller) {
       return Future.succeededFuture(this);

@@ -10,6 +10,7 @@ import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.verify.StoreDamage;
 import io.mooring.verify.StoreVerifier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -103,7 +104,10 @@ final class IncomingSnapshot implements SnapshotSink {
    */
   StandbyEngine take(SnapshotMetadata metadata) throws IOException {
     Load load = loading;
-    if (load == null || !load.durable || !load.header.snapshot().metadata().equals(metadata)) {
+    if (load == null
+        || !load.durable
+        || load.verifier != null
+        || !load.header.snapshot().metadata().equals(metadata)) {
       throw new IOException("no snapshot of " + metadata.last() + " was received");
     }
     return Check.present(load.end(), "a complete snapshot has no engine");
@@ -148,17 +152,28 @@ final class IncomingSnapshot implements SnapshotSink {
       }
       long number = nextChunk++;
       Promise<Boolean> promise = caller.promise();
-      work.execute(
-          () -> {
-            try {
-              promise.tryComplete(load.accept(number, bytes));
-            } catch (IOException | RuntimeException e) {
-              LOG.warn("refused the snapshot of {}: {}", load.last(), e.getMessage());
-              load.delete();
-              promise.tryFail(e);
-            }
-          });
+      work.execute(() -> advance(number, bytes, promise));
       return promise.future();
+    }
+
+    /**
+     * On the transfer loop. The last chunk repeats it for each step of the verification, so that a
+     * stop need not wait.
+     */
+    private void advance(long number, byte[] bytes, Promise<Boolean> promise) {
+      try {
+        boolean last = load.accept(number, bytes);
+        if (last && load.verifyStep()) {
+          work.execute(() -> advance(number, bytes, promise));
+        } else {
+          promise.tryComplete(last);
+        }
+      } catch (IOException | RuntimeException e) {
+        LOG.warn("refused the snapshot of {}: {}", load.last(), e.getMessage());
+        load.delete();
+        // Damage in what has arrived is no proof against the live store.
+        promise.tryFail(StoreDamage.proofIn(e) == null ? e : new IOException(e.getMessage()));
+      }
     }
 
     @Override
@@ -202,6 +217,10 @@ final class IncomingSnapshot implements SnapshotSink {
     private final Header header;
     private @Nullable StandbyEngine standby;
     private @Nullable TransferReader reader;
+
+    /** Present from the last chunk until the engine is verified. */
+    private @Nullable StoreVerifier verifier;
+
     private long loadedChunks;
     private long startedNs;
     private boolean durable;
@@ -231,8 +250,7 @@ final class IncomingSnapshot implements SnapshotSink {
           if (e.kind() == EngineException.Kind.FULL) {
             throw space.exhausted(e.getMessage());
           }
-          throw new IOException(
-              e.getMessage()); // without the cause: the live store is not affected
+          throw e;
         }
       }
       return durable && number == loadedChunks - 1;
@@ -269,9 +287,18 @@ final class IncomingSnapshot implements SnapshotSink {
       Check.that(
           durableIndex == received.index(), "a loaded snapshot is not durable (R24)", durableIndex);
       meter.syncsNs().record(work.nowNs() - syncNs);
-      StoreVerifier.verify(engine);
+      verifier = new StoreVerifier(engine);
       meter.savesNs().record(work.nowNs() - startedNs);
       durable = true;
+    }
+
+    /** Verifies a part of the loaded engine, and returns whether there is more. */
+    boolean verifyStep() {
+      if (verifier != null && !verifier.step()) {
+        verifier.close();
+        verifier = null;
+      }
+      return verifier != null;
     }
 
     /** Ends the load; returns its engine, if it still has one. */
@@ -280,11 +307,15 @@ final class IncomingSnapshot implements SnapshotSink {
       if (reader != null) {
         reader.close();
       }
+      if (verifier != null) {
+        verifier.close();
+      }
       if (loading == this) {
         loading = null;
       }
       ended = true;
       reader = null;
+      verifier = null;
       standby = null;
       return engine;
     }

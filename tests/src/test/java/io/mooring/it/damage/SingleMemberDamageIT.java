@@ -1,6 +1,7 @@
 package io.mooring.it.damage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.MemberBuilder;
 import io.mooring.MemberException;
@@ -37,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,10 +85,7 @@ class SingleMemberDamageIT {
             .isTrue();
         client.blocking().execute(Delete.prefix("/jobs/1"));
       } catch (MemberException e) {
-        assertThat(e.getMessage())
-            .as("seed %s: %s", seed, damage)
-            .contains(data.toString())
-            .doesNotContain("defect");
+        assertThat(e.getMessage()).as("seed %s: %s", seed, damage).contains("marked as damaged");
         refused++;
       }
     }
@@ -168,6 +167,16 @@ class SingleMemberDamageIT {
     }
   }
 
+  @Test
+  @Covers("S24")
+  void aDamagedStoreIsNotConverted() throws IOException {
+    Path data = copy(template("lmdb").sound);
+    loseLastRows(data.resolve("member/engine-1/data.mdb"), true);
+    assertThatThrownBy(() -> member(data, "memory").start())
+        .hasMessageContaining("rows instead of");
+    assertThat(data.resolve("member/engine-2")).doesNotExist();
+  }
+
   /**
    * Takes the last row from each leaf whose keys are revisions; the rows of these were appended.
    */
@@ -184,7 +193,8 @@ class SingleMemberDamageIT {
             && page.getChar(lower - 2) == page.getChar(14)) {
           page.putChar(12, (char) (lower - 2));
           if (wellFormed) {
-            page.putChar(14, page.getChar(lower - 4));
+            IntStream nodes = IntStream.range(8, lower / 2 - 1).map(i -> page.getChar(2 * i));
+            page.putChar(14, (char) nodes.min().orElseThrow());
           }
           channel.write(page.limit(16), at);
         }
