@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
@@ -85,7 +86,7 @@ final class StartVerification {
     if (reason == null) {
       runs.started();
       try {
-        return engine.openChecked(config, StoreVerifier::verifyTables);
+        return engine.openChecked(config, StartVerification::checkLargeFiles);
       } catch (EngineException e) {
         if (e.kind() != EngineException.Kind.IO) {
           throw e;
@@ -125,6 +126,15 @@ final class StartVerification {
   /** Records that the store was closed, and the process has not crashed. */
   void stopped() {
     runs.stopped();
+  }
+
+  /** Where a mapped file is as large as its map, only the open engine knows that it is small. */
+  private static void checkLargeFiles(MvccEngine opened) {
+    if (OperatingSystem.EXTENDS_MAPPED_FILES && opened.stats().diskBytes() <= SMALL_STORE_BYTES) {
+      StoreVerifier.verify(opened);
+    } else {
+      StoreVerifier.verifyTables(opened);
+    }
   }
 
   private void checkWanted() {

@@ -40,6 +40,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * in native code would end. {@code -Ddamage.seeds=250} makes 1,000 trials of a start.
  */
 @Tag("long")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "each copy of LMDB's file would take 1 GiB")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SingleMemberDamageIT {
 
