@@ -248,6 +248,7 @@ class ClientCommandsTest {
   @Test
   void statusShowsEachMemberAndEachEndpointThatDoesNotAnswer() {
     assertThat(terminal.output("status").lines().skip(1))
+        .filteredOn(line -> !line.startsWith("Stores verified:")) // once the scrubber has run
         .satisfiesExactly(
             row ->
                 assertThat(row)

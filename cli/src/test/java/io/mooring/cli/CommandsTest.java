@@ -9,6 +9,7 @@ import io.mooring.cli.command.UsageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,12 +170,23 @@ class CommandsTest {
   @Test
   void bashCompletesCommandsAndFlags(@TempDir Path directory) throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "needs bash");
-    Path script = Files.writeString(directory.resolve("script"), terminal.output("completion"));
+    Path script = Files.writeString(directory.resolve("script"), completionScript());
     assertThat(complete(script, "snap")).containsExactly("snapshot");
     assertThat(complete(script, "snapshot re")).containsExactly("restore");
     assertThat(complete(script, "snapshot restore --sk")).containsExactly("--skip-hash-check");
     assertThat(complete(script, "--data-d")).containsExactly("--data-dir");
     assertThat(complete(script, "config show --data-d")).containsExactly("--data-dir");
+  }
+
+  /** picocli numbers its variables in the default locale, which {@code JdkSettings} sets. */
+  private String completionScript() {
+    Locale before = Locale.getDefault(Locale.Category.FORMAT);
+    Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
+    try {
+      return terminal.output("completion");
+    } finally {
+      Locale.setDefault(Locale.Category.FORMAT, before);
+    }
   }
 
   private static List<String> complete(Path script, String line) throws Exception {

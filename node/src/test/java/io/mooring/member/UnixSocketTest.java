@@ -16,9 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two members that reach each other, and are reached by clients, over Unix sockets alone. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "a URL cannot name a path with a drive")
 class UnixSocketTest {
 
   @TempDir Path directory;

@@ -13,7 +13,7 @@ public final class JdkSettings {
 
   /** To be called first: the JDK reads them once, at its first lookup and its first use of TLS. */
   public static void apply() {
-    // Log4j would write the times of lines, and the names of rotated files, in the locale's digits.
+    // Log4j's times and picocli's completion script would have the digits of the locale.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
 
     // The JDK would keep an address for 30 s and a failure for 10 s, whatever DNS says.

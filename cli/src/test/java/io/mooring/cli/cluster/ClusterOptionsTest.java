@@ -14,6 +14,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
@@ -213,6 +215,7 @@ class ClusterOptionsTest {
 
   /** Runs the shell lines, because etcdctl refuses the flag while its variable is set. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh")
   void etcdctlUsesAllMembersUnlessACommandHasEndpoints() throws Exception {
     Path etcdctl = Files.writeString(directory.resolve("etcdctl"), "#!/bin/sh\nenv; echo \"$*\"\n");
     assertThat(etcdctl.toFile().setExecutable(true)).isTrue();

@@ -173,8 +173,8 @@ class DecodersTest {
   @Test
   void dubboReadsSettingsAsItsUrlDoes() {
     String key = "/dubbo/Pay/providers/dubbo%3A%2F%2Fh%3A1%2FPay%3F";
-    assertThat(decoded(key + "default.version%3D2%26sefault.weight%3D7", "")).contains("v=2 w=7");
-    assertThat(decoded(key + "weight%3D-1%26sefault.weight%3D7", "")).contains("w=0");
+    assertThat(decoded(key + "default.version%3D2%26default.weight%3D7", "")).contains("v=2 w=7");
+    assertThat(decoded(key + "weight%3D-1%26default.weight%3D7", "")).contains("w=0");
     assertThat(decoded(key + "enabled%3DFALSE", "")).contains(" DOWN ");
   }
 

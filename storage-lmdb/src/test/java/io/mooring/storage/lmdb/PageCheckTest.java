@@ -21,6 +21,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Covers("S22")
@@ -33,6 +35,7 @@ class PageCheckTest {
   /** Each bit of the structure is either refused, or leaves every row where LMDB finds it. */
   @Test
   @Tag("long")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the file is as large as the map")
   void noFlippedBitOfTheStructureReachesNativeCode() throws IOException {
     try (LmdbStore store = LmdbStore.open(directory)) {
       for (int round = 0; round < 2; round++) { // so that both metas have all rows

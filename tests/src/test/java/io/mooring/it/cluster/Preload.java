@@ -61,8 +61,10 @@ public final class Preload {
    * @param variables as {@code NAME=value}; they turn its parts on
    */
   public Program into(Program program, String... variables) {
+    // LD_PRELOAD cannot name a path with a space.
+    Stream<String> loading =
+        Stream.of("LD_LIBRARY_PATH=" + library.getParent(), "LD_PRELOAD=" + library.getFileName());
     return program.withEnvironment(
-        Stream.concat(Stream.of("LD_PRELOAD=" + library), Stream.of(variables))
-            .toArray(String[]::new));
+        Stream.concat(loading, Stream.of(variables)).toArray(String[]::new));
   }
 }
