@@ -19,6 +19,7 @@ if not exist "%jar%" goto build
 if exist "%built%" goto start
 
 :build
+del "%jar%.built*" >nul 2>&1
 echo mooring: building (1 to 4 minutes; the first build fetches libraries) 1>&2
 pushd "%project%"
 call mvn -B -q -Dfast -Pprogram -pl cli -am package 1>&2
