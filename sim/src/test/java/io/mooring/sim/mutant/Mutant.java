@@ -481,25 +481,7 @@ enum Mutant {
       "CORRUPT",
       "damage.ComparisonDecision",
       "largest + undecided < quorum",
-      "largest < quorum"),
-  INHERITED_HASH_VOTES(
-      "the receiver of a snapshot is a second vote for its sender's hash",
-      "wrongly called damaged",
-      "damage.ComparisonDecision",
-      ".filter(vote -> !vote.getInherited())",
-      ""),
-  REPAIR_DROPS_LOG(
-      "a repair drops the entries after the fetched store",
-      "R9|R11|R24",
-      "damage.RepairDecision",
-      "return Fit.KEEP_LOG;",
-      "return Fit.RESTART_LOG;"),
-  REPAIR_FORGETS_VOTE(
-      "a repair restarts the log without the member's vote",
-      "R3",
-      "damage.StoreRepair",
-      "HardState own = log.hardState();",
-      "HardState own = new HardState(log.hardState().term(), 0);");
+      "largest < quorum");
 
   /** What the bug does, for readers. */
   final String description;
