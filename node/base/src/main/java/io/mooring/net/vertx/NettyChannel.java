@@ -2,8 +2,11 @@ package io.mooring.net.vertx;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.impl.UnpooledHttpClientConnection;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.net.impl.ShutdownEvent;
@@ -37,6 +40,32 @@ public final class NettyChannel {
   public static void addBeforeVertx(Channel channel, ChannelHandler... handlers) {
     for (ChannelHandler handler : handlers) {
       channel.pipeline().addBefore(VERTX_HANDLER, null, handler);
+    }
+  }
+
+  /**
+   * Breaks a response off, and drops what its client has not read. Vert.x closes a connection of
+   * HTTP/1.1 only after its pending writes, which would keep their replies on the heap.
+   */
+  public static void reset(HttpServerRequest request) {
+    if (request.version() == HttpVersion.HTTP_2) {
+      request.response().reset();
+      return;
+    }
+    Channel channel = of(request.connection());
+    if (channel != null) {
+      closeNow(channel);
+    }
+  }
+
+  /**
+   * Closes a connection past all its handlers, which might wait for a client that does not read.
+   * Any thread.
+   */
+  public static void closeNow(Channel channel) {
+    ChannelHandlerContext first = channel.pipeline().firstContext();
+    if (first != null) {
+      var unused = first.close();
     }
   }
 

@@ -285,7 +285,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         ReplyWriter.writeAtOnce(request.response(), reply);
         reservation.close();
       } else {
-        ReplyWriter large = new ReplyWriter(parts, request.response(), reply, reservation);
+        ReplyWriter large = new ReplyWriter(parts, request, reply, reservation);
         if (!large.tryReserve()) {
           return false;
         }

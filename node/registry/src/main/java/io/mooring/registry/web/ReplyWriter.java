@@ -3,12 +3,14 @@ package io.mooring.registry.web;
 import io.mooring.api.error.EtcdException;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
+import io.mooring.net.vertx.NettyChannel;
 import io.mooring.net.vertx.VertxAdapters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +37,7 @@ final class ReplyWriter {
 
   private final Loop loop;
   private final SlowReaders slowReaders;
+  private final HttpServerRequest request;
   private final HttpServerResponse response;
   private final HttpReply reply;
   private final HttpMemory.Reservation reservation;
@@ -53,12 +56,13 @@ final class ReplyWriter {
 
   ReplyWriter(
       HttpPipeline.Parts pipeline,
-      HttpServerResponse response,
+      HttpServerRequest request,
       HttpReply reply,
       HttpMemory.Reservation reservation) {
     this.loop = pipeline.loop();
     this.slowReaders = pipeline.slowReaders();
-    this.response = response;
+    this.request = request;
+    this.response = request.response();
     this.reply = reply;
     this.reservation = reservation;
     this.parts = reply.body();
@@ -191,7 +195,7 @@ final class ReplyWriter {
   /** Breaks the response off, in a way that the caller cannot take for its end. */
   private void reset() {
     if (!finished && !response.closed()) {
-      response.reset();
+      NettyChannel.reset(request);
     }
     finish();
   }

@@ -2,6 +2,7 @@ package io.mooring.net.gateway;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.WireError;
+import io.mooring.net.vertx.NettyChannel;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -113,11 +114,7 @@ final class HttpChannel implements TextChannel {
 
   @Override
   public void reset() {
-    if (request.version() == HttpVersion.HTTP_2) {
-      response.reset();
-    } else {
-      request.connection().close();
-    }
+    NettyChannel.reset(request);
   }
 
   @Override

@@ -311,10 +311,7 @@ public final class ClientConnections {
    * for ever if the client does not read.
    */
   static void close(Channel channel) {
-    ChannelHandlerContext first = channel.pipeline().firstContext();
-    if (first != null) {
-      first.close();
-    }
+    NettyChannel.closeNow(channel);
   }
 
   /**
