@@ -26,6 +26,7 @@ import io.mooring.testing.StoreContent;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import io.mooring.testing.Users;
+import java.io.File;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -146,6 +148,26 @@ class EngineConversionTest {
     start("lmdb", new Resources(32 * MEBIBYTE, 1), disk -> disk, () -> false).close();
 
     assertServes("lmdb", before);
+  }
+
+  @Test
+  @Tag("long")
+  void aStoreThatFitsTheDiskOnlyWhenCompressedIsConverted() {
+    StoreContent before = fill("lmdb", 40);
+    File copy = data.resolve("member/engine-2").toFile();
+    UnaryOperator<DiskSpace.Disk> tight =
+        real -> new DiskSpace.Disk(36 * MEBIBYTE - sizeOf(copy), 128 * MEBIBYTE);
+
+    start("rocksdb", Resources.PROCESS, tight, () -> false).close();
+
+    assertServes("rocksdb", before);
+  }
+
+  private static long sizeOf(File file) {
+    File[] inside = file.listFiles();
+    return inside == null
+        ? file.length()
+        : Stream.of(inside).mapToLong(EngineConversionTest::sizeOf).sum();
   }
 
   @Test

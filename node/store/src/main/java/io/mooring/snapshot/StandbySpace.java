@@ -42,6 +42,15 @@ public record StandbySpace(Disk disk, LongSupplier liveBytes, LongSupplier margi
    * @param durable whether the engine has written all of its store
    */
   public boolean holds(MvccEngine loading, boolean durable) throws IOException {
+    if (covers(loading, durable)) {
+      return true;
+    }
+    // An engine counts what it has not written yet at several times its raw size.
+    loading.sync();
+    return covers(loading, durable);
+  }
+
+  private boolean covers(MvccEngine loading, boolean durable) throws IOException {
     long leftBytes = durable ? aboveMarginBytes(disk.freeBytes()) : usableBytes();
     return leftBytes >= loading.stats().diskGrowthBytes();
   }
