@@ -166,6 +166,11 @@ public final class Connection extends ByteToMessageDecoder {
     headers.renewsInBackground = true;
   }
 
+  /** Tells the server this timeout with each call. Before the first call. */
+  public void setTimeout(int seconds) {
+    headers.timeoutSeconds = seconds;
+  }
+
   /** Opens a call without sending a message yet. */
   public Call open(String path, Replies replies) {
     Call call = new Call(nextStream, replies);

@@ -52,6 +52,9 @@ final class HeaderBlocks {
   /** See {@link Connection#renewInBackground}. */
   boolean renewsInBackground;
 
+  /** See {@link Connection#setTimeout}; 0 for none. */
+  int timeoutSeconds;
+
   /** Appends the header block of a call. All but the path must be the same for every call. */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
     byte @Nullable [] ready = blocks.get(path);
@@ -82,6 +85,9 @@ final class HeaderBlocks {
       if (renewsInBackground) {
         field(out, "priority", "u=7");
       }
+    }
+    if (timeoutSeconds > 0) {
+      field(out, "grpc-timeout", timeoutSeconds + "S");
     }
     if (token != null) {
       field(out, "token", token);

@@ -24,6 +24,7 @@ final class ProposalInbox {
 
   private final DriverConfig config;
   private final Loop loop;
+  private final WriteWindow window;
   private final Mailbox<Proposal> ordinary;
   private final Mailbox<Proposal> privileged;
   private final MemoryAccount memory;
@@ -32,9 +33,11 @@ final class ProposalInbox {
       DriverConfig config,
       MemoryAccount inboxMemory,
       Loop loop,
+      WriteWindow window,
       Consumer<List<Proposal>> receiver) {
     this.config = config;
     this.loop = loop;
+    this.window = window;
     this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
     this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
@@ -59,6 +62,10 @@ final class ProposalInbox {
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
       return EtcdError.TOO_MANY_REQUESTS;
     }
+    long nowNs = loop.nowNs();
+    if (write != null && !isPrivileged && !window.admits(ordinary.size(), nowNs)) {
+      return EtcdError.TOO_MANY_REQUESTS;
+    }
     int bytes = CommandCodec.HEADER_BYTES + command.getSerializedSize();
     if (bytes > config.maxEntryBytes()) {
       return EtcdError.REQUEST_TOO_LARGE;
@@ -75,7 +82,6 @@ final class ProposalInbox {
         change != null || command.hasUpdateMember()
             ? remainingNs
             : Math.min(remainingNs, config.requestTimeoutNs());
-    long nowNs = loop.nowNs();
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {

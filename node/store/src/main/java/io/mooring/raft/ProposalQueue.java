@@ -57,6 +57,7 @@ final class ProposalQueue {
 
   private final DriverConfig config;
   private final ReplyBatch replies;
+  private final WriteWindow window = new WriteWindow();
 
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
   private final MemoryAccount heldMemory;
@@ -99,6 +100,10 @@ final class ProposalQueue {
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
   }
 
+  WriteWindow window() {
+    return window;
+  }
+
   /** Adds the writes of a turn; those above a bound are refused. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
@@ -108,6 +113,11 @@ final class ProposalQueue {
         refuse(proposal, EtcdError.TOO_MANY_REQUESTS.exception());
       }
     }
+    publishPending();
+  }
+
+  private void publishPending() {
+    window.setPending(held.size() + inLog.size() + applying.size());
   }
 
   private boolean tryAcquire(Proposal proposal) {
@@ -339,18 +349,22 @@ final class ProposalQueue {
    * A snapshot has replaced the state. The writes in the log may be part of it, and this queue has
    * not seen the entries: their outcome stays unknown.
    */
-  void installed(long index) {
-    applied(index);
+  void installed(long index, long nowNs) {
+    applied(index, nowNs);
     inLog.replaceAll((number, each) -> new InLog(each.proposal, UNKNOWABLE));
   }
 
   /** Apply has answered everything up to an index. */
-  void applied(long index) {
+  void applied(long index, long nowNs) {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
         first = applying.peek()) {
-      applying.remove();
+      Waiting done = applying.remove().waiting;
+      window.applied(
+          nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
     }
+    window.adjust(nowNs);
+    publishPending();
   }
 
   /**
@@ -370,12 +384,13 @@ final class ProposalQueue {
         inLog.long2ObjectEntrySet().fastIterator();
     while (waiting.hasNext()) {
       Proposal proposal = waiting.next().getValue().proposal;
-      if (expire(proposal.waiting(), nowNs, reason)) {
+      if (expireProposed(proposal.waiting(), nowNs, reason)) {
         inLogBytes -= proposal.entry().length;
         waiting.remove();
       }
     }
-    applying.removeIf(entry -> expire(entry.waiting, nowNs, reason));
+    applying.removeIf(entry -> expireProposed(entry.waiting, nowNs, reason));
+    publishPending();
   }
 
   /** Fails a held write if its call has closed; returns whether it did. */
@@ -388,6 +403,14 @@ final class ProposalQueue {
     }
     heldMemory.release(proposal.entry().length);
     return true;
+  }
+
+  private boolean expireProposed(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
+    boolean expired = expire(waiting, nowNs, reason);
+    if (expired) {
+      window.expired(waiting.deadlineNs() - waiting.beganNs());
+    }
+    return expired;
   }
 
   /** Fails a write if its deadline has passed; returns whether it did. */

@@ -168,7 +168,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);
     this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
-    this.proposalInbox = new ProposalInbox(config, inboxMemory, loop, this::onProposals);
+    this.proposalInbox =
+        new ProposalInbox(config, inboxMemory, loop, proposals.window(), this::onProposals);
     this.lagGrace = new LagGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
@@ -547,7 +548,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     if (now.appliedIndex() > core.appliedIndex() && !isInstalled(now)) {
       membership.follow(core, now.appliedIndex());
       core.applied(now.appliedIndex());
-      proposals.applied(now.appliedIndex());
+      proposals.applied(now.appliedIndex(), loop.nowNs());
     }
     Ready ready;
     do {
@@ -790,7 +791,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         core.configuration().equals(membership.afterReplay(view.membership())),
         "member table and consensus differ (R21)",
         index);
-    proposals.installed(index);
+    proposals.installed(index, loop.nowNs());
     LOG.info("installed a transfer snapshot of {}", snapshot.last());
     replyToInstall(true);
     advance();

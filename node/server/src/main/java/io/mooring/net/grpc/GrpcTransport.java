@@ -1,6 +1,7 @@
 package io.mooring.net.grpc;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -35,6 +36,11 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
       List.of(":status", "200", "content-type", CONTENT_TYPE);
   private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
   private static final HeaderBlock OK = status(List.of(), Ending.OK);
+
+  /** Under overload most calls end like this, so it must cost little. */
+  private static final HeaderBlock OVERLOADED =
+      status(RESPONSE_FIELDS, StatusMapper.of(EtcdError.TOO_MANY_REQUESTS));
+
   private static final Runnable NOTHING = () -> {};
   private static final int NO_PREFIX = -1;
 
@@ -215,7 +221,9 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public Future<Void> end(@Nullable WireError error) {
-    if (!stream.answered()) {
+    if (!stream.answered() && error == EtcdError.TOO_MANY_REQUESTS) {
+      stream.writeHeaders(OVERLOADED, true);
+    } else if (!stream.answered()) {
       // The headers of a call that has sent nothing are its trailers, too.
       Ending ending = error == null ? Ending.OK : StatusMapper.of(error);
       stream.writeHeaders(status(RESPONSE_FIELDS, ending), true);

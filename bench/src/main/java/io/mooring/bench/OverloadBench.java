@@ -1,0 +1,156 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.RegistryBench.await;
+
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.RetryStorm;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.Converters;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.target.Recipients;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Offers a cluster twice the puts that it can take, while instances renew their leases. */
+@Command(
+    name = "overload",
+    header = "twice the puts that a cluster can take, from clients that time out and retry",
+    description =
+        "Measures the best throughput, offers twice as much, and then half. A put without "
+            + "an answer after a second is sent again, twice. 1,000 leases of 5 s are renewed.")
+final class OverloadBench implements Workload {
+
+  private static final int SATURATING_CLIENTS = 4_096;
+  private static final int RECOVERY_SECONDS = 9;
+  private static final int PATIENCE_SECONDS = 60;
+  private static final RegistryShape INSTANCES =
+      RegistryShape.quiet(1_000, 10, 10, RegistryShape.Style.JAVA).withTtl(5);
+
+  @Mixin private final StoreOptions store;
+  @Mixin private final ClusterOptions cluster;
+  @Mixin private final Turns turns;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description = "of full load, of which half is a warm-up, and of overload [20s]")
+  private int seconds = 20;
+
+  @Option(names = "--retry-refused", description = "also repeat refused puts, after a second")
+  private boolean retriesRefused;
+
+  private final Progress progress;
+  private final Metric best =
+      new Metric("Best throughput", "of 4,096 clients", Unit.PER_SECOND, true);
+  private final Metric kept =
+      new Metric("Under overload", "answered in time, of the best", Unit.PERCENT, true);
+  private final Metric recovery =
+      new Metric("Recovery", "until no put fails any more", Unit.MICROSECONDS, false);
+  private final Metric elections = new Metric("Elections", "must be 0", Unit.COUNT, false);
+  private final Metric expired = new Metric("Expired leases", "must be 0", Unit.COUNT, false);
+
+  OverloadBench(Setup setup) {
+    store = setup.store();
+    cluster = setup.cluster();
+    turns = new Turns(setup.progress());
+    progress = setup.progress();
+  }
+
+  @Override
+  public Scope scope() {
+    return Scope.DISPOSABLE_SERVERS;
+  }
+
+  @Override
+  public int usualMembers() {
+    return 3;
+  }
+
+  @Override
+  public double expectedSeconds() {
+    return turns.rounds() * (2.0 * seconds + RECOVERY_SECONDS);
+  }
+
+  @Override
+  public int progressSteps() {
+    return turns.rounds();
+  }
+
+  @Override
+  public void measure(List<Subject> subjects) throws IOException {
+    turns.take(
+        name(),
+        subjects,
+        subject -> {
+          Subject.awaitRest(subjects);
+          try (Registry instances =
+              new Registry(subject.connector, subject.target.endpoints(), INSTANCES)) {
+            await(instances.register(), PATIENCE_SECONDS);
+            await(instances.watch(), PATIENCE_SECONDS);
+            overload(subject);
+            expired.add(
+                subject.target.name(),
+                (double) await(instances.outcome(1), PATIENCE_SECONDS).expired());
+            await(instances.finish(), PATIENCE_SECONDS);
+          }
+        });
+  }
+
+  private void overload(Subject subject) throws IOException {
+    Timeline puts = new Timeline(progress);
+    try (Load load =
+        Load.connect(
+            subject.connector, subject.recipients(), subject.space, SATURATING_CLIENTS, 1)) {
+      load.run(Mix.parse("put", subject.space), 0, seconds, puts);
+    }
+    double bestRate = puts.rate(seconds / 2.0, seconds);
+    double[] rates =
+        IntStream.range(0, seconds + RECOVERY_SECONDS)
+            .mapToDouble(second -> second < seconds ? 2 * bestRate : bestRate / 2)
+            .toArray();
+    long termBefore = term(subject);
+
+    RetryStorm.Outcome storm =
+        RetryStorm.run(
+            subject.connector, subject.recipients(), subject.space, rates, retriesRefused);
+    int normalFrom =
+        IntStream.range(seconds, rates.length)
+                .filter(second -> storm.failed()[second] > 0)
+                .max()
+                .orElse(seconds - 1)
+            + 1;
+    String target = subject.target.name();
+    best.add(target, bestRate);
+    kept.add(
+        target,
+        100.0
+            * Arrays.stream(storm.succeeded(), 0, seconds).sum()
+            / Math.max(1, seconds * bestRate));
+    recovery.add(target, 1e6 * (normalFrom - seconds));
+    elections.add(target, (double) (term(subject) - termBefore));
+  }
+
+  private static long term(Subject subject) throws IOException {
+    return Recipients.status(subject.recipients().get(0), subject.connector).getRaftTerm();
+  }
+
+  @Override
+  public Section report() {
+    String description =
+        "Twice the best rate of puts for %s s, and then half of it for %s s, to %s.%s"
+            .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
+    return Section.of(name(), description, List.of(best, kept, recovery, elections, expired));
+  }
+}

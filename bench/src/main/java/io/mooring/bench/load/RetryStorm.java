@@ -1,0 +1,163 @@
+package io.mooring.bench.load;
+
+import io.mooring.bench.client.Connection;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.client.Replies;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts that arrive at a given rate, however many are under way. One without an answer after a
+ * second is cancelled and sent again, twice. Its state belongs to one event loop.
+ */
+public final class RetryStorm {
+
+  private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final int ATTEMPTS = 3;
+  private static final int CONNECTIONS = 12;
+
+  private final EventLoop loop;
+  private final Operation put;
+  private final List<Link> links = new ArrayList<>();
+  private final Exchange exchange = new Exchange(0);
+  private final ByteBuf request = Unpooled.buffer();
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /** In the order of their timeouts. */
+  private final ArrayDeque<Put> sent = new ArrayDeque<>();
+
+  private final double[] rates;
+  private final boolean retriesRefused;
+  private final Outcome outcome;
+  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private long startNs;
+  private long lastTickNs;
+  private double dueArrivals;
+
+  /** The attempts of each second: those that succeeded in it, and those of it that did not. */
+  @SuppressWarnings("ArrayRecordComponent") // counters
+  public record Outcome(long[] succeeded, long[] failed) {}
+
+  private RetryStorm(
+      Connector connector,
+      List<Endpoint> members,
+      KeySpace space,
+      double[] rates,
+      boolean retriesRefused) {
+    this.loop = connector.nextLoop();
+    this.put = Mix.parse("put", space).operation(0);
+    this.rates = rates;
+    this.retriesRefused = retriesRefused;
+    this.outcome = new Outcome(new long[rates.length], new long[rates.length]);
+    for (int i = 0; i < CONNECTIONS; i++) {
+      links.add(new Link(connector, loop, members, i));
+    }
+  }
+
+  /**
+   * Runs for one second at each rate, and waits for the end.
+   *
+   * @param retriesRefused whether a refused put is sent again, too, when its second is over
+   */
+  public static Outcome run(
+      Connector connector,
+      List<Endpoint> members,
+      KeySpace space,
+      double[] rates,
+      boolean retriesRefused)
+      throws IOException {
+    RetryStorm storm = new RetryStorm(connector, members, space, rates, retriesRefused);
+    for (Link link : storm.links) {
+      Load.await(link.connect(), 60);
+    }
+    storm.startNs = System.nanoTime();
+    Future<?> ticks = storm.loop.scheduleWithFixedDelay(storm::tick, 0, 2, TimeUnit.MILLISECONDS);
+    try {
+      Load.await(storm.done, rates.length + 60);
+      return storm.outcome;
+    } finally {
+      ticks.cancel(false);
+      storm.loop.execute(() -> storm.links.forEach(Link::close));
+    }
+  }
+
+  private void tick() {
+    long nowNs = System.nanoTime() - startNs;
+    if (secondOf(nowNs) >= rates.length) {
+      done.complete(null);
+      return;
+    }
+    while (!sent.isEmpty() && nowNs - sent.element().sentNs >= SECOND_NS) {
+      sent.remove().timeOut(nowNs);
+    }
+    dueArrivals += rates[secondOf(nowNs)] * (nowNs - lastTickNs) / SECOND_NS;
+    lastTickNs = nowNs;
+    for (; dueArrivals >= 1; dueArrivals--) {
+      new Put().send(nowNs);
+    }
+    links.forEach(Link::flush);
+  }
+
+  private static int secondOf(long elapsedNs) {
+    return (int) (elapsedNs / SECOND_NS);
+  }
+
+  private final class Put implements Replies {
+    private int attempts;
+    private long sentNs;
+    private boolean succeeded;
+    private Connection.@Nullable Call call;
+
+    void send(long nowNs) {
+      attempts++;
+      sentNs = nowNs;
+      sent.add(this);
+      Connection connection = links.get(random.nextInt(CONNECTIONS)).usable();
+      if (connection != null) {
+        connection.setTimeout(1);
+        exchange.begin(random.nextLong());
+        put.write(request.clear(), exchange);
+        call = connection.call(put.path(exchange), request, this);
+      }
+    }
+
+    void timeOut(long nowNs) {
+      if (succeeded) {
+        return;
+      }
+      outcome.failed[secondOf(sentNs)]++;
+      if (call != null) {
+        call.cancel();
+      }
+      if (attempts < ATTEMPTS && (call != null || retriesRefused)) {
+        send(nowNs);
+      }
+    }
+
+    @Override
+    public void message(ByteBuf message) {
+      // Only the status matters.
+    }
+
+    @Override
+    public void end(int status, String reason) {
+      call = null;
+      succeeded = status == OK;
+      int second = secondOf(System.nanoTime() - startNs);
+      if (succeeded && second < rates.length) {
+        outcome.succeeded[second]++;
+      }
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.mooring.it.capacity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
+import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.api.testing.Covers;
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.RetryStorm;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.ServerCluster;
+import io.mooring.testing.RawClient;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a cluster keeps under overload. {@code mooring bench overload} measures its speed. */
+@Tag("long")
+class OverloadIT {
+
+  private static final int STREAMS = 10_000;
+  private static final int STORM_SECONDS = 12;
+
+  @TempDir Path temp;
+
+  @Test
+  @Tag("alone")
+  @Covers({"O14", "O15"})
+  void aRetryStormLeavesTheLeaderTheLeasesAndUsefulWork() throws Exception {
+    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3);
+        Connector connector = new Connector(2, Connector.Credentials.NONE)) {
+      int leader = cluster.awaitLeader();
+      List<Endpoint> members =
+          cluster.clientPorts().stream()
+              .map(port -> new Endpoint("127.0.0.1", port, false))
+              .toList();
+      KeySpace keys = KeySpace.of(1_000, 256, 0);
+      double[] rates = new double[STORM_SECONDS];
+      try (Load load = Load.connect(connector, members, keys, 1_024, 1)) {
+        load.run(Mix.parse("put", keys), 0, 3, Load.Progress.NONE);
+        double best =
+            load.run(Mix.parse("put", keys), 0, 3, Load.Progress.NONE).succeededCalls() / 3.0;
+        Arrays.fill(rates, 2 * best);
+      }
+      long term = cluster.term(leader);
+      RegistryShape shape = RegistryShape.quiet(300, 10, 6, RegistryShape.Style.JAVA).withTtl(6);
+      try (Registry instances = new Registry(connector, members, shape);
+          RawClient client = Stores.connect(cluster.process(leader))) {
+        instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
+
+        RetryStorm.Outcome storm = RetryStorm.run(connector, members, keys, rates, false);
+
+        assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
+        assertThat(Arrays.stream(storm.succeeded()).skip(STORM_SECONDS / 2).sum())
+            .as("answers in time, once the retries have piled up")
+            .isPositive();
+        Stores.awaitWrites(client);
+        assertThat(instances.outcome(1).get(1, TimeUnit.MINUTES).expired()).isZero();
+        assertThat(cluster.term(leader)).isEqualTo(term);
+      }
+    }
+  }
+
+  @Test
+  @Covers("O9")
+  void tenThousandStreamsRenewTheirLeasesThroughAFollower() {
+    try (ServerCluster cluster = ServerCluster.start(temp, Stores.program("lmdb", 256), 3);
+        RawClient client = Stores.connect(cluster.process((cluster.awaitLeader() + 1) % 3))) {
+      long term = cluster.term(0);
+      Counter<LeaseGrantResponse> granted = new Counter<>(LeaseGrantResponse::getTTL);
+      for (int id = 1; id <= STREAMS; id++) {
+        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(300).build();
+        ClientCalls.asyncUnaryCall(
+            client.open(
+                "etcdserverpb.Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance()),
+            grant,
+            granted);
+        if (id % 1_000 == 0) {
+          granted.await(id);
+        }
+      }
+      Counter<LeaseKeepAliveResponse> renewed = new Counter<>(LeaseKeepAliveResponse::getTTL);
+      List<StreamObserver<LeaseKeepAliveRequest>> streams =
+          Stream.generate(
+                  () ->
+                      client.stream(
+                          "etcdserverpb.Lease/LeaseKeepAlive",
+                          LeaseKeepAliveRequest.getDefaultInstance(),
+                          LeaseKeepAliveResponse.getDefaultInstance(),
+                          renewed))
+              .limit(STREAMS)
+              .toList();
+
+      for (int round = 1; round <= 3; round++) {
+        for (int i = 0; i < STREAMS; i++) {
+          streams.get(i).onNext(LeaseKeepAliveRequest.newBuilder().setID(i + 1).build());
+        }
+        renewed.await(round * STREAMS);
+      }
+
+      assertThat(cluster.term(0)).isEqualTo(term);
+    }
+  }
+
+  /** Counts the answers that show a living lease. */
+  private static final class Counter<R> implements StreamObserver<R> {
+    private final ToLongFunction<R> ttl;
+    private final AtomicInteger living = new AtomicInteger();
+    private volatile @Nullable Throwable failure;
+
+    Counter(ToLongFunction<R> ttl) {
+      this.ttl = ttl;
+    }
+
+    void await(int count) {
+      Stores.await()
+          .untilAsserted(() -> assertThat(living).as("last failure: %s", failure).hasValue(count));
+    }
+
+    @Override
+    public void onNext(R answer) {
+      living.addAndGet(ttl.applyAsLong(answer) > 0 ? 1 : 0);
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+      failure = cause;
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+}
