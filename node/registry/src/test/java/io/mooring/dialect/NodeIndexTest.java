@@ -71,6 +71,19 @@ class NodeIndexTest {
   }
 
   @Test
+  void itsHeapFollowsItsNodes() {
+    put("/services/pay/a", "one");
+    put("/services/pay/b", "two");
+    NodeIndex index = index();
+    long ofTwoNodes = index.heapBytes();
+
+    put("/services/pay/b", "one");
+    index.catchUp();
+
+    assertThat(index.heapBytes()).isStrictlyBetween(0L, ofTwoNodes).isEqualTo(index().heapBytes());
+  }
+
+  @Test
   void aRevisionRisesOnlyWithWhatItStandsFor() {
     NodeIndex index = index();
     put("/services/pay/a", "one");

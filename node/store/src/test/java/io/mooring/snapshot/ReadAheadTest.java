@@ -56,6 +56,8 @@ class ReadAheadTest {
 
   @AfterEach
   void close() {
+    ranges.end(new CancellationException());
+    assertThat(memory.usedBytes()).isZero();
     member.engine.close();
   }
 

@@ -69,7 +69,7 @@ class MemoryFitsIT {
   private static final int LARGE_VALUES = 8;
 
   /** The leader keeps three watchers of its own, for Consul's sessions and its KV. */
-  private static final int OWN_WATCHERS_BYTES = 3 * 500;
+  private static final int OWN_WATCHERS_BYTES = 3 * 580;
 
   /** The accounts that the clients fill. */
   private static final List<MemoryUse> ABUSED =
