@@ -146,11 +146,16 @@ public final class FairShares {
         break;
       }
       Branch own = level.children.get(key);
-      Branch largest = level.bySize.last();
-      Branch loser = level == root ? largest.bySize.last() : largest;
-      if (largest.weight() > (own == null ? 0 : own.weight()) + amount
-          && loser.weight() > keptAmount) {
-        return loser;
+      long ownAmount = (own == null ? 0 : own.weight()) + amount;
+      for (Branch other : level.bySize.descendingSet()) {
+        if (other.weight() <= Math.max(ownAmount, keptAmount)) {
+          break;
+        }
+        // A user may be large and have only small addresses. Then the next one gives way.
+        Branch loser = level == root ? other.bySize.last() : other;
+        if (loser.weight() > keptAmount) {
+          return loser;
+        }
       }
       level = own;
     }

@@ -129,6 +129,17 @@ class FairSharesTest {
   }
 
   @Test
+  void aLeakGivesWayAlthoughAFleetOfSmallClientsHoldsMore() {
+    for (int i = 0; i < 2_560; i++) {
+      take(from("a" + i).as("fleet"), 32 << 10, "instance");
+    }
+    assertThat(fill(from("b"), "leak")).isEqualTo(48);
+
+    assertThat(take(from("c"), MIB, "other")).isNotNull();
+    assertThat(evicted).containsExactly("leak47");
+  }
+
+  @Test
   void aGrowingStoreTakesItsMemoryFromTheLargestHolder() {
     take(from("b"), 10 * MIB, "other");
     Holder large = from("a");

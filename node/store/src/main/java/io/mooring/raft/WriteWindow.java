@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
  * calls that have ended, and their retries keep it that long.
  *
  * <p>A write is <i>late</i> if it has taken half of its timeout, or its client has left. The window
- * has no limit until most writes of an interval are late, so patient clients are never refused.
- * Then it admits as many writes as the member completes in a quarter of that timeout (Little's
- * law). It opens again when it has refused none for a while.
+ * has no limit until most writes of an interval are late, and many more wait. Then it admits as
+ * many writes as the member completes in a quarter of that timeout (Little's law). It opens again
+ * when it has refused none for a while.
  *
  * <p>Confined to the raft loop, except for {@link #admits}.
  */
@@ -61,7 +61,8 @@ final class WriteWindow {
   /** Counts a write that was applied. {@link #adjust} follows after the last of a batch. */
   void applied(long tookNs, long timeoutNs, boolean abandoned) {
     completed++;
-    if (abandoned || tookNs > timeoutNs / 2) {
+    // A call that has failed at once counts as abandoned, too.
+    if ((abandoned && tookNs > MIN_INTERVAL_NS) || tookNs > timeoutNs / 2) {
       late++;
       lateTimeoutsNs += abandoned ? Math.min(tookNs, timeoutNs) : timeoutNs;
     } else {
@@ -87,7 +88,7 @@ final class WriteWindow {
   }
 
   private void resize(long elapsedNs, long nowNs) {
-    if (late > timely) {
+    if (late > timely && pending > MIN_WRITES) {
       long wantedNs = Math.max(MIN_INTERVAL_NS, lateTimeoutsNs / late / TARGET_TIMEOUT_PART);
       // A write whose client has left shows only an upper bound of its timeout.
       targetNs = limit == OPEN ? wantedNs : Math.min(targetNs, wantedNs);

@@ -80,6 +80,7 @@ final class SnapshotSpace {
   void admit(long leastBytes) throws IOException {
     long usableBytes = space.usableBytes();
     boolean failedLately = work.nowNs() - failedNs < RETRY_NS;
+    loadedHeapBytes = 0;
     admittedBytes = Math.max(1, leastBytes);
     long heapBytes = failedLately ? (long) (failedHeapRatio * admittedBytes) : 0;
     if (heapBytes > 0 && !heapHolds(heapBytes)) {
@@ -128,10 +129,10 @@ final class SnapshotSpace {
     return heapTooSmall((long) (failedHeapRatio * admittedBytes));
   }
 
-  private static IOException heapTooSmall(long loadBytes) {
+  private IOException heapTooSmall(long loadBytes) {
     return new IOException(
         "the snapshot does not fit the heap beside this member's own state: "
-            + HeapLimit.PROCESS.exceededBy(loadBytes).getMessage());
+            + HeapLimit.PROCESS.exceededBy(loadBytes + liveHeapBytes.getAsLong()).getMessage());
   }
 
   /** Returns the heap of the current load, if its engine keeps the store there. Any thread. */

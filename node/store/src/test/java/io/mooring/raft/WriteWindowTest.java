@@ -80,6 +80,19 @@ class WriteWindowTest {
   }
 
   @Test
+  void aFewLateWritesDoNotLimitALaterBurst() {
+    for (int i = 0; i < 5; i++) {
+      run(1, 1, 0);
+      run(80, 0, 0);
+      run(1, 0, CAPACITY);
+    }
+
+    run(1, 10 * CAPACITY, CAPACITY);
+
+    assertThat(refused).isZero();
+  }
+
+  @Test
   void anElectionUnderOrdinaryLoadIsNoOverload() {
     run(90, CAPACITY / 5, 0);
     run(500, CAPACITY / 5, CAPACITY);

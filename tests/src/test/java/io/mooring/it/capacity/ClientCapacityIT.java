@@ -85,6 +85,9 @@ class ClientCapacityIT {
           .isEqualTo(keys)
           .isGreaterThan(80_000);
       assertThat(metric(member, "evictions_total")).isPositive();
+      assertThat(MetricsPage.of(member.clientPort()).value("mooring_client_connections"))
+          .as("those that fit beside the delete")
+          .isGreaterThan(1_500);
       renew(connect(member, OTHER));
       assertThat(member.output()).contains("the last was " + LEAK).doesNotContain("released twice");
     }

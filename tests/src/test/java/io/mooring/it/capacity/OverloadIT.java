@@ -19,6 +19,7 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;
+import io.mooring.testing.Calls;
 import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -66,17 +67,22 @@ class OverloadIT {
           RawClient client = Stores.connect(cluster.process(leader))) {
         instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
 
+        long before = revision(client);
         RetryStorm.Outcome storm = RetryStorm.run(connector, members, keys, rates, false);
 
         assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
-        assertThat(Arrays.stream(storm.succeeded()).skip(STORM_SECONDS / 2).sum())
-            .as("answers in time, once the retries have piled up")
-            .isPositive();
         Stores.awaitWrites(client);
+        assertThat(Arrays.stream(storm.succeeded()).sum())
+            .as("answers in time, of all that was written")
+            .isGreaterThan((revision(client) - before) / 2);
         assertThat(instances.outcome(1).get(1, TimeUnit.MINUTES).expired()).isZero();
         assertThat(cluster.term(leader)).isEqualTo(term);
       }
     }
+  }
+
+  private static long revision(RawClient client) {
+    return Calls.put(client, "probe", "").value().getHeader().getRevision();
   }
 
   @Test

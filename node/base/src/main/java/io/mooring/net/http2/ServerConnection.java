@@ -234,7 +234,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         resetMalformed(id, PROTOCOL_ERROR);
       } else if ((state != State.OPEN && state != State.ANNOUNCED)
           || streams.size() >= settings.maxStreams()
-          || !guard.admitStream(id, headers.path(), streams.size())) {
+          || !guard.admitStream(headers.path(), streams.size())) {
         controlFrame().reset(id, REFUSED_STREAM.code());
       } else {
         open(id, headers, last);
@@ -259,6 +259,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       lastAcceptedId = id;
       ServerStream stream =
           new ServerStream(ServerConnection.this, id, settings.receiveWindowBytes());
+      stream.spared = guard.spares(headers.path());
       streams.put(id, stream);
       if (last) {
         stream.endRequest();
@@ -563,10 +564,10 @@ public final class ServerConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** Resets the newest streams until so many are left. The one with {@code sparedId} goes last. */
-  public void shedStreams(int kept, int sparedId) {
+  /** Resets the newest streams until so many are left. Spared ones go last. */
+  public void shedStreams(int kept) {
     streams.values().stream()
-        .sorted(Comparator.comparingInt(stream -> stream.id() == sparedId ? 0 : stream.id()))
+        .sorted(Comparator.comparingInt(stream -> stream.spared ? 0 : stream.id()))
         .skip(kept)
         .toList()
         .forEach(

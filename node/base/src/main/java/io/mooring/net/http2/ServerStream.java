@@ -33,6 +33,10 @@ public final class ServerStream {
 
   private final ServerConnection connection;
   private final int id;
+
+  /** See {@link ConnectionGuard#spares}. */
+  boolean spared;
+
   private final ReceiveWindow receiveWindow;
   private @Nullable Listener listener;
 

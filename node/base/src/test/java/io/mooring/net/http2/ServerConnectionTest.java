@@ -479,7 +479,7 @@ class ServerConnectionTest {
     public void ping(boolean hasStream, boolean responded) {}
 
     @Override
-    public boolean admitStream(int id, CharSequence path, int openStreams) {
+    public boolean admitStream(CharSequence path, int openStreams) {
       return true;
     }
 

@@ -30,6 +30,7 @@ final class Http2Guard implements ConnectionGuard {
 
   private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(Limits.ABUSE_PERIOD_SECONDS);
 
+  private static final long TRIM_MS = 250;
   private static final int TOLERATED_PINGS = 2;
   private static final long PING_WITHOUT_CALL_NS = TimeUnit.HOURS.toNanos(2);
 
@@ -50,12 +51,16 @@ final class Http2Guard implements ConnectionGuard {
 
   /**
    * Open calls for which this connection has reserved memory. It keeps some of what it needed
-   * before, so that a busy connection does not change the common counter with every call.
+   * before, so that a busy connection does not take the lock of the shares with every call.
    */
   private final ArrayDeque<Reservation> reserved = new ArrayDeque<>(2);
 
-  /** The newest stream that renews leases; 0 for none. */
-  private int renewalStreamId;
+  /** The streams that are open, and the most that were since the last {@link #trim}. */
+  private int streams;
+
+  private int peakStreams;
+  private boolean trimming;
+  private boolean renewsLeases;
 
   private boolean shedding;
 
@@ -139,33 +144,54 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   @Override
-  public boolean admitStream(int id, CharSequence path, int openStreams) {
-    boolean renews = RENEWALS.contentEquals(path);
+  public boolean admitStream(CharSequence path, int openStreams) {
+    boolean renews = spares(path);
     boolean admitted =
         openStreams < reserved.size()
             || new Reservation().take(renews ? Margin.RENEWAL : Margin.CALL);
-    if (admitted && renews) {
-      spare(id);
+    if (admitted) {
+      streams = openStreams + 1;
+      peakStreams = Math.max(peakStreams, streams);
+      if (renews && !renewsLeases) {
+        spareNewest();
+      }
     }
     return admitted;
   }
 
   @Override
   public void streamClosed(int openStreams) {
-    if (4 * (openStreams + 1) <= reserved.size()) {
-      returnStreams(reserved.size() / 2);
+    streams = openStreams;
+    planTrim();
+  }
+
+  private void planTrim() {
+    if (!trimming && 2 * (streams + 1) < reserved.size()) {
+      trimming = true;
+      peakStreams = streams;
+      var unused = channel.eventLoop().schedule(this::trim, TRIM_MS, TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Lets a new stream that renews leases, and its connection, give way last. */
-  private void spare(int streamId) {
-    if (renewalStreamId == 0) {
-      Reservation newest = reserved.removeLast();
-      newest.hold.spare();
-      reserved.addFirst(newest); // which is never returned
-      connections.spare(channel);
-    }
-    renewalStreamId = streamId;
+  /** Calls end in batches, so only what has been unused for a while is returned. */
+  private void trim() {
+    trimming = false;
+    returnStreams(peakStreams + 1);
+    planTrim();
+  }
+
+  @Override
+  public boolean spares(CharSequence path) {
+    return RENEWALS.contentEquals(path);
+  }
+
+  /** Lets the memory of a stream that renews leases, and its connection, give way last. */
+  private void spareNewest() {
+    renewsLeases = true;
+    Reservation newest = reserved.removeLast();
+    newest.hold.spare();
+    reserved.addFirst(newest); // which is never returned
+    connections.spare(channel);
   }
 
   private void returnStreams(int kept) {
@@ -178,7 +204,7 @@ final class Http2Guard implements ConnectionGuard {
     shedding = false;
     ServerConnection http2 = channel.pipeline().get(ServerConnection.class);
     if (http2 != null) {
-      http2.shedStreams(reserved.size(), renewalStreamId);
+      http2.shedStreams(reserved.size());
     }
   }
 

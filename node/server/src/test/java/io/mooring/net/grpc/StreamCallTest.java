@@ -6,6 +6,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
@@ -60,6 +61,9 @@ class StreamCallTest {
         new CallDispatcher(loop, 1_000, routes, new GrpcStats(), new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
+          if (method.getName().equals("holder")) {
+            return Holder.MEMBER;
+          }
           if (method.getName().equals("closed")) {
             return null;
           }
