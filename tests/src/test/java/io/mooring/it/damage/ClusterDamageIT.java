@@ -93,6 +93,8 @@ class ClusterDamageIT {
     boolean ofLog = random.nextInt(4) == 0;
     boolean running = random.nextBoolean();
     boolean leads = random.nextBoolean();
+    FileDamage.Kind kind =
+        FileDamage.Kind.values()[random.nextInt(FileDamage.Kind.values().length)];
     trial =
         "-Ddamage.seed=%s, trial %s: %s, running %s, leads %s"
             .formatted(seed, number, victim.engine, running, leads);
@@ -104,7 +106,7 @@ class ClusterDamageIT {
         ofLog ? victim.dataDir.resolve("member/log") : new EngineGenerations(victim.dataDir).live();
     Path older = temp.resolve("older");
     FileDamage.copy(files, older);
-    if (running && !ofLog && victim.engine.equals("lmdb")) {
+    if (running && !ofLog && mayCrash(victim.engine, kind)) {
       victim.startAsProcess();
     } else {
       victim.start();
@@ -115,7 +117,7 @@ class ClusterDamageIT {
     if (!running) {
       victim.stop();
     }
-    trial += ", " + inflict(new FileDamage(files, older, random.nextLong()));
+    trial += ", " + inflict(new FileDamage(files, older, random.nextLong()), kind);
     FileOps.deleteTree(older);
 
     write(3);
@@ -132,12 +134,21 @@ class ClusterDamageIT {
     victim.exits.clear();
   }
 
+  /** Both native engines map their files, and LMDB also trusts its pages. */
+  private static boolean mayCrash(String engine, FileDamage.Kind kind) {
+    return switch (engine) {
+      case "lmdb" -> kind != FileDamage.Kind.MISSING_FILE;
+      case "rocksdb" -> kind == FileDamage.Kind.CUT_FILE;
+      default -> false;
+    };
+  }
+
   /** A running engine may delete a file just as it is chosen. */
-  private static String inflict(FileDamage damage) throws IOException {
+  private static String inflict(FileDamage damage, FileDamage.Kind kind) throws IOException {
     try {
-      return damage.inflict();
+      return damage.inflict(kind);
     } catch (UncheckedIOException | NoSuchFileException deleted) {
-      return damage.inflict();
+      return damage.inflict(kind);
     }
   }
 
@@ -268,7 +279,7 @@ class ClusterDamageIT {
         .atMost(Duration.ofSeconds(90))
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(30))
+        .pollInterval(Duration.ofMillis(80))
         .until(
             () -> {
               for (SupervisedMember member : members) {

@@ -1,5 +1,6 @@
 package io.mooring.it.damage;
 
+import io.mooring.base.StartException;
 import io.mooring.it.ServerProcess;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.RawClient;
@@ -44,8 +45,8 @@ final class SupervisedMember {
     flags.put("listen-peer-urls", peerUrl);
     flags.put("initial-advertise-peer-urls", peerUrl);
     flags.put("initial-cluster-state", "auto");
-    flags.put("heartbeat-interval", "30");
-    flags.put("election-timeout", "200");
+    flags.put("heartbeat-interval", "50");
+    flags.put("election-timeout", "250");
     flags.put("unsafe-no-fsync", "true");
   }
 
@@ -94,7 +95,11 @@ final class SupervisedMember {
       process = null;
     }
     if (embedded != null) {
-      embedded.close();
+      try {
+        embedded.close();
+      } catch (StartException metDamageWhileClosing) {
+        exits.add(metDamageWhileClosing.getMessage());
+      }
       embedded = null;
     }
   }
