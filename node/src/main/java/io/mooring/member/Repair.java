@@ -186,6 +186,7 @@ final class Repair {
               ? DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
+        close(); // no store that is still on its way may replace the log
         directory.mark(found, mark.foundUnixMs());
       }
       return false;
@@ -293,7 +294,8 @@ final class Repair {
     @Override
     public void close() {
       CloseSequence closing = new CloseSequence();
-      for (Supplier<Future<?>> part : toClose) {
+      while (!toClose.isEmpty()) {
+        Supplier<Future<?>> part = toClose.pop();
         closing.then(
             "ending the repair", () -> Futures.awaitWithoutLimit(part.get(), "ending the repair"));
       }

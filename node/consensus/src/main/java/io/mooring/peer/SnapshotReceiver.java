@@ -135,9 +135,11 @@ final class SnapshotReceiver {
     request.fetch(1);
   }
 
+  /** A repair takes no snapshot of Raft, whose sender has not compared the two histories. */
   private boolean isExpected(Message.InstallSnapshot snapshot) {
-    return snapshot.isWellFormed()
-        || (network.isRepairing() && snapshot.term() == PeerNetwork.REPAIR_TERM);
+    return network.isRepairing()
+        ? snapshot.term() == PeerNetwork.REPAIR_TERM
+        : snapshot.isWellFormed();
   }
 
   private void chunk(byte[] bytes) {

@@ -73,6 +73,9 @@ public final class StateComparison {
   /** Began when the newest dissenter appeared; null without one. */
   private @Nullable Future<Void> verification;
 
+  /** The members that knew the checkpoint of the last round. */
+  private Set<Long> answered = Set.of();
+
   private Verdict verdict = Verdict.UNOPPOSED;
   private long nextIndex;
   private long confirmedIndex;
@@ -112,7 +115,11 @@ public final class StateComparison {
       return CompareAnswer.getDefaultInstance();
     }
     if (request.getHash() != own.hash()) {
-      noteDissent(request.getGreeting().getFrom(), own);
+      long askerId = request.getGreeting().getFrom();
+      noteDissent(askerId, own);
+      if (!answered.contains(askerId)) {
+        nextIndex = own.index(); // a member that always lags would otherwise never get to vote
+      }
     }
     return vote(own);
   }
@@ -170,6 +177,7 @@ public final class StateComparison {
       verification = null;
     }
     hashes.put(memberId, vote(own));
+    answered = hashes.keySet();
     verdict = ComparisonDecision.decide(memberId, consensus.view().members().voters(), hashes);
     switch (verdict) {
       case CONFIRMED -> {

@@ -94,7 +94,7 @@ final class LmdbErrors {
     }
     return switch (kind(cause)) {
       case FULL -> text(cause) + "; free space and start again";
-      case CORRUPT -> text(cause) + "; restore this member from the others or a backup";
+      case CORRUPT -> text(cause) + "; stored bytes are damaged";
       case CLOSED -> "used after close";
       case IO, INCOMPATIBLE -> text(cause);
     };

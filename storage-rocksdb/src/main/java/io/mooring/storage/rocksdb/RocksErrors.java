@@ -30,7 +30,7 @@ final class RocksErrors {
     Kind kind = kind(cause.getStatus());
     String advice =
         switch (kind) {
-          case CORRUPT -> "; stored bytes are damaged: rebuild this member from the others";
+          case CORRUPT -> "; stored bytes are damaged";
           case FULL -> "; free space on the device and start again";
           case INCOMPATIBLE -> "; it was written by a newer release";
           case IO, CLOSED -> "";
@@ -41,9 +41,8 @@ final class RocksErrors {
 
   /** The refusal of a directory that RocksDB would open as a new or an older store. */
   EngineException incomplete(String fault) {
-    String advice = "; put the file back, or rebuild this member from the others";
-    return new EngineException(
-        Kind.CORRUPT, "RocksDB in " + directory + ": " + fault + advice, null);
+
+    return new EngineException(Kind.CORRUPT, "RocksDB in " + directory + ": " + fault, null);
   }
 
   /** The refusal of a compaction, which is no fault of the store. */

@@ -408,7 +408,7 @@ class RocksStoreTest {
     put(Space.LATEST, "a", "1");
     store.abandon();
     Files.delete(directory.resolve("CURRENT"));
-    assertThatThrownBy(this::open).hasMessageContaining("CURRENT is missing; put the file back");
+    assertThatThrownBy(this::open).hasMessageContaining("CURRENT is missing");
     assertThat(directory.resolve("CURRENT")).doesNotExist();
   }
 

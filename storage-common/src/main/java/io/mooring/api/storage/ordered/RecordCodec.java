@@ -400,9 +400,7 @@ final class RecordCodec {
 
   EngineException damaged(String how, @Nullable Throwable cause) {
     return new EngineException(
-        EngineException.Kind.CORRUPT,
-        "a record of " + where + " " + how + "; restore this member from the others or a backup",
-        cause);
+        EngineException.Kind.CORRUPT, "a record of " + where + " " + how, cause);
   }
 
   static void putVarint(ByteBuffer to, long value) {

@@ -247,7 +247,7 @@ final class StoreMeta {
   private static EngineException damaged(String where) {
     return new EngineException(
         EngineException.Kind.CORRUPT,
-        "the state record of " + where + " does not match its checksum; restore this member",
+        "the state record of " + where + " does not match its checksum",
         null);
   }
 

@@ -1,0 +1,135 @@
+package io.mooring.damage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.testing.Covers;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Outcome;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.machine.hash.StateHash.Checkpoint;
+import io.mooring.machine.lease.LeaseTable;
+import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftStatus;
+import io.mooring.simulated.SimScheduler;
+import io.vertx.core.Future;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Three comparisons on one simulated loop. The first member has diverged. */
+@Covers("P24")
+class StateComparisonTest {
+
+  private final SimScheduler scheduler = new SimScheduler(1);
+  private final Loop loop = scheduler.loop("peer");
+  private final Map<Long, StateComparison> comparisons = new TreeMap<>();
+  private final Set<Long> stopped = new HashSet<>();
+
+  @Test
+  void aVoterThatAlwaysLagsCompletesTheMajority() {
+    start(new Replica(1, 111, 0));
+    start(new Replica(2, 222, 0));
+    start(new Replica(3, 222, 5));
+
+    scheduler.advance(TimeUnit.SECONDS.toNanos(20));
+
+    assertThat(stopped).containsExactly(1L);
+  }
+
+  private void start(Replica replica) {
+    StateComparison comparison =
+        new StateComparison(
+            loop, replica.id, replica, replica, replica, (where, cause) -> stopped.add(replica.id));
+    comparisons.put(replica.id, comparison);
+    comparison.start();
+  }
+
+  /** Passes one checkpoint a second. */
+  private final class Replica implements Consensus, StateComparison.Calls, StateComparison.Store {
+    private final long id;
+    private final long hash;
+    private final long beginNs;
+
+    Replica(long id, long hash, int lagSeconds) {
+      this.id = id;
+      this.hash = hash;
+      this.beginNs = loop.nowNs() + TimeUnit.SECONDS.toNanos(lagSeconds);
+    }
+
+    @Override
+    public View view() {
+      MemberTable members = MemberTable.EMPTY;
+      for (long each : comparisons.keySet()) {
+        members = members.with(Member.newBuilder().setID(each).build());
+      }
+      List<Checkpoint> checkpoints =
+          LongStream.rangeClosed(1, TimeUnit.NANOSECONDS.toSeconds(loop.nowNs() - beginNs))
+              .mapToObj(index -> new Checkpoint(index, hash))
+              .toList();
+      return new View(
+          0,
+          0,
+          0,
+          0,
+          null,
+          LeaseTable.EMPTY,
+          AlarmTable.EMPTY,
+          members,
+          AuthTable.OFF,
+          checkpoints);
+    }
+
+    @Override
+    public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
+      CompareRequest greeted =
+          request.toBuilder().setGreeting(PeerGreeting.newBuilder().setFrom(id)).build();
+      return Future.succeededFuture(comparisons.get(memberId).answer(greeted));
+    }
+
+    @Override
+    public Future<Void> verify() {
+      return Future.succeededFuture();
+    }
+
+    @Override
+    public boolean isInherited() {
+      return false;
+    }
+
+    @Override
+    public void confirm(long index) {}
+
+    @Override
+    public RaftStatus status() {
+      return new RaftStatus(1, 1, 0, 0, 0, 0);
+    }
+
+    @Override
+    public boolean backlogged() {
+      return false;
+    }
+
+    @Override
+    public Future<View> linearizable(Loop caller, long deadlineNs) {
+      return Future.succeededFuture(view());
+    }
+
+    @Override
+    public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
+      throw new AssertionError("an alarm");
+    }
+  }
+}
