@@ -85,7 +85,9 @@ final class ConversionCapacity {
     if (exceedsQuota(usedHeapBytes, heapBytes)) {
       throw heapTooSmall((long) (usedHeapBytes / loadedShare));
     }
-    if (!space.holds(loading, durable)) {
+    // The engine's forecast ignores compression, so until the end only the free space decides. Once
+    // the forecast does not fit, each check syncs the engine, which keeps that figure current.
+    if (!space.holds(loading, durable) && (durable || space.usableBytes() <= 0)) {
       long writtenBytes = loading.stats().diskBytes();
       long loadedBytes = writtenBytes + Math.max(0, loading.stats().diskGrowthBytes());
       throw diskTooFull((long) (loadedBytes / loadedShare), writtenBytes);
