@@ -4,6 +4,7 @@ name: mooring
 
 x-member: &member
   image: mooring:${MOORING_VERSION:-0.2.0-SNAPSHOT}
+  pull_policy: never
   restart: on-failure
   read_only: true
   cap_drop: [ALL]
@@ -22,6 +23,8 @@ x-cluster: &cluster
 services:
   m1:
     <<: *member
+    # Builds the image for all three, unless one of its name is there.
+    build: ../..
     environment:
       <<: *cluster
       MOORING_NAME: m1
