@@ -1,5 +1,6 @@
 # Runs all of .ci/run for each change, as a matrix: one job for what a new user does, and one for
-# each shard. CONTRIBUTING.md describes the steps.
+# each shard. Further jobs run the README's commands on macOS and Windows.
+# CONTRIBUTING.md describes the steps.
 name: CI
 
 on:
@@ -94,13 +95,67 @@ jobs:
           path: '**/target/*-reports/'
           retention-days: 14
 
+  desktop:
+    name: ${{ matrix.os }}, Java ${{ matrix.java }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+        java: [17, 21, 25]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      LAUNCHER: ${{ matrix.os == 'windows-latest' && './mooring.cmd' || './mooring' }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+
+      - name: Serve, convert the store, and compare the engines
+        shell: bash
+        run: |
+          serve() {
+            "$LAUNCHER" "$@" &
+            curl -fs --retry 600 --retry-delay 1 --retry-all-errors http://127.0.0.1:2379/readyz
+          }
+          stop() {
+            if [ "$RUNNER_OS" = Windows ]; then
+              taskkill //F //T //PID "$(cat /proc/$!/winpid)"
+            else
+              kill $!
+            fi
+            wait
+          }
+          serve
+          "$LAUNCHER" put greeting hello
+          stop
+          serve --storage-engine rocksdb
+          "$LAUNCHER" get greeting | grep hello
+          stop
+          "$LAUNCHER" bench --warm-up 1 --rounds 1 --seconds 1
+
+      - run: mvn -B verify
+
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports-${{ matrix.os }}-${{ matrix.java }}
+          path: '**/target/*-reports/'
+          retention-days: 14
+
   # The one check that a protected branch has to require, however many shards there are.
   ci:
     if: always()
-    needs: run
+    needs: [run, desktop]
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
       - env:
-          RESULT: ${{ needs.run.result }}
-        run: test "$RESULT" = success
+          RESULTS: ${{ needs.run.result }} ${{ needs.desktop.result }}
+        run: test "$RESULTS" = "success success"
