@@ -49,7 +49,8 @@ public final class RepairDecision {
     if (facts.alone) {
       return "It knows no other member that has its data. Move its data directory away, and restore"
           + " a backup with mooring snapshot restore. If you have put the right files back,"
-          + " mooring recover removes the mark";
+          + (facts.kind == Damage.Kind.STORE ? " mooring verify" : " mooring recover")
+          + " removes the mark";
     }
     if (facts.recurring) {
       return "This is its second damage within a day: change the disk, and replace the member. To"

@@ -65,9 +65,10 @@ class EngineFilesIT {
   void theDataIsWholeOnceMissingOrCutFilesArePutBack(
       String engine, String glob, @TempDir Path aside) throws IOException {
     int hash = fillUntilTheLogIsTruncated(engine);
-    List<Path> files = engineFiles(glob);
-    assertThat(files).isNotEmpty();
+
     for (boolean cut : List.of(false, true)) {
+      List<Path> files = engineFiles(glob);
+      assertThat(files).isNotEmpty();
       for (Path file : files) {
         byte[] whole = Files.readAllBytes(Files.move(file, aside.resolve(file.getFileName())));
         if (cut) {
@@ -83,6 +84,11 @@ class EngineFilesIT {
       for (Path file : files) {
         Files.deleteIfExists(file);
         Files.move(aside.resolve(file.getFileName()), file);
+      }
+      try (ServerProcess verify =
+          ServerProcess.bare(Map.of(), List.of("verify", "--data-dir=" + dataDir))) {
+        assertThat(verify.awaitEnd(120)).as(verify.output()).isZero();
+        assertThat(verify.output()).contains("The mark of damage is removed");
       }
     }
     try (ServerProcess member = ServerProcess.mooring(dataDir, port, flags(engine));
