@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -58,7 +59,7 @@ class LeftBehindCheck {
     // A server that is killed during its start leaves a directory, which the next start deletes.
     // This call does the same.
     TemporaryDirectory.create("mooring-native-").close();
-    Instant began = Instant.parse(BUILD.substring(BUILD.lastIndexOf('@') + 1));
+    Instant began = buildBegan();
     List<String> left = new ArrayList<>();
     try (Stream<Path> files = Files.list(Path.of(System.getProperty("java.io.tmpdir")))) {
       for (Path file : files.toList()) {
@@ -95,7 +96,7 @@ class LeftBehindCheck {
   private static String environment(ProcessHandle process) {
     try {
       Path file = Path.of("/proc", Long.toString(process.pid()), "environ");
-      return "\0" + Files.readString(file, StandardCharsets.ISO_8859_1);
+      return "\0" + new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     } catch (IOException e) {
       return "";
     }
@@ -108,5 +109,14 @@ class LeftBehindCheck {
     } catch (IOException e) {
       return process.pid() + " has ended";
     }
+  }
+
+  /** Maven writes the time in the digits of its locale. */
+  private static Instant buildBegan() {
+    String time = BUILD.substring(BUILD.lastIndexOf('@') + 1);
+    return Instant.parse(
+        Pattern.compile("\\p{Nd}")
+            .matcher(time)
+            .replaceAll(digit -> String.valueOf(Integer.parseInt(digit.group()))));
   }
 }

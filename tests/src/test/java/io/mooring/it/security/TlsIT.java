@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.cli.Terminal;
+import io.mooring.cli.command.Hints;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Etcdctl;
 import io.mooring.testing.Etcdctl.Printed;
@@ -66,7 +67,7 @@ class TlsIT {
             .endsWith("------");
       }
     }
-    assertThat(made).contains("--certs-dir " + temp.resolve("certs/m1"));
+    assertThat(made).contains("--certs-dir " + Hints.quote(temp + "/certs/m1"));
     List<String> flags = new ArrayList<>(List.of("--certs-dir=" + temp.resolve("certs/m1")));
     String peerUrl = "https://127.0.0.1:" + peerPort;
     String clientUrl = "https://127.0.0.1:" + clientPort;
