@@ -54,6 +54,12 @@ final class OverloadBench implements Workload {
   private final Progress progress;
   private final Metric best =
       new Metric("Best throughput", "of 4,096 clients", Unit.PER_SECOND, true);
+  private final Metric offered =
+      new Metric(
+          "Offered",
+          "with retries, of the best; below 200 % the generator was the limit",
+          Unit.PERCENT,
+          true);
   private final Metric kept =
       new Metric("Under overload", "answered in time, of the best", Unit.PERCENT, true);
   private final Metric recovery =
@@ -133,13 +139,14 @@ final class OverloadBench implements Workload {
             + 1;
     String target = subject.target.name();
     best.add(target, bestRate);
-    kept.add(
-        target,
-        100.0
-            * Arrays.stream(storm.succeeded(), 0, seconds).sum()
-            / Math.max(1, seconds * bestRate));
+    offered.add(target, percentOf(bestRate, storm.sent()));
+    kept.add(target, percentOf(bestRate, storm.succeeded()));
     recovery.add(target, 1e6 * (normalFrom - seconds));
     elections.add(target, (double) (term(subject) - termBefore));
+  }
+
+  private double percentOf(double rate, long[] countsBySecond) {
+    return 100.0 * Arrays.stream(countsBySecond, 0, seconds).sum() / Math.max(1, seconds * rate);
   }
 
   private static long term(Subject subject) throws IOException {
@@ -151,6 +158,7 @@ final class OverloadBench implements Workload {
     String description =
         "Twice the best rate of puts for %s s, and then half of it for %s s, to %s.%s"
             .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
-    return Section.of(name(), description, List.of(best, kept, recovery, elections, expired));
+    return Section.of(
+        name(), description, List.of(best, offered, kept, recovery, elections, expired));
   }
 }

@@ -27,6 +27,13 @@ public final class RetryStorm {
   private static final int ATTEMPTS = 3;
   private static final int CONNECTIONS = 12;
 
+  /**
+   * Of new puts, and of timeouts; the rest stays due. A tick without a bound would keep the loop
+   * from reading, so that answered puts time out, and their retries make the next tick longer
+   * still.
+   */
+  private static final int MAX_PER_TICK = 500;
+
   private final EventLoop loop;
   private final Operation put;
   private final List<Link> links = new ArrayList<>();
@@ -45,9 +52,9 @@ public final class RetryStorm {
   private long lastTickNs;
   private double dueArrivals;
 
-  /** The attempts of each second: those that succeeded in it, and those of it that did not. */
+  /** The attempts of each second: all, those that succeeded in it, and those of it that did not. */
   @SuppressWarnings("ArrayRecordComponent") // counters
-  public record Outcome(long[] succeeded, long[] failed) {}
+  public record Outcome(long[] sent, long[] succeeded, long[] failed) {}
 
   private RetryStorm(
       Connector connector,
@@ -59,7 +66,8 @@ public final class RetryStorm {
     this.put = Mix.parse("put", space).operation(0);
     this.rates = rates;
     this.retriesRefused = retriesRefused;
-    this.outcome = new Outcome(new long[rates.length], new long[rates.length]);
+    this.outcome =
+        new Outcome(new long[rates.length], new long[rates.length], new long[rates.length]);
     for (int i = 0; i < CONNECTIONS; i++) {
       links.add(new Link(connector, loop, members, i));
     }
@@ -82,7 +90,7 @@ public final class RetryStorm {
       Load.await(link.connect(), 60);
     }
     storm.startNs = System.nanoTime();
-    Future<?> ticks = storm.loop.scheduleWithFixedDelay(storm::tick, 0, 2, TimeUnit.MILLISECONDS);
+    Future<?> ticks = storm.loop.scheduleWithFixedDelay(storm::tick, 0, 1, TimeUnit.MILLISECONDS);
     try {
       Load.await(storm.done, rates.length + 60);
       return storm.outcome;
@@ -98,15 +106,19 @@ public final class RetryStorm {
       done.complete(null);
       return;
     }
-    while (!sent.isEmpty() && nowNs - sent.element().sentNs >= SECOND_NS) {
+    for (int i = 0; i < MAX_PER_TICK && isOldestDue(nowNs); i++) {
       sent.remove().timeOut(nowNs);
     }
     dueArrivals += rates[secondOf(nowNs)] * (nowNs - lastTickNs) / SECOND_NS;
     lastTickNs = nowNs;
-    for (; dueArrivals >= 1; dueArrivals--) {
+    for (int i = 0; i < MAX_PER_TICK && dueArrivals >= 1; i++, dueArrivals--) {
       new Put().send(nowNs);
     }
     links.forEach(Link::flush);
+  }
+
+  private boolean isOldestDue(long nowNs) {
+    return !sent.isEmpty() && nowNs - sent.element().sentNs >= SECOND_NS;
   }
 
   private static int secondOf(long elapsedNs) {
@@ -121,6 +133,7 @@ public final class RetryStorm {
 
     void send(long nowNs) {
       attempts++;
+      outcome.sent[secondOf(nowNs)]++;
       sentNs = nowNs;
       sent.add(this);
       Connection connection = links.get(random.nextInt(CONNECTIONS)).usable();
@@ -153,8 +166,9 @@ public final class RetryStorm {
     @Override
     public void end(int status, String reason) {
       call = null;
-      succeeded = status == OK;
-      int second = secondOf(System.nanoTime() - startNs);
+      long nowNs = System.nanoTime() - startNs;
+      succeeded = status == OK && nowNs - sentNs < SECOND_NS;
+      int second = secondOf(nowNs);
       if (succeeded && second < rates.length) {
         outcome.succeeded[second]++;
       }
