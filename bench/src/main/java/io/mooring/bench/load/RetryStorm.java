@@ -109,6 +109,9 @@ public final class RetryStorm {
     for (int i = 0; i < MAX_PER_TICK && isOldestDue(nowNs); i++) {
       sent.remove().timeOut(nowNs);
     }
+    if (secondOf(nowNs) != secondOf(lastTickNs)) {
+      dueArrivals %= 1; // what could not be offered must not prolong the overload
+    }
     dueArrivals += rates[secondOf(nowNs)] * (nowNs - lastTickNs) / SECOND_NS;
     lastTickNs = nowNs;
     for (int i = 0; i < MAX_PER_TICK && dueArrivals >= 1; i++, dueArrivals--) {
