@@ -8,6 +8,7 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Latencies;
@@ -45,6 +46,7 @@ final class CatalogueBench implements Workload {
 
   @Mixin private final StoreOptions store;
   @Mixin private final ClientOptions clients;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
   @Mixin private final WarmUp warmUp;
 
@@ -85,6 +87,7 @@ final class CatalogueBench implements Workload {
   CatalogueBench(Setup setup) {
     store = setup.store();
     clients = setup.clients();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     warmUp = new WarmUp(setup.progress());
     progress = setup.progress();
@@ -245,7 +248,7 @@ final class CatalogueBench implements Workload {
 
   private double perSecond(Subject subject, String operation) throws IOException {
     Mix mix = Mix.parse(operation, subject.space);
-    Recorder phase = subject.load().run(mix, 0, seconds, Load.Progress.NONE);
+    Recorder phase = subject.run(mix, 0, seconds, Load.Progress.NONE);
     warnings.addAll(subject.failures(phase));
     return (double) phase.succeededCalls() / seconds;
   }

@@ -1,7 +1,8 @@
 package io.mooring.bench;
 
-import io.mooring.bench.load.HistoryWatch;
+import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
@@ -87,14 +88,14 @@ final class CatchUpBench implements Workload {
     long firstRevision = subject.revision();
     progress.step(target + " gets its history");
     while (subject.revision() - firstRevision < behind) {
-      Recorder puts = subject.put(seconds, Load.Progress.NONE);
+      Recorder puts = put(subject, seconds, Load.Progress.NONE);
       if (puts.succeededCalls() == 0) {
         throw new IOException(target + " takes no puts: " + puts.failures().keySet());
       }
     }
     // Without the watcher here, its code would be compiled during the rounds and count as its cost.
-    try (HistoryWatch unused = watch(subject)) {
-      warmUp.run(subject.target, trend -> subject.put(warmUp.mostSeconds(), trend));
+    try (KeyWatchers unused = watch(subject)) {
+      warmUp.run(subject.target, trend -> put(subject, warmUp.mostSeconds(), trend));
     }
   }
 
@@ -109,7 +110,7 @@ final class CatchUpBench implements Workload {
           double without = putRate(subject);
           alone.add(target, without);
           Subject.awaitRest(subjects); // or the second phase would pay for the first one's writes
-          try (HistoryWatch watch = watch(subject)) {
+          try (KeyWatchers watch = watch(subject)) {
             double with = putRate(subject);
             disturbed.add(target, with);
             kept.add(target, with / Math.max(1, without));
@@ -135,13 +136,20 @@ final class CatchUpBench implements Workload {
         .withWarnings(all);
   }
 
-  private HistoryWatch watch(Subject subject) throws IOException {
-    return HistoryWatch.open(subject.connector, subject.recipients(), subject.revision() - behind);
+  private KeyWatchers watch(Subject subject) throws IOException {
+    return new KeyWatchers(
+        subject.connector, subject.recipients(), subject.space, 1, subject.revision() - behind);
   }
 
   private double putRate(Subject subject) throws IOException {
-    Recorder puts = subject.put(seconds, new Timeline(progress));
+    Recorder puts = put(subject, seconds, new Timeline(progress));
     warnings.addAll(subject.failures(puts));
     return (double) puts.succeededCalls() / seconds;
+  }
+
+  /** Without compaction, since the watcher needs the history. */
+  private static Recorder put(Subject subject, int seconds, Load.Progress watcher)
+      throws IOException {
+    return subject.load().run(Mix.parse("put", subject.space), 0, seconds, watcher);
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.KeyOptions;
 import io.mooring.bench.report.Metric;
@@ -37,6 +38,7 @@ final class ColdBench implements Workload {
   @Mixin private final KeyOptions keys;
   @Mixin private final ClientOptions clients;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
 
   @Option(
@@ -58,6 +60,7 @@ final class ColdBench implements Workload {
     keys = setup.store().keys();
     clients = setup.clients();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     progress = setup.progress();
   }
@@ -92,8 +95,7 @@ final class ColdBench implements Workload {
           LocalServers servers = subject.servers();
           String target = servers.name();
           Subject.awaitRest(subjects);
-          servers.startEmpty();
-          subject.awaitReturn();
+          subject.startEmpty();
           Timeline puts = new Timeline(progress);
           warnings.addAll(subject.failures(subject.put(ROUND_SECONDS, puts)));
           first.add(target, puts.rate(0, FIRST_SECONDS));

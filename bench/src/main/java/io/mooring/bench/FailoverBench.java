@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
@@ -32,6 +33,7 @@ final class FailoverBench implements Workload {
   @Mixin private final StoreOptions store;
   @Mixin private final ClientOptions clients;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
 
   @Option(
@@ -55,6 +57,7 @@ final class FailoverBench implements Workload {
     store = setup.store();
     clients = setup.clients();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     progress = setup.progress();
   }

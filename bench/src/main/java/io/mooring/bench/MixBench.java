@@ -1,9 +1,11 @@
 package io.mooring.bench;
 
+import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Aspect;
@@ -38,7 +40,7 @@ import picocli.CommandLine.Option;
     description =
         """
         A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
-          put            a new value for a key
+          put            a new value for a key; compare-and-put if the key exists
           get            one key, linearizable; get-serializable asks one member only
           range-N        N neighbouring keys at once; range-N-paged by pages of 500,
                          range-N-streamed in parts, range-N-counted with the count of all keys
@@ -52,6 +54,9 @@ final class MixBench implements Workload {
   /** What a service registry's clients do all day; the default load. */
   static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
 
+  /** Each watches an equal part of the keys of a registry. */
+  private static final int WATCHERS = 1_000;
+
   private static final double MOST_UNSENT = 0.01;
 
   /** With fewer samples, the 99.9th percentile is merely the slowest request. */
@@ -60,6 +65,7 @@ final class MixBench implements Workload {
   @Mixin private final StoreOptions store;
   @Mixin private final ClientOptions clients;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
   @Mixin private final WarmUp warmUp;
 
@@ -67,8 +73,8 @@ final class MixBench implements Workload {
       names = "--seconds",
       paramLabel = "TIME",
       converter = Converters.Seconds.class,
-      description = "of each of the two phases of a turn [3s]")
-  private int seconds = 3;
+      description = "of each of the two phases of a turn [4s]")
+  private int seconds = 4;
 
   @Option(
       names = "--rate",
@@ -81,7 +87,6 @@ final class MixBench implements Workload {
   private final Setup setup;
   private final Cost cost;
   private final Set<String> warnings = new LinkedHashSet<>();
-  private final Map<String, Map<String, Long>> failures = new LinkedHashMap<>();
 
   private final Metric throughput =
       new Metric("Throughput", "", Unit.PER_SECOND, true).weighedAs(Aspect.SPEED);
@@ -105,6 +110,7 @@ final class MixBench implements Workload {
     store = setup.store();
     clients = setup.clients();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     warmUp = new WarmUp(setup.progress());
     cost = new Cost("request", setup.run());
@@ -146,12 +152,24 @@ final class MixBench implements Workload {
   /** Lets a target reach its full speed, and keeps the curve. */
   @Override
   public void warmUp(Subject subject) throws IOException {
-    String target = subject.target.name();
     subject.followLeader();
-    warmUp.run(
-        subject.target,
-        watcher ->
-            noteFailures(target, subject.load().run(mix(), 0, warmUp.mostSeconds(), watcher)));
+    try (KeyWatchers unused = watch(subject)) {
+      warmUp.run(
+          subject.target,
+          watcher -> {
+            Recorder phase = subject.run(mix(), 0, warmUp.mostSeconds(), watcher);
+            subject.compactionWarnings(); // those of a warm-up do not count
+            warnings.addAll(subject.failures(phase));
+          });
+    }
+  }
+
+  private int watchers() {
+    return store.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
+  }
+
+  private KeyWatchers watch(Subject subject) throws IOException {
+    return new KeyWatchers(subject.connector, subject.recipients(), subject.space, watchers(), 0);
   }
 
   @Override
@@ -163,8 +181,10 @@ final class MixBench implements Workload {
     String target = subject.target.name();
     Subject.awaitRest(all);
     subject.followLeader();
-    cost.measure(subject, all, () -> fullLoad(subject));
-    fixedLoad(subject);
+    try (KeyWatchers unused = watch(subject)) {
+      cost.measure(subject, all, () -> fullLoad(subject));
+      fixedLoad(subject);
+    }
     if (subject.followLeader()) {
       warnings.add(target + " changed its leader under load, so some requests went elsewhere.");
     }
@@ -199,18 +219,8 @@ final class MixBench implements Workload {
   }
 
   private Recorder run(Subject subject, double perSecond) throws IOException {
-    Recorder recorder =
-        subject
-            .load()
-            .run(
-                mix(),
-                perSecond,
-                seconds,
-                (elapsed, succeeded) -> {
-                  setup.progress().now(Unit.PER_SECOND.format(succeeded / Math.max(0.1, elapsed)));
-                  return false;
-                });
-    noteFailures(subject.target.name(), recorder);
+    Recorder recorder = subject.run(mix(), perSecond, seconds, new Timeline(setup.progress()));
+    warnings.addAll(subject.failures(recorder));
     return recorder;
   }
 
@@ -237,20 +247,18 @@ final class MixBench implements Workload {
     return details.computeIfAbsent(title, MixBench::latency);
   }
 
-  private void noteFailures(String target, Recorder recorder) {
-    Map<String, Long> known = failures.computeIfAbsent(target, name -> new LinkedHashMap<>());
-    recorder.failures().forEach((reason, count) -> known.merge(reason, count, Long::sum));
-  }
-
   @Override
   public Section report() {
     Mix mix = mix();
+    String registry =
+        String.format(
+            Locale.ROOT, " under %,d leases, %,d watchers", setup.space().leases(), watchers());
     String description =
         ("%s. %s, and %s, each of which sends its next request when it has an answer. Latencies are"
                 + " taken at %s for all.%s")
             .formatted(
                 mix.describe(),
-                store.data().describe(),
+                store.data().describe() + (store.isRegistry() ? registry : ""),
                 clients.describe(),
                 Unit.PER_SECOND.format(fixedRate()),
                 cluster.describe());
@@ -265,15 +273,7 @@ final class MixBench implements Workload {
   }
 
   private List<String> conclusions() {
-    List<String> all = new ArrayList<>();
-    failures.forEach(
-        (target, reasons) ->
-            reasons.forEach(
-                (reason, count) ->
-                    all.add(
-                        String.format(
-                            Locale.ROOT, "%s: %,d requests failed: %s", target, count, reason))));
-    all.addAll(warnings);
+    List<String> all = new ArrayList<>(warnings);
     all.addAll(warmUp.warnings());
     all.addAll(cost.warnings());
     return all;

@@ -8,6 +8,7 @@ import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
@@ -39,6 +40,7 @@ final class OverloadBench implements Workload {
 
   @Mixin private final StoreOptions store;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
 
   @Option(
@@ -70,6 +72,7 @@ final class OverloadBench implements Workload {
   OverloadBench(Setup setup) {
     store = setup.store();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     progress = setup.progress();
   }
@@ -119,7 +122,7 @@ final class OverloadBench implements Workload {
     try (Load load =
         Load.connect(
             subject.connector, subject.recipients(), subject.space, SATURATING_CLIENTS, 1)) {
-      load.run(Mix.parse("put", subject.space), 0, seconds, puts);
+      load.run(Mix.parse("put", subject.space), 0, seconds, subject.compacting(seconds, puts));
     }
     double bestRate = puts.rate(seconds / 2.0, seconds);
     double[] rates =
@@ -130,7 +133,12 @@ final class OverloadBench implements Workload {
 
     RetryStorm.Outcome storm =
         RetryStorm.run(
-            subject.connector, subject.recipients(), subject.space, rates, retriesRefused);
+            subject.connector,
+            subject.recipients(),
+            subject.space,
+            rates,
+            retriesRefused,
+            subject.compacting(rates.length, Load.Progress.NONE));
     int normalFrom =
         IntStream.range(seconds, rates.length)
                 .filter(second -> storm.failed()[second] > 0)
@@ -150,7 +158,7 @@ final class OverloadBench implements Workload {
   }
 
   private static long term(Subject subject) throws IOException {
-    return Recipients.status(subject.recipients().get(0), subject.connector).getRaftTerm();
+    return Recipients.status(subject.recipients().get(0), subject.admin).getRaftTerm();
   }
 
   @Override

@@ -34,6 +34,13 @@ final class Plan {
    */
   record Step(Arguments arguments, Setup setup, List<Workload> workloads) {}
 
+  /** Large enough for the engines to differ; all three fit a machine with 8 GB. */
+  private static final Map<String, String> REGISTRY_DEFAULTS =
+      Map.of("--values", "records", "--keys", "300000", "--leases", "10000");
+
+  private static final Map<String, String> PRODUCTION_DEFAULTS =
+      Map.of("--members", "3", "--keys", "100000");
+
   private final Arguments arguments;
   private final Program program;
   private final RunOptions run = new RunOptions();
@@ -61,9 +68,19 @@ final class Plan {
     if (loads.isEmpty()) {
       loads.add(MixBench.REGISTRY_CALLS);
     }
-    Backups backups = new Backups(program);
-    for (Arguments ofStep : arguments.steps()) {
-      steps.add(step(ofStep, Setup.of(run, backups, progress)));
+    // A running server gets no large store unless it is asked for.
+    boolean isRegistry = named.isEmpty() && run.endpoints().isEmpty();
+    Arguments complete =
+        arguments
+            .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
+            .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
+    Backups backups = new Backups(program, run);
+    for (Arguments ofStep : complete.steps()) {
+      Setup setup = Setup.of(run, backups, progress);
+      if (isRegistry) {
+        setup.store().makeRegistry();
+      }
+      steps.add(step(ofStep, setup));
     }
     engines = chooseEngines();
     // Only now, since a mistyped load takes none of the options that were meant for it.
@@ -108,6 +125,9 @@ final class Plan {
   }
 
   private void checkScope(Workload load, Setup setup) {
+    if (run.isProduction() && !load.suitsProduction()) {
+      throw new IllegalArgumentException(load.name() + " cannot run with --production");
+    }
     boolean hasRunningServer = !run.endpoints().isEmpty();
     if (load.scope().startsOwnMembers()
         && (hasRunningServer || run.etcd() != null || setup.cluster().size() > 1)) {
@@ -118,7 +138,10 @@ final class Plan {
     }
     if (hasRunningServer) {
       List<String> unfit =
-          new ArrayList<>(Stream.of("--members", "--leases").filter(this::isGiven).toList());
+          new ArrayList<>(
+              Stream.of("--members", "--leases", "--production", "--compaction")
+                  .filter(this::isGiven)
+                  .toList());
       if (load.scope() == Scope.DISPOSABLE_SERVERS) {
         unfit.add(load.name());
       }

@@ -116,7 +116,7 @@ final class PurgeBench implements Workload {
 
   @Override
   public void warmUp(Subject subject) throws IOException {
-    subject.put(warmUpSeconds, Load.Progress.NONE);
+    subject.load().run(Mix.parse("put", subject.space), 0, warmUpSeconds, Load.Progress.NONE);
   }
 
   @Override
@@ -168,8 +168,7 @@ final class PurgeBench implements Workload {
       throws IOException {
     String target = subject.target.name();
     Call call =
-        new Call(
-            subject.connector, subject.recipients().get(0), "/etcdserverpb.KV/" + method, request);
+        new Call(subject.admin, subject.recipients().get(0), "/etcdserverpb.KV/" + method, request);
     Recorder puts = put(subject, LONGEST_SECONDS, call);
     latencies.add(target, puts.allLatencies());
     phase.slowestPut.add(target, (double) puts.allLatencies().getMaxValue());

@@ -191,6 +191,11 @@ sealed class QuietBench implements Workload {
   }
 
   @Override
+  public boolean suitsProduction() {
+    return !hasFaults();
+  }
+
+  @Override
   public double expectedSeconds() {
     return Setup.START_SECONDS
         + turns.rounds() * (idleSeconds + 3.0 * instances / INSTANCES_PER_SECOND + seconds);

@@ -17,8 +17,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.HdrHistogram.Histogram;
@@ -231,7 +231,7 @@ final class RegistryBench implements Workload {
                 outcome.expired()));
   }
 
-  static <T> T await(CompletableFuture<T> future, int seconds) throws IOException {
+  static <T> T await(Future<T> future, int seconds) throws IOException {
     try {
       return future.get(seconds, TimeUnit.SECONDS);
     } catch (InterruptedException | ExecutionException e) {

@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
@@ -28,6 +29,7 @@ final class RestartBench implements Workload {
   @Mixin private final StoreOptions store;
   @Mixin private final ClientOptions clients;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
 
   @Option(
@@ -50,12 +52,18 @@ final class RestartBench implements Workload {
     store = setup.store();
     clients = setup.clients();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
   }
 
   @Override
   public Scope scope() {
     return Scope.STARTED_SERVERS;
+  }
+
+  @Override
+  public boolean suitsProduction() {
+    return false;
   }
 
   @Override

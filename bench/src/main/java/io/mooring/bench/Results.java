@@ -1,5 +1,6 @@
 package io.mooring.bench;
 
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.bench.Plan.Step;
 import io.mooring.bench.load.Ceiling;
 import io.mooring.bench.load.Dataset;
@@ -174,7 +175,12 @@ final class Results {
     if (engines.size() < 2) {
       return null;
     }
+    // Two versions of each key, its lease, and its row in that lease.
+    long rows = 2L * data.count();
+    long heapMib = HeapLimit.neededMib(HeapLimit.storeBytes(2 * data.totalBytes(), rows, rows));
     return Recommendation.of(
-        sections, engines.stream().filter(it -> !lostTargets.contains(it.name())).toList());
+        sections,
+        engines.stream().filter(it -> !lostTargets.contains(it.name())).toList(),
+        heapMib);
   }
 }

@@ -4,6 +4,7 @@ import io.mooring.bench.load.Dataset;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.options.StoreOptions;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ record Setup(
     StoreOptions store,
     ClientOptions clients,
     ClusterOptions cluster,
+    CompactionOptions compaction,
     Progress progress) {
 
   /** About how long a member takes to start. */
@@ -28,12 +30,19 @@ record Setup(
   /** Returns a setup whose groups have their defaults. */
   static Setup of(RunOptions run, Function<Path, Dataset> backups, Progress progress) {
     ClientOptions clients = new ClientOptions();
+    StoreOptions store = new StoreOptions(backups);
     return new Setup(
-        run, new StoreOptions(backups), clients, new ClusterOptions(run, clients), progress);
+        run,
+        store,
+        clients,
+        new ClusterOptions(run, clients),
+        new CompactionOptions(store),
+        progress);
   }
 
   KeySpace space() {
-    return new KeySpace(store.data(), store.leases(clients.count()), clients.distribution());
+    return new KeySpace(
+        store.data(), store.leases(clients.count()), clients.distribution(), store.isRegistry());
   }
 
   /** Returns about how long a target takes to load the keys and leases. */

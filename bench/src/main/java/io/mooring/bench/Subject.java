@@ -12,6 +12,7 @@ import io.mooring.bench.load.Recorder;
 import io.mooring.bench.target.DiskUse;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Production;
 import io.mooring.bench.target.Recipients;
 import io.mooring.bench.target.RunningServer;
 import io.mooring.bench.target.Target;
@@ -39,7 +40,12 @@ final class Subject implements AutoCloseable {
   final String version;
   final KeySpace space;
   final Connector connector;
+
+  /** For what only the user root may do. */
+  final Connector admin;
+
   private final Setup setup;
+  private Compaction compaction;
   private List<Endpoint> recipients;
   private Load load;
   private boolean filled;
@@ -48,29 +54,35 @@ final class Subject implements AutoCloseable {
   private @Nullable IOException failure;
   private @Nullable IOException cleanupFailure;
 
-  private Subject(Target target, String version, Connector connector, Setup setup)
-      throws IOException {
-    this.target = target;
-    this.version = version;
-    this.connector = connector;
-    this.space = setup.space();
-    this.setup = setup;
-    this.recipients = recipients();
-    this.load = connect();
-  }
-
   /**
    * Waits until a target serves, and connects the clients.
    *
    * @throws IOException when it does not serve within a minute, with the end of its log if it died
    */
-  static Subject prepare(Target target, Connector connector, Setup setup) throws IOException {
+  Subject(Target target, Connector shared, Setup setup) throws IOException {
+    this.target = target;
+    this.setup = setup;
+    this.space = setup.space();
+    Production production = production();
+    this.connector = production == null ? shared : shared.with(production.user());
+    this.admin = production == null ? shared : shared.with(production.root());
     if (target instanceof RunningServer) {
-      // Servers that the benchmark starts have no users.
       connector.logIn(target.endpoints().get(0));
     }
-    String version = awaitReady(target, connector, READY_SECONDS);
-    return new Subject(target, version, connector, setup);
+    this.version = awaitReady(READY_SECONDS);
+    this.compaction = newCompaction();
+    this.recipients = recipients();
+    this.load = connect();
+  }
+
+  private @Nullable Production production() {
+    return target instanceof LocalServers servers ? servers.production() : null;
+  }
+
+  /** The history of a running server belongs to its users. */
+  private Compaction newCompaction() {
+    return new Compaction(
+        admin, target instanceof RunningServer ? 0 : setup.compaction().seconds());
   }
 
   /**
@@ -80,7 +92,7 @@ final class Subject implements AutoCloseable {
    * @param flagsByMember the further flags of each member
    */
   Subject startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
-    return prepare(servers().startCluster(suffix, flagsByMember), connector, setup);
+    return new Subject(servers().startCluster(suffix, flagsByMember), connector, setup);
   }
 
   /**
@@ -90,10 +102,12 @@ final class Subject implements AutoCloseable {
    */
   long fill() throws IOException {
     filled = true;
+    load.grantLeases();
+    compaction = newCompaction();
     long startNs = System.nanoTime();
     load.putKeys(setup.store().versions(), setup.store().order());
     long tookNs = System.nanoTime() - startNs;
-    load.grantLeases();
+
     if (loadedFiles == null && target instanceof LocalServers servers) {
       awaitRest(List.of(this));
       loadedFiles = servers.diskUse();
@@ -131,10 +145,6 @@ final class Subject implements AutoCloseable {
 
   /** Throws if a member that the benchmark has started has ended by itself. */
   void checkAlive() throws IOException {
-    checkAlive(target);
-  }
-
-  private static void checkAlive(Target target) throws IOException {
     @Nullable String log = target instanceof LocalServers servers ? servers.failure() : null;
     if (log != null) {
       throw new IOException(target.name() + " has ended by itself:\n" + log);
@@ -148,31 +158,43 @@ final class Subject implements AutoCloseable {
 
   /** Returns the index of the member that leads. */
   int leader() throws IOException {
-    return Recipients.leader(target.endpoints(), connector);
+    return Recipients.leader(target.endpoints(), admin);
   }
 
   /** Returns the revision of the store. */
   long revision() throws IOException {
-    return Recipients.status(recipients().get(0), connector).getHeader().getRevision();
+    return Recipients.status(recipients().get(0), admin).getHeader().getRevision();
   }
 
   /** Puts random keys as fast as the target answers. */
   Recorder put(int seconds, Load.Progress watcher) throws IOException {
-    return load.run(Mix.parse("put", space), 0, seconds, watcher);
+    return run(Mix.parse("put", space), 0, seconds, watcher);
+  }
+
+  /** Runs one phase, as {@link Load#run} does, with compaction. */
+  Recorder run(Mix mix, double perSecond, int seconds, Load.Progress watcher) throws IOException {
+    return load.run(mix, perSecond, seconds, compacting(seconds, watcher));
+  }
+
+  /** Returns a watcher for a phase, which also compacts the target. */
+  Load.Progress compacting(int seconds, Load.Progress watcher) {
+    return compaction.during(seconds, recipients, watcher);
+  }
+
+  /** Waits for the compaction, and returns warnings about it since the last call. */
+  List<String> compactionWarnings() {
+    return compaction.takeProblems().stream().map(text -> target.name() + ": " + text).toList();
   }
 
   /** Returns a warning for each reason for which requests of a phase have failed. */
   List<String> failures(Recorder phase) {
-    return phase.failures().entrySet().stream()
-        .map(
-            one ->
-                String.format(
-                    Locale.ROOT,
-                    "%s: %,d requests failed: %s",
-                    target.name(),
-                    one.getValue(),
-                    one.getKey()))
-        .toList();
+    List<String> all = new ArrayList<>(compactionWarnings());
+    String format = "%s: %,d requests failed: %s";
+    phase
+        .failures()
+        .forEach(
+            (why, count) -> all.add(String.format(Locale.ROOT, format, target.name(), count, why)));
+    return all;
   }
 
   /**
@@ -203,7 +225,7 @@ final class Subject implements AutoCloseable {
 
   /** Connects the clients anew, as if the cluster had only these members. */
   void connectAmong(List<Endpoint> members) throws IOException {
-    reconnect(setup.cluster().recipients().among(members, connector));
+    reconnect(setup.cluster().recipients().among(members, admin));
   }
 
   private Load connect() throws IOException {
@@ -218,7 +240,7 @@ final class Subject implements AutoCloseable {
 
   /** Returns the members to which the clients are to send now. */
   List<Endpoint> recipients() throws IOException {
-    return setup.cluster().recipients().among(target.endpoints(), connector);
+    return setup.cluster().recipients().among(target.endpoints(), admin);
   }
 
   /**
@@ -237,12 +259,13 @@ final class Subject implements AutoCloseable {
   /** Replaces the members with new ones that have no data, and waits until they serve. */
   void startEmpty() throws IOException {
     servers().startEmpty();
+    compaction = newCompaction();
     awaitReturn();
   }
 
   /** Waits until all members serve again after some were stopped, and connects the clients anew. */
   void awaitReturn() throws IOException {
-    awaitReady(target, connector, WRITE_SECONDS); // a member may have much to replay or receive
+    awaitReady(WRITE_SECONDS); // a member may have much to replay or receive
     reconnect(recipients());
   }
 
@@ -253,14 +276,16 @@ final class Subject implements AutoCloseable {
   }
 
   /** Waits until all members serve, and returns the version that the first one reports. */
-  private static String awaitReady(Target target, Connector connector, long seconds)
-      throws IOException {
+  String awaitReady(long seconds) throws IOException {
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     List<String> versions = new ArrayList<>();
     while (versions.size() < target.endpoints().size()) {
       Endpoint next = target.endpoints().get(versions.size());
       try {
-        StatusResponse status = Recipients.status(next, connector);
+        if (production() != null) {
+          Production.logIn(next, admin, connector); // a member that has restarted knows no token
+        }
+        StatusResponse status = Recipients.status(next, admin);
         if (status.getLeader() != 0) {
           versions.add(status.getVersion());
           continue;
@@ -270,7 +295,7 @@ final class Subject implements AutoCloseable {
           throw new IOException(next + ": " + notYet.getMessage(), notYet);
         }
       }
-      checkAlive(target);
+      checkAlive();
       if (System.nanoTime() - deadlineNs >= 0) {
         throw new IOException(
             "%s does not serve at %s after %s s".formatted(target.name(), next, seconds));

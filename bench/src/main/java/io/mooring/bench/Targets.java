@@ -102,6 +102,9 @@ final class Targets implements AutoCloseable {
     for (EngineChoice choice : plan.engines()) {
       List<String> command = new ArrayList<>(program.command());
       command.addAll(List.of("--storage-engine", choice.engine()));
+      if (plan.run().isProduction()) {
+        command.add("--preset=registry");
+      }
       for (String option : choice.options(plan.run().engineOptions())) {
         command.add("--engine-option=" + option);
       }
@@ -141,6 +144,9 @@ final class Targets implements AutoCloseable {
         });
     setup.progress().step(name + " starts");
     try {
+      if (plan.run().isProduction()) {
+        servers.secure(program::makeCertificates);
+      }
       servers.start(setup.cluster().members().count());
     } catch (IOException e) {
       servers.close();
@@ -180,7 +186,7 @@ final class Targets implements AutoCloseable {
   private void prepare(Target target, Workload first) throws IOException {
     Subject subject;
     try {
-      subject = Subject.prepare(target, connector, setup);
+      subject = new Subject(target, connector, setup);
     } catch (IOException e) {
       target.close();
       throw e;

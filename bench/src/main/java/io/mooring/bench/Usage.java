@@ -38,7 +38,8 @@ public final class Usage {
     Progress silent =
         new Progress(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
-    Setup defaults = Setup.of(new RunOptions(), new Backups(program), silent);
+    RunOptions run = new RunOptions();
+    Setup defaults = Setup.of(run, new Backups(program, run), silent);
     this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
     this.others = Workloads.all(defaults);
   }
@@ -106,7 +107,10 @@ public final class Usage {
   public Arguments arguments(ParseResult parsed) {
     Map<String, List<String>> texts = new LinkedHashMap<>();
     for (OptionSpec option : parsed.matchedOptions()) {
-      List<String> all = option.originalStringValues();
+      List<String> all =
+          option.getValue() instanceof Boolean flag
+              ? List.of(flag.toString())
+              : option.originalStringValues();
       texts.put(option.names()[0], option.isMultiValue() ? all : List.of(all.get(all.size() - 1)));
     }
     return new Arguments(texts, program);
@@ -119,10 +123,11 @@ public final class Usage {
   private static OptionSpec.Builder asText(OptionSpec option) {
     // A list with commas is one value, which a later one replaces.
     boolean repeatable = option.isMultiValue() && option.splitRegex().isEmpty();
+    Class<?> textType = repeatable ? String[].class : String.class;
     String name = option.longestName();
     String synonym = SYNONYMS.get(name);
     return OptionSpec.builder(synonym == null ? new String[] {name} : new String[] {name, synonym})
-        .type(repeatable ? String[].class : String.class)
+        .type(option.typeInfo().isBoolean() ? boolean.class : textType)
         .paramLabel(option.paramLabel())
         .description(option.description());
   }

@@ -2,6 +2,7 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.Converters;
 import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Aspect;
@@ -33,6 +34,7 @@ final class WatchBench implements Workload {
 
   @Mixin private final StoreOptions store;
   @Mixin private final ClusterOptions cluster;
+  @Mixin private final CompactionOptions compaction;
   @Mixin private final Turns turns;
   @Mixin private final WarmUp warmUp;
 
@@ -80,6 +82,7 @@ final class WatchBench implements Workload {
     this.setup = setup;
     store = setup.store();
     cluster = setup.cluster();
+    compaction = setup.compaction();
     turns = new Turns(setup.progress());
     warmUp = new WarmUp(setup.progress());
     cost = new Cost("event", setup.run());
@@ -111,7 +114,13 @@ final class WatchBench implements Workload {
     try (FanOut fanOut = open(subject)) {
       String target = subject.target.name();
       warmUp.run(
-          subject.target, watcher -> note(target, fanOut.run(0, warmUp.mostSeconds(), watcher)));
+          subject.target,
+          watcher ->
+              note(
+                  target,
+                  fanOut.run(
+                      0, warmUp.mostSeconds(), subject.compacting(warmUp.mostSeconds(), watcher))));
+      subject.compactionWarnings(); // those of a warm-up do not count
     }
   }
 
@@ -124,8 +133,9 @@ final class WatchBench implements Workload {
           String target = subject.target.name();
           try (FanOut fanOut = open(subject)) {
             Subject.awaitRest(subjects);
-            cost.measure(subject, subjects, () -> fullLoad(target, fanOut));
-            FanOut.Outcome paced = run(target, fanOut, fixedRate());
+            cost.measure(subject, subjects, () -> fullLoad(subject, fanOut));
+            FanOut.Outcome paced = run(subject, fanOut, fixedRate());
+            warnings.addAll(subject.compactionWarnings());
             latencies.add(target, paced.last());
             first.add(target, paced.first().getValueAtPercentile(50));
             last.add(target, paced.last().getValueAtPercentile(50));
@@ -166,21 +176,16 @@ final class WatchBench implements Workload {
         cluster.describe());
   }
 
-  private long fullLoad(String target, FanOut fanOut) throws IOException {
-    long events = run(target, fanOut, 0).events();
-    delivered.add(target, (double) events / seconds);
+  private long fullLoad(Subject subject, FanOut fanOut) throws IOException {
+    long events = run(subject, fanOut, 0).events();
+    delivered.add(subject.target.name(), (double) events / seconds);
     return events;
   }
 
-  private FanOut.Outcome run(String target, FanOut fanOut, double perSecond) throws IOException {
+  private FanOut.Outcome run(Subject subject, FanOut fanOut, double perSecond) throws IOException {
     FanOut.Outcome outcome =
-        fanOut.run(
-            perSecond,
-            seconds,
-            (elapsed, events) -> {
-              setup.progress().now(Unit.PER_SECOND.format(events / Math.max(0.1, elapsed)));
-              return false;
-            });
+        fanOut.run(perSecond, seconds, subject.compacting(seconds, new Timeline(setup.progress())));
+    String target = subject.target.name();
     missed.add(target, outcome.missed());
     note(target, outcome);
     return outcome;

@@ -41,6 +41,11 @@ interface Workload {
 
   Scope scope();
 
+  /** Whether its clients use TLS, and log in again after a member has restarted. */
+  default boolean suitsProduction() {
+    return !scope().startsOwnMembers();
+  }
+
   /** Returns the size of the clusters unless another is asked for. */
   default int usualMembers() {
     return 1;

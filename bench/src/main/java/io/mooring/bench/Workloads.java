@@ -18,6 +18,7 @@ final class Workloads {
         new PurgeBench(setup),
         new ColdBench(setup),
         new FailoverBench(setup),
+        new RollingBench(setup),
         new OverloadBench(setup),
         new WatchBench(setup),
         new CatchUpBench(setup),

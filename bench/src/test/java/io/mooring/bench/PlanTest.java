@@ -22,10 +22,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,12 +67,15 @@ class PlanTest {
     }
 
     @Override
-    public Collection<KeyValue> readBackup(Path file) {
-      List<KeyValue> entries = new ArrayList<>();
+    public Path makeCertificates(Path directory) {
+      throw new AssertionError("a plan starts nothing");
+    }
+
+    @Override
+    public void readBackup(Path file, Consumer<KeyValue> each) {
       for (int i = 10; i < 30; i++) {
-        entries.add(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("key" + i)).build());
+        each.accept(KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("key" + i)).build());
       }
-      return entries;
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.mooring.backup.BackupKeys;
 import io.mooring.base.Version;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.plugin.Plugins;
 import io.mooring.cli.process.Program;
@@ -18,15 +19,16 @@ import java.net.HttpURLConnection;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Lends {@code mooring bench} the engines, readers and parsers of this program. */
 final class BenchProgram implements io.mooring.bench.options.Program {
 
+  private static final int BACKUP_HEAP_PART = 3;
   private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);
 
   @Override
@@ -59,14 +61,19 @@ final class BenchProgram implements io.mooring.bench.options.Program {
   }
 
   @Override
-  public Collection<KeyValue> readBackup(Path file) throws IOException {
+  public void readBackup(Path file, Consumer<KeyValue> each) throws IOException {
     try {
-      return BackupKeys.read(file, key -> true);
+      BackupKeys.forEach(file, Runtime.getRuntime().maxMemory() / BACKUP_HEAP_PART, each);
     } catch (IOException e) {
       // etcd's words for a missing hash name an option that only a restore has.
       throw new IOException(
           String.valueOf(e.getMessage()).replaceFirst(".*--skip-hash-check=false: ", ""), e);
     }
+  }
+
+  @Override
+  public Path makeCertificates(Path directory) {
+    return CertCommand.forLoopback(directory);
   }
 
   @Override

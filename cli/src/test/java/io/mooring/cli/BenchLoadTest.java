@@ -146,7 +146,12 @@ class BenchLoadTest {
               .setValue(ByteString.copyFromUtf8("9".repeat(i)))
               .build());
     }
-    KeySpace space = new KeySpace(new BackupData(entries), 4, Distribution.ZIPFIAN);
+    KeySpace space =
+        new KeySpace(
+            new BackupData(entries::forEach, Path.of(System.getProperty("java.io.tmpdir"))),
+            4,
+            Distribution.ZIPFIAN,
+            false);
     Mix mix =
         Mix.parse(
             "put,get,delete,range-10,range-600-paged,range-600-streamed,range-10-counted", space);

@@ -67,15 +67,26 @@ public final class Connector implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup loops;
   private final Credentials credentials;
   private final @Nullable SslContext tls;
-  private @Nullable String token;
+  private volatile @Nullable String token;
 
   /** Creates a connector with event loops of its own. */
   public Connector(int threads, Credentials credentials) throws SSLException {
-    this.loops =
+    this(
         new MultiThreadIoEventLoopGroup(
-            threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+            threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory()),
+        credentials);
+  }
+
+  private Connector(MultiThreadIoEventLoopGroup loops, Credentials credentials)
+      throws SSLException {
+    this.loops = loops;
     this.credentials = credentials;
     this.tls = tlsContext(credentials);
+  }
+
+  /** Returns a connector on the same event loops, which closes with this one. */
+  public Connector with(Credentials others) throws SSLException {
+    return new Connector(loops, others);
   }
 
   private static SslContext tlsContext(Credentials credentials) throws SSLException {

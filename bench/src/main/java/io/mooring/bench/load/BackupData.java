@@ -1,12 +1,27 @@
 package io.mooring.bench.load;
 
+import java.io.BufferedOutputStream;
+import java.nio.channels.Channels;
+import static java.nio.channels.FileChannel.MapMode.READ_ONLY;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
 import io.netty.buffer.ByteBuf;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Collection;
-import java.util.Iterator;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * The keys and values of a backup. A put writes the value that its key has there, so every reply
@@ -14,50 +29,85 @@ import java.util.Locale;
  *
  * <p>The keys get a prefix, which keeps their order. Without it a member would take the records of
  * a registry for its own and act on them, and the keys of a running server could be overwritten.
+ *
+ * <p>They are in a mapped temporary file, so the heap needs only 16 bytes for each.
  */
 public final class BackupData implements Dataset {
 
   /** Sorts after the numbered keys that some operations put, so that no range includes those. */
   private static final String PREFIX = KeySpace.PREFIX + "b/";
 
-  private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
+  /** A mapping has the rows that begin within so many bytes. */
+  private static final int MAPPING_BYTES = 1 << 30;
 
-  /** Without the prefix. One more than there are values: the last is the end of their range. */
-  private final byte[][] keys;
+  /** Gives entries in the order of their keys. */
+  @FunctionalInterface
+  public interface Source {
+    void forEach(Consumer<KeyValue> each) throws IOException;
+  }
 
-  private final byte[][] values;
-  private final long totalBytes;
-  private final int largestBytes;
+  private final List<ByteBuffer> mappings = new ArrayList<>();
+
+  /** Where each key and value begins, and where the file ends. A last key ends the range of all. */
+  private final long[] offsets;
+
+  private long fileBytes;
+  private long totalBytes;
+  private int largestBytes;
 
   /**
-   * Takes the entries of a backup.
+   * Copies the entries of a backup into a directory.
    *
-   * @param entries at least one, in the order of their keys. They are removed, so that the heap
-   *     need not hold them twice
+   * @throws UncheckedIOException if the copy cannot be written
    */
-  public BackupData(Collection<KeyValue> entries) {
-    int count = entries.size();
-    keys = new byte[count + 1][];
-    values = new byte[count][];
-    long total = 0;
-    int largest = 0;
-    Iterator<KeyValue> rest = entries.iterator();
-    for (int i = 0; i < count; i++) {
-      KeyValue entry = rest.next();
-      keys[i] = entry.getKey().toByteArray();
-      values[i] = entry.getValue().toByteArray();
-      rest.remove();
-      total += keys[i].length + values[i].length;
-      largest = Math.max(largest, keys[i].length + values[i].length);
+  public BackupData(Source entries, Path directory) throws IOException {
+    Path path = Files.createTempFile(directory, "mooring-bench", ".keys");
+    LongStream.Builder ends = LongStream.builder().add(0);
+    try (FileChannel file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE)) {
+      OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
+      ByteString prefix = ByteString.copyFromUtf8(PREFIX);
+      entries.forEach(
+          entry -> {
+            ends.add(append(prefix.concat(entry.getKey()), out)).add(append(entry.getValue(), out));
+            int bytes = entry.getKey().size() + entry.getValue().size();
+            totalBytes += bytes;
+            largestBytes = Math.max(largestBytes, prefix.size() + bytes);
+          });
+      ends.add(append(ByteString.copyFromUtf8(PREFIX.replaceFirst("/$", "0")), out));
+      out.flush();
+      for (long at = 0; at < fileBytes; at += MAPPING_BYTES) {
+        mappings.add(file.map(READ_ONLY, at, Math.min(Integer.MAX_VALUE, fileBytes - at)));
+      }
     }
-    keys[count] = Arrays.copyOf(keys[count - 1], keys[count - 1].length + 1);
-    totalBytes = total;
-    largestBytes = PREFIX_BYTES.length + largest;
+    offsets = ends.build().toArray();
+  }
+
+  private long append(ByteString bytes, OutputStream out) {
+    try {
+      bytes.writeTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    fileBytes += bytes.size();
+    return fileBytes;
+  }
+
+  private ByteBuffer key(int index) {
+    return slice(offsets[2 * index], offsets[2 * index + 1]);
+  }
+
+  private ByteBuffer value(int index) {
+    return slice(offsets[2 * index + 1], offsets[2 * index + 2]);
+  }
+
+  private ByteBuffer slice(long from, long to) {
+    ByteBuffer mapping = mappings.get((int) (from / MAPPING_BYTES));
+    return mapping.slice((int) (from % MAPPING_BYTES), (int) (to - from));
   }
 
   @Override
   public int count() {
-    return values.length;
+    return offsets.length / 2 - 1;
   }
 
   @Override
@@ -91,33 +141,29 @@ public final class BackupData implements Dataset {
 
   @Override
   public int keyBytes(int index) {
-    return PREFIX_BYTES.length + keys[index].length;
+    return key(index).remaining();
   }
 
   @Override
   public void writeKey(ByteBuf out, int index) {
-    out.writeBytes(PREFIX_BYTES).writeBytes(keys[index]);
+    out.writeBytes(key(index));
   }
 
   @Override
   public int valueBytes(int index) {
-    return values[index].length;
+    return value(index).remaining();
   }
 
   @Override
   public void writeValue(ByteBuf out, int index, long random) {
-    out.writeBytes(values[index]);
+    out.writeBytes(value(index));
   }
 
   @Override
   public boolean isRight(
       int index, byte[] reply, int keyAt, int keyBytes, int valueAt, int valueBytes) {
-    if (index >= count() || keyBytes != keyBytes(index)) {
-      return false;
-    }
-    byte[] key = keys[index];
-    byte[] value = values[index];
-    return Arrays.equals(reply, keyAt + PREFIX_BYTES.length, keyAt + keyBytes, key, 0, key.length)
-        && Arrays.equals(reply, valueAt, valueAt + valueBytes, value, 0, value.length);
+    return index < count()
+        && key(index).equals(ByteBuffer.wrap(reply, keyAt, keyBytes))
+        && value(index).equals(ByteBuffer.wrap(reply, valueAt, valueBytes));
   }
 }

@@ -14,8 +14,9 @@ import java.util.List;
  * @param data the keys and values that are loaded before the measurement
  * @param leases how many leases are granted before the measurement
  * @param distribution how operations choose among the keys
+ * @param leased whether puts attach each key to one of the leases
  */
-public record KeySpace(Dataset data, int leases, Distribution distribution) {
+public record KeySpace(Dataset data, int leases, Distribution distribution, boolean leased) {
 
   static final String PREFIX = "bench/";
 
@@ -25,7 +26,7 @@ public record KeySpace(Dataset data, int leases, Distribution distribution) {
   /** Creates a key space with random values, whose keys are all equally likely. */
   public static KeySpace of(int count, int valueBytes, int leases) {
     Dataset data = new GeneratedData(count, valueBytes, GeneratedData.Values.RANDOM);
-    return new KeySpace(data, leases, Distribution.UNIFORM);
+    return new KeySpace(data, leases, Distribution.UNIFORM, false);
   }
 
   /** Returns the number of keys. */
@@ -43,11 +44,8 @@ public record KeySpace(Dataset data, int leases, Distribution distribution) {
     List<DeleteRangeRequest> parts = new ArrayList<>();
     DeleteRangeRequest.Builder rest = deleteAll().toBuilder();
     for (int end = DELETE_KEYS; end < count(); end += DELETE_KEYS) {
-      ByteBuf key = Unpooled.buffer(data.keyBytes(end));
-      data.writeKey(key, end);
-      ByteString boundary = ByteString.copyFrom(key.nioBuffer());
-      parts.add(rest.clone().setRangeEnd(boundary).build());
-      rest.setKey(boundary);
+      parts.add(rest.clone().setRangeEnd(key(end)).build());
+      rest.setKey(key(end));
     }
     parts.add(rest.build());
     return parts;
@@ -59,6 +57,17 @@ public record KeySpace(Dataset data, int leases, Distribution distribution) {
         .setKey(ByteString.copyFromUtf8(prefix))
         .setRangeEnd(ByteString.copyFromUtf8(prefix.replace('/', '0')))
         .build();
+  }
+
+  ByteString key(int index) {
+    ByteBuf key = Unpooled.buffer(data.keyBytes(index));
+    data.writeKey(key, index);
+    return ByteString.copyFrom(key.nioBuffer());
+  }
+
+  /** Returns the lease of a key; 0 for none. */
+  long lease(int index) {
+    return leased ? Operation.FIRST_LEASE + index % leases : 0;
   }
 
   /** Writes a key as a field of a request. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Link {
 
   private static final int RETRY_MS = 20;
+  private static final int DRAIN_SECONDS = 3;
 
   private final Connector connector;
   private final EventLoop loop;
@@ -114,6 +115,17 @@ final class Link {
   void reconnect() {
     slots.forEach(Slot::close);
     var unused = connect();
+  }
+
+  /** Moves to a server, as a balancer would. Calls under way get some time to end. */
+  void moveTo(int server) {
+    Slot slot = slots.get(0);
+    @Nullable Connection old = slot.connection;
+    slot.server = server;
+    var unused = slot.connect();
+    if (old != null) {
+      var unusedTimer = loop.schedule(old::close, DRAIN_SECONDS, TimeUnit.SECONDS);
+    }
   }
 
   /** Returns the connection for the next call, or null while none is open. Opens lost ones. */

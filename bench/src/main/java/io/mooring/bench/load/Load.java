@@ -197,6 +197,11 @@ public final class Load implements AutoCloseable {
     return sum;
   }
 
+  /** Spreads the clients over all members again. Any thread. */
+  public void spread() {
+    workers.forEach(Worker::spread);
+  }
+
   /** Waits for the end of a phase, and shows it to its watcher meanwhile. */
   static void follow(
       CompletableFuture<?> phase,

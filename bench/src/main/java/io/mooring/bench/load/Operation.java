@@ -74,6 +74,7 @@ interface Operation {
       case "put" -> new Writes.Put(space);
       case "get" -> new Reads.Range(space, 1, false);
       case "get-serializable" -> new Reads.Range(space, 1, true);
+      case "compare-and-put" -> new Writes.CompareAndPut(new Writes.Put(space));
       case "txn" -> new Writes.Increment();
       case "delete" -> new Writes.PutAndDelete(space);
       case "lease" -> new Leases.GrantAndRevoke();
@@ -83,9 +84,9 @@ interface Operation {
           throw new IllegalArgumentException(
               "unknown operation "
                   + name
-                  + "; there are put, get, get-serializable, range-N, range-N-paged,"
-                  + " range-N-streamed, range-N-counted, txn, delete, lease, renew and"
-                  + " renew-each. --help lists the other loads, which cannot be part of a mix");
+                  + "; there are put, compare-and-put, get, get-serializable, range-N,"
+                  + " range-N-paged, range-N-streamed, range-N-counted, txn, delete, lease, renew"
+                  + " and renew-each. --help lists the other loads, which cannot be part of a mix");
     };
   }
 }

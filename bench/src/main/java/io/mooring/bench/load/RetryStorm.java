@@ -83,7 +83,8 @@ public final class RetryStorm {
       List<Endpoint> members,
       KeySpace space,
       double[] rates,
-      boolean retriesRefused)
+      boolean retriesRefused,
+      Load.Progress watcher)
       throws IOException {
     RetryStorm storm = new RetryStorm(connector, members, space, rates, retriesRefused);
     for (Link link : storm.links) {
@@ -92,7 +93,8 @@ public final class RetryStorm {
     storm.startNs = System.nanoTime();
     Future<?> ticks = storm.loop.scheduleWithFixedDelay(storm::tick, 0, 1, TimeUnit.MILLISECONDS);
     try {
-      Load.await(storm.done, rates.length + 60);
+      var done = storm.done.orTimeout(rates.length + 60, TimeUnit.SECONDS);
+      Load.follow(done, storm.startNs, () -> 0, watcher, () -> {});
       return storm.outcome;
     } finally {
       ticks.cancel(false);

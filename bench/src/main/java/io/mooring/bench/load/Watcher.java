@@ -51,13 +51,16 @@ final class Watcher implements Replies {
   }
 
   private static final class Watch {
-    final String prefix;
+    final ByteString from;
+    final ByteString to;
     final Observer observer;
     final BitSet seen = new BitSet();
     long nextRevision;
+    boolean accepted;
 
-    Watch(String prefix, Observer observer) {
-      this.prefix = prefix;
+    Watch(ByteString from, ByteString to, Observer observer) {
+      this.from = from;
+      this.to = to;
       this.observer = observer;
     }
   }
@@ -79,9 +82,15 @@ final class Watcher implements Replies {
     add(prefix, observer);
   }
 
+  Watcher(Link link, ByteString from, ByteString to, Observer observer) {
+    this.link = link;
+    watches.add(new Watch(from, to, observer));
+  }
+
   /** Adds a watch to the stream, before the start. */
   void add(String prefix, Observer observer) {
-    watches.add(new Watch(prefix, observer));
+    ByteString end = ByteString.copyFromUtf8(prefix.replaceFirst("/$", "0"));
+    watches.add(new Watch(ByteString.copyFromUtf8(prefix), end, observer));
   }
 
   /** Like {@link #start}, with the events from a past revision on. */
@@ -106,8 +115,8 @@ final class Watcher implements Replies {
       Watch watch = watches.get(id);
       WatchCreateRequest create =
           WatchCreateRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8(watch.prefix))
-              .setRangeEnd(ByteString.copyFromUtf8(watch.prefix.replaceFirst("/$", "0")))
+              .setKey(watch.from)
+              .setRangeEnd(watch.to)
               .setStartRevision(watch.nextRevision)
               .setWatchId(id) // 0 leaves it to the server, which begins with 0
               .build();
@@ -128,6 +137,9 @@ final class Watcher implements Replies {
       int start = message.readerIndex();
       watch.nextRevision = Writes.revision(message) + 1;
       message.readerIndex(start);
+    }
+    if (!watch.accepted) {
+      watch.accepted = true;
       watch.observer.accepted();
     }
     while (message.isReadable()) {
@@ -173,7 +185,7 @@ final class Watcher implements Replies {
         watch.nextRevision = Protobuf.readVarint(message) + 1;
       } else if (tag == (deleted ? KEY : VALUE)) {
         int valueEnd = endOfField(message);
-        message.skipBytes(deleted ? watch.prefix.length() : 0);
+        message.skipBytes(deleted ? watch.from.size() : 0);
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));
         message.readerIndex(valueEnd);
       } else {

@@ -14,6 +14,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,10 @@ final class Worker {
           links.forEach(Link::flush);
         });
     return result;
+  }
+
+  void spread() {
+    loop.execute(() -> IntStream.range(0, links.size()).forEach(i -> links.get(i).moveTo(i)));
   }
 
   /** Ends the phase before its time. */

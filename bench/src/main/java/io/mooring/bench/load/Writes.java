@@ -1,10 +1,12 @@
 package io.mooring.bench.load;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.netty.buffer.ByteBuf;
 import java.util.function.LongToIntFunction;
 
@@ -21,6 +23,20 @@ final class Writes {
   private static void put(ByteBuf out, KeySpace space, int key, long random) {
     space.writeKey(out, PutRequest.KEY_FIELD_NUMBER, key);
     space.writeValue(out, key, random);
+    Protobuf.writeNumber(out, PutRequest.LEASE_FIELD_NUMBER, space.lease(key));
+  }
+
+  private static int putBytes(KeySpace space, int key) {
+    return Protobuf.fieldSize(space.data().keyBytes(key))
+        + Protobuf.fieldSize(space.data().valueBytes(key))
+        + CodedOutputStream.computeInt64Size(PutRequest.LEASE_FIELD_NUMBER, space.lease(key));
+  }
+
+  private static void putOnSuccess(ByteBuf txn, KeySpace space, int key, long random) {
+    int bytes = putBytes(space, key);
+    Protobuf.writeBytesHeader(txn, TxnRequest.SUCCESS_FIELD_NUMBER, Protobuf.fieldSize(bytes));
+    Protobuf.writeBytesHeader(txn, RequestOp.REQUEST_PUT_FIELD_NUMBER, bytes);
+    put(txn, space, key, random);
   }
 
   /**
@@ -32,15 +48,10 @@ final class Writes {
     int position = first;
     for (; position < Math.min(space.count(), first + TXN_KEYS); position++) {
       int key = order.key(position, space.count());
-      int putBytes =
-          Protobuf.fieldSize(space.data().keyBytes(key))
-              + Protobuf.fieldSize(space.data().valueBytes(key));
-      if (position > first && out.readableBytes() + putBytes > TXN_BYTES) {
+      if (position > first && out.readableBytes() + putBytes(space, key) > TXN_BYTES) {
         break;
       }
-      Protobuf.writeBytesHeader(out, TxnRequest.SUCCESS_FIELD_NUMBER, Protobuf.fieldSize(putBytes));
-      Protobuf.writeBytesHeader(out, RequestOp.REQUEST_PUT_FIELD_NUMBER, putBytes);
-      put(out, space, key, key * 0x9E3779B97F4A7C15L);
+      putOnSuccess(out, space, key, key * 0x9E3779B97F4A7C15L);
     }
     return position;
   }
@@ -89,6 +100,40 @@ final class Writes {
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
       requireRevision(reply, exchange);
+    }
+
+    @Override
+    public boolean writes() {
+      return true;
+    }
+  }
+
+  /** A transaction that gives a random key a new value if its version is above 0. */
+  record CompareAndPut(Put put) implements Operation {
+    /** Of the fields for the comparison's result and version. */
+    private static final int CONDITION_BYTES = 4;
+
+    @Override
+    public String path(Exchange exchange) {
+      return "/etcdserverpb.KV/Txn";
+    }
+
+    @Override
+    public void write(ByteBuf out, Exchange exchange) {
+      int key = put.keys.applyAsInt(exchange.random);
+      int keyBytes = Protobuf.fieldSize(put.space.data().keyBytes(key));
+      Protobuf.writeBytesHeader(out, TxnRequest.COMPARE_FIELD_NUMBER, keyBytes + CONDITION_BYTES);
+      Protobuf.writeNumber(out, Compare.RESULT_FIELD_NUMBER, Compare.CompareResult.GREATER_VALUE);
+      put.space.writeKey(out, Compare.KEY_FIELD_NUMBER, key);
+      Protobuf.writeNumber(out, Compare.VERSION_FIELD_NUMBER, 0);
+      putOnSuccess(out, put.space, key, exchange.random);
+    }
+
+    @Override
+    public void read(ByteBuf reply, Exchange exchange) {
+      if (Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
+        exchange.wrong = "a comparison has not found its key";
+      }
     }
 
     @Override

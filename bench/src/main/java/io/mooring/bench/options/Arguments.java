@@ -55,6 +55,13 @@ public final class Arguments {
     this.converters = Converters.factory(program);
   }
 
+  /** Returns these options, with texts for some that were not given. */
+  public Arguments withDefaults(Map<String, String> defaults) {
+    Map<String, List<String>> all = new LinkedHashMap<>(texts);
+    defaults.forEach((name, text) -> all.putIfAbsent(name, List.of(text)));
+    return new Arguments(all, program);
+  }
+
   /** Returns the names of the options that were given. */
   public Set<String> names() {
     return texts.keySet();

@@ -27,8 +27,8 @@ public final class Converters {
     return new IFactory() {
       @Override
       public <K> K create(Class<K> type) throws Exception {
-        return type == Seconds.class
-            ? type.cast(new Seconds(program))
+        return Seconds.class.isAssignableFrom(type)
+            ? type.getDeclaredConstructor(Program.class).newInstance(program)
             : CommandLine.defaultFactory().create(type);
       }
     };
@@ -50,7 +50,7 @@ public final class Converters {
   }
 
   /** A time of whole seconds, written as a duration or as their number. */
-  public static final class Seconds implements ITypeConverter<Integer> {
+  public static class Seconds implements ITypeConverter<Integer> {
     private static final Duration LONGEST = Duration.ofHours(1);
 
     private final Program program;
@@ -70,6 +70,18 @@ public final class Converters {
             text + " is not a time of whole seconds from 1s to 1h, such as 5s or 2m");
       }
       return (int) time.toSeconds();
+    }
+  }
+
+  /** A time, or {@code off} for 0. */
+  public static final class SecondsOrOff extends Seconds {
+    SecondsOrOff(Program program) {
+      super(program);
+    }
+
+    @Override
+    public Integer convert(String text) {
+      return text.equals("off") ? 0 : super.convert(text);
     }
   }
 

@@ -6,9 +6,9 @@ import io.mooring.bench.client.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What the benchmark borrows from the program around it, on whose modules it does not depend. */
@@ -35,12 +35,14 @@ public interface Program {
   @Nullable Duration duration(String text);
 
   /**
-   * Returns the keys that exist at the end of a backup, in order, in a collection that may be
-   * emptied.
+   * Passes on the keys that exist at the end of a backup, in order.
    *
    * @throws IOException says why the file cannot be used
    */
-  Collection<KeyValue> readBackup(Path file) throws IOException;
+  void readBackup(Path file, Consumer<KeyValue> each) throws IOException;
+
+  /** Makes certificates for a member on loopback, and returns their place in the directory. */
+  Path makeCertificates(Path directory);
 
   /** Returns the page {@code /metrics} of a running server. */
   String readMetrics(Endpoint server, Credentials credentials) throws IOException;

@@ -35,6 +35,12 @@ public final class RunOptions {
   private @Nullable Path etcd;
 
   @Option(
+      names = "--production",
+      description =
+          "three members with TLS, a user with a role, the preset for a registry, and 100000 keys")
+  private boolean production;
+
+  @Option(
       names = "--like",
       paramLabel = "URL",
       description =
@@ -104,6 +110,10 @@ public final class RunOptions {
   /** Returns the engines that were named; empty if none was. */
   public List<EngineChoice> engines() {
     return engines;
+  }
+
+  public boolean isProduction() {
+    return production;
   }
 
   public List<String> engineOptions() {

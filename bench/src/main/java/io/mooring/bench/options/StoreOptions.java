@@ -33,6 +33,8 @@ public final class StoreOptions {
       description = "in the store, of which renew picks any [one for each client]")
   private @Nullable Integer leases;
 
+  private boolean registry;
+
   /**
    * Creates the defaults.
    *
@@ -40,6 +42,15 @@ public final class StoreOptions {
    */
   public StoreOptions(Function<Path, Dataset> backups) {
     this.keys = new KeyOptions(backups);
+  }
+
+  /** Puts the keys under leases, and gives them watchers. */
+  public void makeRegistry() {
+    registry = true;
+  }
+
+  public boolean isRegistry() {
+    return registry;
   }
 
   public KeyOptions keys() {

@@ -38,7 +38,7 @@ public final class HtmlReport {
   }
 
   private String page() throws IOException {
-    Verdict verdict = headline();
+
     out.append(
         """
         <!doctype html>
@@ -54,12 +54,12 @@ public final class HtmlReport {
         <p class="kicker">Mooring benchmark · %s</p>
         """
             .formatted(
-                escape(verdict.headline()),
+                escape(headline()),
                 resource(UPLOT + "uPlot.min.css"),
                 resource("report.css"),
                 report.targets().stream().mapToInt(it -> it.name().length() + 1).max().orElse(0),
                 escape(report.finished())));
-    verdict(verdict, "h1");
+    element("h1", "", headline());
     warnings(report.warnings());
     @Nullable Recommendation recommendation = report.recommendation();
     if (recommendation != null) {
@@ -82,28 +82,19 @@ public final class HtmlReport {
     return out.toString();
   }
 
-  private Verdict headline() {
-    @Nullable Recommendation recommendation = report.recommendation();
-    if (recommendation != null) {
-      return new Verdict(recommendation.headline(), recommendation.reasons());
+  private String headline() {
+    if (report.recommendation() != null) {
+      return report.recommendation().headline();
     }
     if (!report.growth().isEmpty()) {
-      return new Verdict("What changes with --" + report.growth().get(0).option(), "");
+      return "What changes with --" + report.growth().get(0).option();
     }
     int loads = report.sections().size();
-    return loads == 1
-        ? Verdict.of(report.sections().get(0))
-        : new Verdict(loads + " loads compared", "");
-  }
-
-  private void verdict(Verdict verdict, String heading) {
-    element(heading, "", verdict.headline());
-    if (!verdict.support().isEmpty()) {
-      element("p", "lead", verdict.support());
-    }
+    return loads == 1 ? Headline.of(report.sections().get(0)) : loads + " loads compared";
   }
 
   private void recommendation(Recommendation recommendation) {
+    element("p", "lead", recommendation.reasons());
     out.append("<div class=\"grid\">\n<div class=\"card wide\">");
     element("h3", "", "Verdict");
     element("p", "soft", recommendation.method());
@@ -119,7 +110,7 @@ public final class HtmlReport {
     Section section = report.sections().get(index);
     if (!single) {
       element("p", "kicker", section.name());
-      verdict(Verdict.of(section), "h2");
+      element("h2", "", Headline.of(section));
     }
     element("p", "soft", section.description());
     warnings(section.warnings());

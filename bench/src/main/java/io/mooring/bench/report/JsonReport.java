@@ -50,6 +50,7 @@ public final class JsonReport {
     return new JsonObject()
         .put("target", verdict.choice().name())
         .put("engine", verdict.choice().engine())
+        .put("decided", verdict.decided())
         .put("reasons", verdict.reasons())
         .put("scores", scores)
         .put("setting", verdict.setting());

@@ -23,9 +23,9 @@ public final class MarkdownReport {
   private String page() {
     out.append("# Benchmarks\n\n");
     for (Section section : report.sections()) {
-      Verdict ofLoad = Verdict.of(section);
+
       paragraph("## " + section.name());
-      paragraph("**" + ofLoad.headline() + "** " + ofLoad.support());
+      paragraph("**" + Headline.of(section) + "**");
       paragraph(section.description());
       table(section.metrics(), true);
       if (!section.details().isEmpty()) {

@@ -115,6 +115,11 @@ public final class Metric {
         : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
   }
 
+  /** Returns the value of a round; of the last one, if it had fewer. */
+  double round(String target, int index) {
+    return values(target).get(Math.min(index, values(target).size() - 1));
+  }
+
   double lowest(String target) {
     return Collections.min(values(target));
   }

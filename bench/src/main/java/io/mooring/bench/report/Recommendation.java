@@ -2,28 +2,33 @@ package io.mooring.bench.report;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.ToDoubleBiFunction;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The verdict of a whole run: which engine to take, why, and how.
  *
- * <p>In each metric that counts for an {@link Aspect}, an engine gets its ratio to the best of
- * those that are ahead of it in all rounds, or 1 if there is none. Geometric means join the metrics
- * of an aspect, and the aspects by their weights, so that no unit and no single large figure
- * decides.
+ * <p>In each metric that counts for an {@link Aspect}, an engine gets the ratio of its median to
+ * the best one. Geometric means join the metrics of an aspect, and the aspects by their weights, so
+ * that no unit and no single large figure decides. All words follow from these scores.
  *
  * @param choice the engine to take
+ * @param decided whether it is clearly ahead of all others
  * @param reasons where it is best, and what speaks for others
  * @param scores for each aspect and for all together, in percent of the best engine
  * @param method how the scores were made
  */
-public record Recommendation(Candidate choice, String reasons, List<Metric> scores, String method) {
+public record Recommendation(
+    Candidate choice, boolean decided, String reasons, List<Metric> scores, String method) {
 
   static final String HOW_TO_SWITCH =
       "To switch, put this into the configuration file of each member, and restart one at a time."
@@ -41,8 +46,13 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
   public record Candidate(
       String name, String engine, Map<String, String> settings, boolean isDefault) {}
 
-  /** Weighs the candidates. Returns null if no metric that counts has values for all of them. */
-  public static @Nullable Recommendation of(List<Section> sections, List<Candidate> candidates) {
+  /**
+   * Weighs the candidates. Returns null if no metric that counts has values for all of them.
+   *
+   * @param heapMib what the engine {@code memory} needs for the data
+   */
+  public static @Nullable Recommendation of(
+      List<Section> sections, List<Candidate> candidates, long heapMib) {
     Map<Aspect, List<Metric>> metrics = new EnumMap<>(Aspect.class);
     for (Section section : sections) {
       for (Metric metric : section.metrics()) {
@@ -55,11 +65,11 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
     }
     return metrics.isEmpty() || candidates.isEmpty()
         ? null
-        : new Comparison(candidates, metrics).recommend();
+        : new Comparison(candidates, metrics, Metric::median).recommend(heapMib);
   }
 
   String headline() {
-    return "Take the engine " + choice.name + ".";
+    return (decided ? "Take" : "This run cannot decide; take") + " the engine " + choice.name + ".";
   }
 
   /** Returns the lines for the configuration file of a member. */
@@ -74,16 +84,16 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
     return yaml.toString();
   }
 
-  /** At least one candidate, with the metrics that all of them have. */
-  private record Comparison(List<Candidate> candidates, Map<Aspect, List<Metric>> metrics) {
+  /** At least one candidate, with the metrics that all have, and which figure of each counts. */
+  private record Comparison(
+      List<Candidate> candidates,
+      Map<Aspect, List<Metric>> metrics,
+      ToDoubleBiFunction<Metric, String> figure) {
 
-    Recommendation recommend() {
+    Recommendation recommend(long heapMib) {
       Candidate best = candidates.stream().max(Comparator.comparing(this::overall)).orElseThrow();
-      Candidate choice =
-          candidates.stream()
-              .filter(it -> it.isDefault && overall(it) * CLEAR_LEAD > overall(best))
-              .findFirst()
-              .orElse(best);
+      List<Candidate> tied = candidates.stream().filter(it -> !isClearlyAhead(best, it)).toList();
+      Candidate choice = tied.stream().filter(Candidate::isDefault).findFirst().orElse(best);
       List<Metric> scores = new ArrayList<>();
       for (Aspect aspect : metrics.keySet()) {
         Metric row = new Metric(aspect.word(), "", Unit.PERCENT, true);
@@ -94,7 +104,24 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
       candidates.forEach(
           it -> all.add(it.name, Math.rint(100 * ratio(overall(it), overall(best)))));
       scores.add(all);
-      return new Recommendation(choice, reasons(choice), scores, method());
+      return new Recommendation(
+          choice, tied.size() == 1, reasons(choice, tied, heapMib), scores, method());
+    }
+
+    /** The medians must lead by a tenth, and two thirds of the rounds must agree. */
+    private boolean isClearlyAhead(Candidate one, Candidate other) {
+      int rounds =
+          metrics.values().stream()
+              .flatMap(List::stream)
+              .mapToInt(it -> it.values(one.name).size())
+              .max()
+              .orElseThrow();
+      long won =
+          IntStream.range(0, rounds)
+              .mapToObj(i -> new Comparison(candidates, metrics, (it, name) -> it.round(name, i)))
+              .filter(round -> round.overall(one) > round.overall(other))
+              .count();
+      return overall(one) >= CLEAR_LEAD * overall(other) && 3 * won >= 2L * rounds;
     }
 
     private double overall(Candidate candidate) {
@@ -124,17 +151,11 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
     }
 
     private double score(Aspect aspect, Metric metric, Candidate candidate) {
-      List<String> names = candidates.stream().map(Candidate::name).toList();
-      // One noisy round of the best engine must not hide the clear lead of another.
-      String best =
-          metric.ranking().stream()
-              .filter(names::contains)
-              .filter(name -> name.equals(candidate.name) || !metric.overlap(name, candidate.name))
-              .findFirst()
-              .orElseThrow();
-      double own = Math.max(aspect.floor, metric.median(candidate.name));
-      double ofBest = Math.max(aspect.floor, metric.median(best));
-      return metric.moreIsBetter() ? ratio(own, ofBest) : ratio(ofBest, own);
+      ToDoubleFunction<Candidate> counted =
+          it -> Math.max(aspect.floor, figure.applyAsDouble(metric, it.name));
+      DoubleSummaryStatistics all = candidates.stream().mapToDouble(counted).summaryStatistics();
+      double own = counted.applyAsDouble(candidate);
+      return metric.moreIsBetter() ? ratio(own, all.getMax()) : ratio(all.getMin(), own);
     }
 
     private static double ratio(double smaller, double larger) {
@@ -145,27 +166,30 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
       return Objects.requireNonNull(metrics.get(aspect));
     }
 
-    private String reasons(Candidate choice) {
-      if (candidates.size() == 1) {
-        return "The other engines have failed.";
-      }
-      List<String> strengths = new ArrayList<>();
+    private String reasons(Candidate choice, List<Candidate> tied, long heapMib) {
       List<String> sentences = new ArrayList<>();
+      List<Candidate> named = new ArrayList<>(tied);
+      if (candidates.size() == 1) {
+        sentences.add("The other engines have failed.");
+      } else if (tied.size() == 1) {
+        sentences.add("It is clearly ahead in all together.");
+      } else {
+        sentences.add(
+            "In all together, %s are within a tenth, or their rounds disagree.%s"
+                .formatted(
+                    Headline.join(tied.stream().map(Candidate::name).toList(), "and"),
+                    choice.isDefault ? " That is no reason to leave the default." : ""));
+      }
       for (Aspect aspect : metrics.keySet()) {
-        if (relative(aspect, choice) * CLEAR_LEAD > 1) {
-          strengths.add(aspect.word());
-        } else {
+        if (relative(aspect, choice) * CLEAR_LEAD <= 1) {
           sentences.add(weakness(aspect, choice));
+          named.add(leader(aspect));
         }
       }
-      if (!strengths.isEmpty()) {
-        sentences.add(0, "No engine is clearly better in " + Verdict.join(strengths, "or") + ".");
-      }
-      if (choice.isDefault && candidates.stream().anyMatch(it -> overall(it) > overall(choice))) {
-        sentences.add("It is the default, and no other is a tenth ahead in all together.");
-      }
-      if (choice.engine.equals("memory")) {
-        sentences.add("Its store must fit the heap, also when it has grown.");
+      if (named.stream().anyMatch(it -> it.engine.equals("memory"))) {
+        sentences.add(
+            "The engine memory needs -Xmx%sm for this data, with leases and two versions of a key."
+                .formatted(heapMib));
       }
       return String.join(" ", sentences);
     }
@@ -178,7 +202,7 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
               .min(
                   Comparator.comparing(it -> score(aspect, it, choice) - score(aspect, it, leader)))
               .orElseThrow();
-      return "If %s matters most, take %s (%s: %s against %s)."
+      return "In %s alone, %s leads (%s: %s against %s)."
           .formatted(
               aspect.word(),
               leader.name,
@@ -195,14 +219,14 @@ public record Recommendation(Candidate choice, String reasons, List<Metric> scor
         }
       }
       String method =
-          ("In percent of the best engine. Speed counts twice. Rounds that overlap count as equal,"
-                  + " and so do latencies below %s and sizes below %s.")
+          ("Medians, in percent of the best engine. Speed counts twice. Latencies below %s count"
+                  + " as equal, and so do sizes below %s.")
               .formatted(
                   Unit.MICROSECONDS.format(Aspect.LATENCY.floor),
                   Unit.BYTES.format(Aspect.DISK.floor));
       return missing.isEmpty()
           ? method
-          : method + " This run says nothing of " + Verdict.join(missing, "or") + ".";
+          : method + " This run says nothing of " + Headline.join(missing, "or") + ".";
     }
   }
 }

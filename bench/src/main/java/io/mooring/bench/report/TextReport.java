@@ -43,12 +43,7 @@ public final class TextReport {
   }
 
   private void section(Section section) {
-    Verdict verdict = Verdict.of(section);
-    line("\n" + verdict.headline());
-    if (!verdict.support().isEmpty()) {
-      line(verdict.support());
-    }
-    line("");
+    line("\n" + Headline.of(section) + "\n");
     List<Metric> rows = new ArrayList<>(section.metrics());
     if (!section.latencies().isEmpty()) {
       rows.add(section.latencies().samples());

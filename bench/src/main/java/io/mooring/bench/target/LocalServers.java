@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class LocalServers implements Target {
   private final Path directory;
   private final List<Member> members = new ArrayList<>();
   private final List<LocalServers> variants = new ArrayList<>();
+  private @Nullable Production production;
   private boolean closed;
 
   private static final class Member {
@@ -61,8 +64,19 @@ public final class LocalServers implements Target {
     this.directory = directory;
   }
 
+  /** Gives the members certificates and their flags. Before the start. */
+  public synchronized void secure(UnaryOperator<Path> issuer) throws IOException {
+    checkOpen();
+    production = new Production(issuer.apply(directory.resolve("certs")));
+  }
+
+  /** Returns null unless the members are {@linkplain #secure secured}. */
+  public @Nullable Production production() {
+    return production;
+  }
+
   /**
-   * Starts members on free ports.
+   * * Starts members on free ports.
    *
    * @throws IOException when the program cannot be started
    */
@@ -73,7 +87,7 @@ public final class LocalServers implements Target {
   private void start(List<List<String>> flagsByMember) throws IOException {
     int count = flagsByMember.size();
     checkOpen();
-    Files.createDirectory(directory);
+    Files.createDirectories(directory);
     int[] ports = freePorts(2 * count);
     StringBuilder cluster = new StringBuilder();
     for (int i = 0; i < count; i++) {
@@ -152,15 +166,13 @@ public final class LocalServers implements Target {
             url(peerPort),
             "--initial-cluster",
             cluster));
+    command.addAll(production == null ? List.of() : production.flags());
     return new Member(
-        command,
-        new Endpoint("127.0.0.1", clientPort, false),
-        data,
-        directory.resolve(member + ".log"));
+        command, Endpoint.parse(url(clientPort)), data, directory.resolve(member + ".log"));
   }
 
-  private static String url(int port) {
-    return "http://127.0.0.1:" + port;
+  private String url(int port) {
+    return new Endpoint("127.0.0.1", port, production != null).toString();
   }
 
   private static int[] freePorts(int count) throws IOException {
@@ -201,8 +213,7 @@ public final class LocalServers implements Target {
   public synchronized void startEmpty() throws IOException {
     checkOpen();
     killAll();
-    deleteAll(directory);
-    Files.createDirectory(directory);
+    members.forEach(member -> deleteAll(member.data));
     for (int i = 0; i < members.size(); i++) {
       startMember(i);
     }
@@ -213,6 +224,16 @@ public final class LocalServers implements Target {
     for (int i = 0; i < members.size(); i++) {
       kill(i);
     }
+  }
+
+  /** Stops one member as a supervisor would, and waits until it is gone. */
+  public void stop(int index) {
+    @Nullable Process process = members.get(index).process;
+    if (process != null) {
+      process.destroy();
+      process.onExit().completeOnTimeout(process, STOP_SECONDS, TimeUnit.SECONDS).join();
+    }
+    kill(index);
   }
 
   /** Ends one member at once, as a power cut would, and waits until it is gone. */
@@ -278,18 +299,7 @@ public final class LocalServers implements Target {
   public synchronized void close() {
     closed = true;
     variants.forEach(LocalServers::close);
-    List<Process> running = new ArrayList<>();
-    for (Member member : members) {
-      @Nullable Process process = member.process;
-      if (process != null) {
-        process.destroy();
-        running.add(process);
-      }
-    }
-    for (Process process : running) {
-      process.onExit().completeOnTimeout(process, STOP_SECONDS, TimeUnit.SECONDS).join();
-      process.destroyForcibly().onExit().join();
-    }
+    IntStream.range(0, members.size()).parallel().forEach(this::stop);
     deleteAll(directory);
   }
 

@@ -13,6 +13,7 @@ import io.netty.buffer.Unpooled;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,7 +28,7 @@ class DatasetTest {
 
   private final SplittableRandom random = new SplittableRandom(1);
 
-  private static BackupData backup(String... keysAndValues) {
+  private static BackupData backup(String... keysAndValues) throws IOException {
     List<KeyValue> entries = new ArrayList<>();
     for (int i = 0; i < keysAndValues.length; i += 2) {
       entries.add(
@@ -36,7 +37,7 @@ class DatasetTest {
               .setValue(ByteString.copyFromUtf8(keysAndValues[i + 1]))
               .build());
     }
-    return new BackupData(entries);
+    return new BackupData(entries::forEach, Path.of(System.getProperty("java.io.tmpdir")));
   }
 
   /** Compresses as an engine does: in blocks of about 4 KiB, each by itself. */
@@ -74,7 +75,7 @@ class DatasetTest {
   }
 
   @Test
-  void aReplyIsComparedWithTheBackup() {
+  void aReplyIsComparedWithTheBackup() throws IOException {
     Dataset data = backup("a", "one", "b", "");
     byte[] reply = "bench/b/aone".getBytes(US_ASCII);
     assertThat(data.isRight(0, reply, 0, 9, 9, 3)).isTrue();
@@ -84,7 +85,7 @@ class DatasetTest {
   }
 
   @Test
-  void messagesOfServersDoNotQuoteTheBackup() {
+  void messagesOfServersDoNotQuoteTheBackup() throws IOException {
     Dataset data = backup("secret", "value");
     assertThat(data.conceal("no leader")).isEqualTo("no leader");
     assertThat(data.conceal("refused bench/b/secret"))
@@ -96,7 +97,7 @@ class DatasetTest {
   @Test
   void aLargeValueGetsATransactionOfItsOwn() throws IOException {
     Dataset data = backup("a", "1", "b", "2", "c", "x".repeat(1 << 20), "d", "4");
-    KeySpace space = new KeySpace(data, 1, Distribution.UNIFORM);
+    KeySpace space = new KeySpace(data, 1, Distribution.UNIFORM, true);
     List<Integer> puts = new ArrayList<>();
     for (int position = 0; position < data.count(); ) {
       ByteBuf out = Unpooled.buffer();

@@ -36,7 +36,7 @@ class RecommendationTest {
   }
 
   private static Recommendation verdict(Metric... metrics) {
-    return Objects.requireNonNull(Recommendation.of(sections(metrics), ENGINES));
+    return Objects.requireNonNull(Recommendation.of(sections(metrics), ENGINES, 0));
   }
 
   @Test
@@ -45,7 +45,7 @@ class RecommendationTest {
     assertThat(verdict.headline()).isEqualTo("Take the engine rocksdb:compression=zstd.");
     assertThat(verdict.reasons())
         .isEqualTo(
-            "No engine is clearly better in disk. If speed matters most, take lmdb (throughput:"
+            "It is clearly ahead in all together. In speed alone, lmdb leads (throughput:"
                 + " 100/s against 75/s).");
     assertThat(verdict.setting())
         .isEqualTo("storage-engine: rocksdb\nengine-option:\n  rocksdb.compression: zstd\n");
@@ -63,26 +63,31 @@ class RecommendationTest {
   void theDefaultEngineStaysUnlessAnotherIsClearlyAhead() {
     assertThat(verdict(speed(100, 105)).choice().name()).isEqualTo("lmdb");
     assertThat(verdict(speed(100, 150)).choice().name()).isEqualTo(ZSTD);
-    assertThat(verdict(speed(100, 150).add("lmdb", 90).add(ZSTD, 99)).choice().name())
-        .as("the rounds overlap")
-        .isEqualTo("lmdb");
+    assertThat(verdict(speed(100, 150).add("lmdb", 100).add(ZSTD, 99)).headline())
+        .as("the rounds disagree")
+        .isEqualTo("This run cannot decide; take the engine lmdb.");
   }
 
   @Test
-  void aNoisyRoundOfTheFastestEngineDoesNotHideTheLeadOfAnother() {
+  void oneSlowRoundDoesNotEraseALead() {
     Metric speed = speed(40, 23).add("lmdb", 35).add(ZSTD, 33).add("lmdb", 41).add(ZSTD, 20);
     speed.add("memory", 29).add("memory", 58).add("memory", 48);
     List<Candidate> all =
         List.of(ENGINES.get(0), ENGINES.get(1), new Candidate("memory", "memory", Map.of(), false));
 
-    Metric scores = Objects.requireNonNull(Recommendation.of(sections(speed), all)).scores().get(0);
-    assertThat(all).map(it -> scores.median(it.name())).containsExactly(100.0, 57.0, 100.0);
+    Recommendation verdict = Objects.requireNonNull(Recommendation.of(sections(speed), all, 640));
+
+    assertThat(all)
+        .map(it -> verdict.scores().get(0).median(it.name()))
+        .containsExactly(83.0, 48.0, 100.0);
+    assertThat(verdict.headline()).isEqualTo("Take the engine memory.");
+    assertThat(verdict.reasons()).contains("needs -Xmx640m");
   }
 
   @Test
   void onlyEnginesAndOnlyMetricsThatAllHaveCount() {
     assertThat(verdict(speed(100, 150).add("etcd", 900)).choice().name()).isEqualTo(ZSTD);
     Metric half = new Metric("a", "", Unit.PER_SECOND, true).weighedAs(Aspect.SPEED).add("lmdb", 1);
-    assertThat(Recommendation.of(sections(half), ENGINES)).isNull();
+    assertThat(Recommendation.of(sections(half), ENGINES, 0)).isNull();
   }
 }

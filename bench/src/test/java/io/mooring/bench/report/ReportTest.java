@@ -64,52 +64,48 @@ class ReportTest {
   }
 
   @Test
-  void namesTheBestAndWhatSpeaksForOthers() {
-    Verdict verdict = Verdict.of(section(RATE, MEMORY));
-    assertThat(verdict.headline()).isEqualTo("lmdb suits this load best: 61,200/s, 2.0 × rocksdb.");
-    assertThat(verdict.support())
-        .isEqualTo("rocksdb is ahead of lmdb in memory (350 MiB against 700 MiB).");
+  void aHeadlineHasTheFirstMetricAlone() {
+    assertThat(Headline.of(section(RATE, MEMORY)))
+        .isEqualTo("Throughput: lmdb has 61,200/s, 2.0 × rocksdb.");
   }
 
   @Test
-  void namesTheQuantityWhenItIsNoRate() {
+  void timesAreNotGivenAsRatios() {
     Metric restart =
         new Metric("Restart", "", Unit.MICROSECONDS, false)
             .add("a", 2_000_000)
             .add("b", 1_000_000)
             .add("c", 4_000_000);
-    assertThat(Verdict.of(section(restart)).headline())
-        .isEqualTo("Restart: b is best with 1 s, against 2 s of a and 4 s of c.");
+    assertThat(Headline.of(section(restart)))
+        .isEqualTo("Restart: b has 1 s, a has 2 s and c has 4 s.");
   }
 
   @Test
   void aMedianOfZeroIsNoTie() {
     Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 300).add("b", 0);
-    assertThat(Verdict.of(section(rate)).headline())
-        .isEqualTo("a suits this load best: 300/s, against 0/s of b.");
+    assertThat(Headline.of(section(rate))).endsWith(": a has 300/s, b has 0/s.");
     rate.add("b", 0).add("b", 300);
-    assertThat(Verdict.of(section(rate)).headline()).startsWith("No clear winner");
+    assertThat(Headline.of(section(rate))).endsWith("(their rounds overlap).");
   }
 
   @Test
-  void namesNoWinnerWhenTheRoundsOverlap() {
+  void saysWhenTheRoundsOverlap() {
     Metric close =
         new Metric("Throughput", "", Unit.PER_SECOND, true)
             .add("a", 100)
             .add("a", 120)
             .add("b", 105)
             .add("b", 110);
-    assertThat(Verdict.of(section(close)).headline())
-        .isEqualTo("a and b are equally good for this load: about 110/s.");
+    assertThat(Headline.of(section(close))).contains("a has 110/s", "(their rounds overlap)");
     close.add("a", 300).add("a", 300);
-    assertThat(Verdict.of(section(close)).headline()).startsWith("No clear winner");
+    assertThat(Headline.of(section(close))).endsWith("(their rounds overlap).");
   }
 
   @Test
   void thePageNeedsNoOtherFile() throws IOException {
     String page = HtmlReport.of(report());
     assertThat(page)
-        .contains("<h1>lmdb suits this load best", "Puts &lt;only>", "the machine was busy")
+        .contains("<h1>Throughput: lmdb has", "Puts &lt;only>", "the machine was busy")
         .contains("uPlot=function", "\"warmUp\":{\"lmdb\":[1000.0,2000.0]}")
         .doesNotContain("src=\"", "<link", "@import");
   }
@@ -139,7 +135,7 @@ class ReportTest {
         Stream.of("lmdb", "rocksdb")
             .map(name -> new Recommendation.Candidate(name, name, Map.of(), false))
             .toList();
-    Report report = report(Recommendation.of(List.of(section(RATE)), engines));
+    Report report = report(Recommendation.of(List.of(section(RATE)), engines, 0));
     assertThat(TextReport.of(report).strip())
         .contains("restart one")
         .endsWith("storage-engine: lmdb");
@@ -186,8 +182,8 @@ class ReportTest {
 
     assertThat(shown.metrics()).map(Metric::title).containsExactly("Throughput");
     assertThat(shown.warnings()).contains("Not measurable on this system: Memory.");
-    assertThat(Verdict.of(shown)).isEqualTo(Verdict.of(section(RATE)));
-    assertThat(Verdict.of(section(unknown).withoutUnmeasurable()).headline())
+    assertThat(Headline.of(shown)).isEqualTo(Headline.of(section(RATE)));
+    assertThat(Headline.of(section(unknown).withoutUnmeasurable()))
         .isEqualTo("No target could be measured.");
   }
 }

@@ -7,6 +7,9 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.cli.command.Values;
 import io.mooring.net.tls.TlsException;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +34,20 @@ import picocli.CommandLine.Parameters;
 public final class CertCommand {
 
   private static final int MAX_DAYS = 3_650;
+
+  /** Makes CAs and a member's certificates for 127.0.0.1, and returns that member's directory. */
+  public static Path forLoopback(Path root) {
+    CertDirectory directory = new CertDirectory(root, root.resolve(CertDirectory.AUTHORITY));
+    Map<String, List<String>> member = Map.of("loopback", List.of("127.0.0.1"));
+    PrintStream silent =
+        new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    try {
+      new CertIssuer(directory, member, Instant.now(), Duration.ofDays(MAX_DAYS), silent).members();
+    } catch (IOException e) {
+      throw new StartException("cannot make certificates in " + root + ": " + e);
+    }
+    return directory.member("loopback");
+  }
 
   /** What the three have in common. */
   abstract static class Action implements Command {

@@ -4,14 +4,22 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Reads keys out of a backup, without a store. */
 public final class BackupKeys {
+
+  private static final Comparator<ByteString> ORDER =
+      ByteString.unsignedLexicographicalComparator();
 
   private BackupKeys() {}
 
@@ -24,24 +32,68 @@ public final class BackupKeys {
   public static Collection<KeyValue> read(Path file, Predicate<ByteString> wanted)
       throws IOException {
     BackupFile.checkHash(file, BackupFile.digest(file));
-    Map<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-    try (BoltReader database = BoltReader.open(file)) {
-      Metadata.read(database).checkReadable();
-      // The bucket is in the order of revisions, so the last change of a key wins.
-      database.read(
-          "key",
-          (revision, value) -> {
-            StoredRevision at = StoredRevision.of(revision);
-            if (at.tombstone()) {
-              keys.remove(ByteString.copyFrom(KeyValues.deletedKey(at, value)));
-              return;
-            }
-            KeyValue version = KeyValues.parse(at, value);
-            if (wanted.test(version.getKey())) {
-              keys.put(version.getKey(), version);
-            }
-          });
+    return new Pass(wanted, Long.MAX_VALUE).read(file).values();
+  }
+
+  /**
+   * Passes on the keys that exist at the backup's last revision, in order, however many they are.
+   *
+   * @param heapBytes the file is read once for each part of this size
+   */
+  public static void forEach(Path file, long heapBytes, Consumer<KeyValue> each)
+      throws IOException {
+    BackupFile.checkHash(file, BackupFile.digest(file));
+    for (ByteString next = ByteString.EMPTY; next != null; ) {
+      ByteString from = next;
+      Pass pass = new Pass(key -> ORDER.compare(key, from) >= 0, heapBytes);
+      pass.read(file).values().forEach(each);
+      next = pass.end;
     }
-    return keys.values();
+  }
+
+  /** One reading of the file, which keeps the lowest wanted keys that fit, and at least one. */
+  private static final class Pass {
+    private static final int ENTRY_OVERHEAD_BYTES = 200;
+
+    private final NavigableMap<ByteString, KeyValue> keys = new TreeMap<>(ORDER);
+    private final Predicate<ByteString> wanted;
+    private long freeBytes;
+
+    /** The lowest key that did not fit. It only falls, so the kept keys have had all changes. */
+    private @Nullable ByteString end;
+
+    Pass(Predicate<ByteString> wanted, long heapBytes) {
+      this.wanted = wanted;
+      this.freeBytes = heapBytes;
+    }
+
+    Map<ByteString, KeyValue> read(Path file) throws IOException {
+      try (BoltReader database = BoltReader.open(file)) {
+        Metadata.read(database).checkReadable();
+        // The bucket is in the order of revisions, so the last change of a key wins.
+        database.read("key", (revision, value) -> change(StoredRevision.of(revision), value));
+      }
+      return keys;
+    }
+
+    private void change(StoredRevision at, ByteBuffer value) throws IOException {
+      if (at.tombstone()) {
+        freeBytes += bytesOf(keys.remove(ByteString.copyFrom(KeyValues.deletedKey(at, value))));
+        return;
+      }
+      KeyValue version = KeyValues.parse(at, value);
+      ByteString key = version.getKey();
+      if (wanted.test(key) && (end == null || ORDER.compare(key, end) < 0)) {
+        freeBytes += bytesOf(keys.put(key, version)) - bytesOf(version);
+      }
+      while (freeBytes < 0 && keys.size() > 1) {
+        end = keys.lastKey();
+        freeBytes += bytesOf(keys.remove(end));
+      }
+    }
+
+    private static long bytesOf(@Nullable KeyValue entry) {
+      return entry == null ? 0 : ENTRY_OVERHEAD_BYTES + (long) entry.getSerializedSize();
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Table;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.heap.ReaderEpoch;
+import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.tree.PersistentTree;
 import java.util.Collections;
 import java.util.List;
@@ -61,21 +62,13 @@ record Root(
 
     static final HeapUse NONE = new HeapUse(0, 0, 0);
 
-    private static final long ROW_BYTES = 144;
-
-    /**
-     * Table rows are leases and the like, which the state machine and the lease clock hold a second
-     * time.
-     */
-    private static final long TABLE_ROW_BYTES = 256;
-
     /**
      * The heap use of the whole store.
      *
      * @param logicalBytes size of all keys and values
      */
     long bytes(long logicalBytes) {
-      return logicalBytes + rows * ROW_BYTES + tableRows * TABLE_ROW_BYTES + tableBytes;
+      return HeapLimit.storeBytes(logicalBytes + tableBytes, rows, tableRows);
     }
 
     HeapUse withoutRows(long freedRows) {

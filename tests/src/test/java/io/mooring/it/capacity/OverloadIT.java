@@ -68,7 +68,8 @@ class OverloadIT {
         instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
 
         long before = revision(client);
-        RetryStorm.Outcome storm = RetryStorm.run(connector, members, keys, rates, false);
+        RetryStorm.Outcome storm =
+            RetryStorm.run(connector, members, keys, rates, false, Load.Progress.NONE);
 
         assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
         Stores.awaitWrites(client);

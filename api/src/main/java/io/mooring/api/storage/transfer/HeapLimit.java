@@ -20,6 +20,25 @@ public record HeapLimit(long heapBytes) {
 
   private static final long STEP_BYTES = 64L << 20;
 
+  private static final long ROW_BYTES = 144;
+
+  /** Leases and the like, which the state machine and the lease clock hold a second time. */
+  private static final long TABLE_ROW_BYTES = 256;
+
+  /**
+   * Returns what a store takes, from the bytes in its versions and table rows, and their numbers.
+   */
+  public static long storeBytes(long dataBytes, long versions, long tableRows) {
+    return dataBytes + versions * ROW_BYTES + tableRows * TABLE_ROW_BYTES;
+  }
+
+  /** Returns the value of {@code -Xmx}, in MiB, with which a store of this size is not full. */
+  public static long neededMib(long storeBytes) {
+    // The parallel collector keeps up to a ninth of -Xmx for itself.
+    long bytes = (storeBytes / 2 * 5 + SERVER_BYTES) / 8 * 9;
+    return ((bytes / STEP_BYTES + 1) * STEP_BYTES) >> 20;
+  }
+
   /**
    * Returns the size at which a store is full: two fifths of the heap that the server itself does
    * not need. The rest is for clients and for deletes, which add a row each until a compaction.
@@ -37,18 +56,12 @@ public record HeapLimit(long heapBytes) {
    * Returns the refusal of a store of at least this size, with the heap in which it is not full.
    */
   public EngineException exceededBy(long storeBytes) {
-    // The parallel collector keeps up to a ninth of -Xmx for itself.
-    long neededBytes = (storeBytes / 2 * 5 + SERVER_BYTES) / 8 * 9;
     return new EngineException(
         EngineException.Kind.FULL,
         ("the store needs at least %s MiB of heap, and a heap of %s MiB holds %s MiB; give"
                 + " the member %s MiB (-Xmx), or an engine on disk (storage-engine lmdb"
                 + " or rocksdb)")
-            .formatted(
-                storeBytes >> 20,
-                heapBytes >> 20,
-                maxBytes() >> 20,
-                ((neededBytes / STEP_BYTES + 1) * STEP_BYTES) >> 20),
+            .formatted(storeBytes >> 20, heapBytes >> 20, maxBytes() >> 20, neededMib(storeBytes)),
         null);
   }
 }
