@@ -23,10 +23,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code SWEEP}: remove rows of base that were last stamped for an earlier target.
  * </ol>
  *
- * <p>A store with {@linkplain ValueLayout separate values} needs the history's rows of all live
- * versions, and has the one phase {@code PRUNE} instead: walk the history from the last target
- * through C, and delete what each change replaced, and the tombstones below C. Its stored progress
- * says only what is counted; after a crash the walk begins again, over the rows that are left.
+ * <p>That takes lookups and a scattered write for most changes of a store with many keys. Such a
+ * store {@linkplain ValueLayout keeps} the history's rows of all live versions, and has the one
+ * phase {@code PRUNE} instead: walk the history from the last target through C, and delete what
+ * each change replaced, and the tombstones below C. Its stored progress says only what is counted;
+ * after a crash the walk begins again, over the rows that are left.
  *
  * <p>The target is the compact revision, limited by the lowest pin and by what is merged into
  * {@code latest}, since a start replays the history above that.
@@ -114,19 +115,19 @@ final class Compactor {
 
   /** The main revision below which not even the live versions are in the history. */
   long truncatedBelow() {
-    return meta.separating ? meta.truncatedBelow : Math.max(removedBelow(), meta.historyFrom);
+    return meta.pruning ? meta.truncatedBelow : Math.max(removedBelow(), meta.historyFrom);
   }
 
   /** The highest value that {@link #truncatedBelow} will ever have. */
   long truncatesBelow() {
-    return meta.separating ? meta.truncatedBelow : Long.MAX_VALUE;
+    return meta.pruning ? meta.truncatedBelow : Long.MAX_VALUE;
   }
 
   /** Lets {@code latest} refer to the history from now on, unless a truncation is under way. */
   void stopTruncating() {
     if (phase() == Phase.IDLE) {
       meta.truncatedBelow = meta.historyFrom;
-      meta.separating = true;
+      meta.pruning = true;
     }
   }
 
@@ -143,7 +144,7 @@ final class Compactor {
   /** Starts working towards a target. Only when idle. */
   void begin(long target) {
     meta.compactTarget = target;
-    if (meta.separating) {
+    if (meta.pruning) {
       enter(Phase.PRUNE, 0, 0);
     } else {
       enter(Phase.COPY, target, Integer.MAX_VALUE);

@@ -50,6 +50,9 @@ final class Merger {
    */
   private static final int LONGEST_PASS = 3;
 
+  /** With an overlay of this part of the keys, a pass changes about every other key. */
+  private static final int KEYS_PER_ROW = 4;
+
   private final OrderedProfile profile;
   private final ValueLayout layout;
   private final StoreMeta meta;
@@ -177,9 +180,9 @@ final class Merger {
     if (eager()) {
       return size;
     }
-    boolean full = size > profile.overlayRows() || unmergedBytes > profile.overlayBytes();
+    boolean full = size > maxRows() || unmergedBytes > profile.overlayBytes();
     if (full) {
-      int excess = Math.max(0, size - profile.overlayRows());
+      int excess = Math.max(0, size - maxRows());
       boolean heavy = unmergedBytes > profile.overlayBytes();
       return newChanges + Math.min(newChanges, heavy ? newChanges : excess);
     }
@@ -187,8 +190,14 @@ final class Merger {
     return replay > profile.overlayBytes() / 2 * REPLAY_HALVES ? newChanges : 0;
   }
 
+  /** A smaller store has fewer pages, so a smaller overlay brings as many changes to each. */
+  private int maxRows() {
+    long rows = Math.max(meta.keyCount, profile.overlayRows()) / KEYS_PER_ROW;
+    return (int) Math.min(profile.overlayRows(), rows);
+  }
+
   /**
-   * Merges the next rows in key order. It stops at the end of the pass or when the transaction is
+   * * Merges the next rows in key order. It stops at the end of the pass or when the transaction is
    * full.
    */
   void merge(StoreTxn txn, int rows) {

@@ -15,7 +15,7 @@ public enum Space {
   META("meta", true),
   /**
    * Revision to change record. New rows are appended at the end; compaction removes rows at the
-   * front, or single ones anywhere if values are {@linkplain ValueLayout separate}.
+   * front, or single ones anywhere if the store {@linkplain ValueLayout prunes}.
    */
   HISTORY("history", true),
   /**

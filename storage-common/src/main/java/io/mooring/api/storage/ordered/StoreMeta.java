@@ -18,9 +18,7 @@ import java.util.zip.CRC32C;
  */
 final class StoreMeta {
 
-  /**
-   * Version of the stored format of this whole package, for a store that is {@link #separating}.
-   */
+  /** Version of the stored format of this whole package, for a store that is {@link #pruning}. */
   static final int FORMAT_VERSION = 3;
 
   /** Any other store keeps this format, which older releases can open. */
@@ -101,9 +99,9 @@ final class StoreMeta {
    * Whether {@code latest} may refer to values in the history, so that compaction must prune the
    * history instead of truncating it. It never becomes false again.
    */
-  boolean separating;
+  boolean pruning;
 
-  /** Once {@link #separating}: the history has no row below this main revision. */
+  /** Once {@link #pruning}: the history has no row below this main revision. */
   long truncatedBelow;
 
   /** The last key that the current pass has merged. */
@@ -167,7 +165,7 @@ final class StoreMeta {
     out.putInt(passPosition.length).put(passPosition);
     lastPassCheckpoints.write(out);
     checkpoints.write(out);
-    if (separating) {
+    if (pruning) {
       out.putLong(truncatedBelow);
     }
     out.flip();
@@ -177,7 +175,7 @@ final class StoreMeta {
 
   /** The version of the format that the store has once this record is written. */
   int format() {
-    return separating ? FORMAT_VERSION : INLINE_FORMAT_VERSION;
+    return pruning ? FORMAT_VERSION : INLINE_FORMAT_VERSION;
   }
 
   /** Reads the record of a store, or creates that of an empty store. Refuses other formats. */
@@ -215,7 +213,7 @@ final class StoreMeta {
     meta.lastPassCheckpoints.read(in);
     meta.checkpoints.read(in);
     if (format == FORMAT_VERSION) {
-      meta.separating = true;
+      meta.pruning = true;
       meta.truncatedBelow = in.getLong();
     }
     return meta;

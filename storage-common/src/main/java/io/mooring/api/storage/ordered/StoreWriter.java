@@ -256,7 +256,7 @@ final class StoreWriter {
         changes += commit.changes().length;
         write(txn, commit, tableRows);
       }
-      if (!meta.separating && layout.appliesTo(meta)) {
+      if (!meta.pruning && layout.prunes(meta)) {
         compactor.stopTruncating();
       }
       int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);

@@ -6,13 +6,14 @@ import io.mooring.api.storage.EngineOption;
 /**
  * Where an {@link OrderedEngine} keeps the newest value of a key.
  *
- * <p>An <em>inline</em> value is stored with its key, and until compaction in the history too, so a
- * list reads the store in order. A <em>separate</em> value is stored in the history alone. The keys
- * then fit into few pages, which makes scattered writes cheap, and reading a value takes a second
- * lookup.
+ * <p>An <em>inline</em> value is stored with its key, and in the history too, so a list reads the
+ * store in order. A <em>separate</em> value is stored in the history alone. The keys then fit into
+ * few pages, which makes scattered writes cheap, and reading a value takes a second lookup.
  *
- * <p>A layout applies to what is written; a store may have values of both kinds. One that has begun
- * to separate values has format 3, which releases without this class refuse to open.
+ * <p>A layout applies to what is written; a store may have values of both kinds. Separate values
+ * need a store that <em>prunes</em> its history; see {@link Compactor}. With many keys that is also
+ * far cheaper for inline values. Such a store has format 3, which releases without this class
+ * refuse to open.
  */
 public final class ValueLayout {
 
@@ -27,18 +28,26 @@ public final class ValueLayout {
           "separate");
 
   /** All values are inline. */
-  public static final ValueLayout INLINE = new ValueLayout(Long.MAX_VALUE, 0);
+  public static final ValueLayout INLINE = separateFrom(Long.MAX_VALUE, 0);
 
   /** With fewer keys a pass of the merge brings many changes to each page in any case. */
   private static final long AUTO_KEYS = 200_000;
 
+  /** With fewer keys, the versions that truncation copies fit into a few pages. */
+  private static final long AUTO_PRUNING_KEYS = 20_000;
+
+  /** A pruned history keeps live versions, so a payload of this size is not stored again. */
+  private static final int LARGE_PAYLOAD_BYTES = 2 << 10;
+
   /** A smaller payload saves too little to be worth the second lookup. */
   private static final int SEPARATE_PAYLOAD_BYTES = 96;
 
+  private final long pruningKeys;
   private final long minKeys;
   private final int minPayloadBytes;
 
-  private ValueLayout(long minKeys, int minPayloadBytes) {
+  private ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
+    this.pruningKeys = pruningKeys;
     this.minKeys = minKeys;
     this.minPayloadBytes = minPayloadBytes;
   }
@@ -51,7 +60,7 @@ public final class ValueLayout {
    * @param minPayloadBytes smaller payloads are inline
    */
   public static ValueLayout separateFrom(long minKeys, int minPayloadBytes) {
-    return new ValueLayout(minKeys, minPayloadBytes);
+    return new ValueLayout(minKeys, minKeys, minPayloadBytes);
   }
 
   /** Returns the layout that the user has chosen by {@link #OPTION}, or its default. */
@@ -59,20 +68,25 @@ public final class ValueLayout {
     return switch (config.option(OPTION).orElse("auto")) {
       case "inline" -> INLINE;
       case "separate" -> separateFrom(0, SEPARATE_PAYLOAD_BYTES);
-      default -> separateFrom(AUTO_KEYS, SEPARATE_PAYLOAD_BYTES);
+      default -> new ValueLayout(AUTO_PRUNING_KEYS, AUTO_KEYS, SEPARATE_PAYLOAD_BYTES);
     };
   }
 
-  /** The layout in force for a store that is being opened. */
+  /** The layout in force for a store that is being opened. Only growth may change its format. */
   ValueLayout forStore(StoreMeta opened) {
-    return minKeys > 0 && appliesTo(opened) && !opened.separating ? INLINE : this;
+    if (minKeys == 0 || opened.pruning || !prunes(opened)) {
+      return this;
+    }
+    return opened.keyCount >= minKeys ? INLINE : separateFrom(minKeys, minPayloadBytes);
   }
 
-  boolean appliesTo(StoreMeta meta) {
-    return meta.keyCount >= minKeys;
+  /** Whether a store should begin to prune its history. */
+  boolean prunes(StoreMeta meta) {
+    return meta.keyCount >= pruningKeys;
   }
 
   boolean separates(StoreMeta meta, Row row) {
-    return meta.separating && appliesTo(meta) && row.payloadLength >= minPayloadBytes;
+    int minBytes = meta.keyCount >= minKeys ? minPayloadBytes : LARGE_PAYLOAD_BYTES;
+    return meta.pruning && prunes(meta) && row.payloadLength >= minBytes;
   }
 }
