@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
  * cannot be withdrawn. So a queue that is longer than the clients' timeout does all its work for
  * calls that have ended, and their retries keep it that long.
  *
- * <p>A write is <i>late</i> if it has taken half of its timeout, or its client has left. The window
- * has no limit until most writes of an interval are late, and many more wait. Then it admits as
- * many writes as the member completes in a quarter of that timeout (Little's law). It opens again
- * when it has refused none for a while.
+ * <p>A write is <i>slow</i> after a quarter of its timeout, and <i>late</i> after half of it or
+ * when its client has left. The window has no limit until most writes of an interval are slow, and
+ * so many wait that a new one would be late. Then it admits as many writes as the member completes
+ * in a quarter of that timeout (Little's law). It opens again when it has refused none for a while.
  *
  * <p>Confined to the raft loop, except for {@link #admits}.
  */
@@ -32,13 +32,14 @@ final class WriteWindow {
 
   private long targetNs;
 
-  // The current interval. While the window is open, one begins with a late write.
+  // The current interval. While the window is open, one begins with a slow write.
   private boolean measuring;
   private long beganNs;
   private int completed;
-  private int timely;
-  private int late;
-  private long lateTimeoutsNs;
+  private int expired;
+  private int slow;
+  private boolean anyLate;
+  private long slowTimeoutsNs;
 
   /** Returns whether a further write may follow those that still wait for the raft loop. */
   boolean admits(int waiting, long nowNs) {
@@ -62,25 +63,27 @@ final class WriteWindow {
   void applied(long tookNs, long timeoutNs, boolean abandoned) {
     completed++;
     // A call that has failed at once counts as abandoned, too.
-    if ((abandoned && tookNs > MIN_INTERVAL_NS) || tookNs > timeoutNs / 2) {
-      late++;
-      lateTimeoutsNs += abandoned ? Math.min(tookNs, timeoutNs) : timeoutNs;
-    } else {
-      timely++;
+    boolean left = abandoned && tookNs > MIN_INTERVAL_NS;
+    anyLate |= left || tookNs > timeoutNs / 2;
+    if (left || tookNs > timeoutNs / TARGET_TIMEOUT_PART) {
+      slow++;
+      slowTimeoutsNs += left ? Math.min(tookNs, timeoutNs) : timeoutNs;
     }
   }
 
   /** Counts a write whose deadline has passed in the log. */
   void expired(long timeoutNs) {
-    late++;
-    lateTimeoutsNs += timeoutNs;
+    expired++;
+    slow++;
+    anyLate = true;
+    slowTimeoutsNs += timeoutNs;
   }
 
   /** Called only when entries were applied, since an outage is no overload. */
   void adjust(long nowNs) {
     long elapsedNs = nowNs - beganNs;
     if (!measuring) {
-      beginInterval(late > 0, nowNs);
+      beginInterval(slow > 0, nowNs);
     } else if (elapsedNs >= (limit == OPEN ? MIN_INTERVAL_NS : targetNs)) {
       resize(elapsedNs, nowNs);
       beginInterval(limit != OPEN, nowNs);
@@ -88,8 +91,8 @@ final class WriteWindow {
   }
 
   private void resize(long elapsedNs, long nowNs) {
-    if (late > timely && pending > MIN_WRITES) {
-      long wantedNs = Math.max(MIN_INTERVAL_NS, lateTimeoutsNs / late / TARGET_TIMEOUT_PART);
+    if (isOverloaded(elapsedNs)) {
+      long wantedNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_PART);
       // A write whose client has left shows only an upper bound of its timeout.
       targetNs = limit == OPEN ? wantedNs : Math.min(targetNs, wantedNs);
       overloadedNs = nowNs;
@@ -99,17 +102,26 @@ final class WriteWindow {
     }
     double fitting = (double) completed * targetNs / elapsedNs;
     // Fewer writes with none late mean a lack of CPU time or of demand, and no long queue.
-    if (late > 0 || fitting > limit) {
+    if (limit == OPEN || anyLate || fitting > limit) {
       limit = (int) Math.max(MIN_WRITES, limit == OPEN ? fitting : (limit + fitting) / 2);
     }
+  }
+
+  private boolean isOverloaded(long elapsedNs) {
+    long queued = (long) pending + expired; // an expired write stays in the log
+    double waitNs = (double) queued * elapsedNs / Math.max(1, completed);
+    return 2 * slow > completed + expired
+        && queued > MIN_WRITES
+        && waitNs > slowTimeoutsNs / 2.0 / slow;
   }
 
   private void beginInterval(boolean measure, long nowNs) {
     measuring = measure;
     beganNs = nowNs;
     completed = 0;
-    timely = 0;
-    late = 0;
-    lateTimeoutsNs = 0;
+    expired = 0;
+    slow = 0;
+    anyLate = false;
+    slowTimeoutsNs = 0;
   }
 }

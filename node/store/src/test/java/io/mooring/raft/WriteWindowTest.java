@@ -69,6 +69,13 @@ class WriteWindowTest {
   }
 
   @Test
+  void atTwiceTheCapacityItClosesBeforeAnyWriteTimesOut() {
+    run(500, 2 * CAPACITY, CAPACITY);
+
+    assertThat(answered).as("all ticks but the first are full").isEqualTo(499 * CAPACITY);
+  }
+
+  @Test
   void aLongQueueOfPatientClientsIsNotRefused() {
     patienceNs = 7 * SECOND_NS;
     timeoutNs = patienceNs;
