@@ -30,7 +30,7 @@ public final class TrainingLoad {
   private static final int VALUE_BYTES = 256;
   private static final KeySpace SPACE = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
   private static final String CALLS =
-      "put=50,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
+      "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
 
   /** The share of the time in which watchers get events. */
   private static final double WATCHING = 0.15;

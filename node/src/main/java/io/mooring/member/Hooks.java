@@ -4,6 +4,7 @@ import io.mooring.admission.DiskSpace;
 import io.mooring.eventloop.Clock;
 import io.mooring.log.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
+import java.util.function.BooleanSupplier;
 
 /**
  * The places at which a program, such as {@code ControlledMember}, comes between a member and its
@@ -34,6 +35,10 @@ public interface Hooks {
   /** Called on the raft loop, before the network connects to any member. */
   default void networkBuilt(ClusterNetwork network) {}
 
-  /** Called on the starting thread once the member has a leader, before it listens for clients. */
-  default void beforeClients() {}
+  /**
+   * Called on the starting thread once the member has a leader, before it listens for clients.
+   *
+   * @param othersServe whether the cluster can do without this member just now
+   */
+  default void beforeClients(BooleanSupplier othersServe) {}
 }

@@ -274,7 +274,7 @@ public final class RunningMember implements AutoCloseable {
       awaitReplay(logins);
       startCatalogue(catalogue);
       joinCluster(background, api);
-      hooks.beforeClients();
+      hooks.beforeClients(core.raft()::othersServe);
       listenForClients(api);
     }
     damage.start();

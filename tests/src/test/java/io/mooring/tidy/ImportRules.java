@@ -32,9 +32,10 @@ final class ImportRules {
       # cli
       server
       cli
-      cli.admin   cli.auth   cli.cert   cli.cluster   cli.importing
+      cli.admin   cli.auth   cli.cluster   cli.importing
       cli.inspect   cli.keys   cli.registry   cli.revert   cli.snapshot
       cli.process
+      cli.cert
       cli.command   cli.plugin
 
       # sim

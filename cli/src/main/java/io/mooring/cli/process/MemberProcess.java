@@ -1,6 +1,7 @@
 package io.mooring.cli.process;
 
 import io.mooring.base.Check;
+import io.mooring.base.MemberUrl;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -103,15 +105,21 @@ public final class MemberProcess {
         Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
   }
 
-  /** Only a new member warms up: the clients of one that restarts are waiting for it. */
-  private static Hooks hooks(NodeConfig config) {
-    if (!Boolean.getBoolean(WARM_UP) || MemberFolder.format(config.dataDir()) != null) {
+  /** A member that restarts warms up only while others serve its clients. */
+  private Hooks hooks(NodeConfig config) {
+    if (!Boolean.getBoolean(WARM_UP)) {
       return Hooks.NONE;
     }
+    boolean isNew = MemberFolder.format(config.dataDir()) == null;
+    boolean secure = config.urls().listenClient().stream().anyMatch(MemberUrl::isSecure);
     return new Hooks() {
       @Override
-      public void beforeClients() {
-        RequestWarmUp.run(MemberFolder.engine(config));
+      public void beforeClients(BooleanSupplier othersServe) {
+        RequestWarmUp.run(
+            MemberFolder.engine(config),
+            secure,
+            isNew ? RequestWarmUp.Length.SHORT : RequestWarmUp.Length.FULL,
+            () -> !stopping.get() && (isNew || othersServe.getAsBoolean()));
       }
     };
   }

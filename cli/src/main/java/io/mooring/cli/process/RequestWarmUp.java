@@ -1,15 +1,22 @@
 package io.mooring.cli.process;
 
+import io.mooring.api.os.TemporaryDirectory;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Recorder;
+import io.mooring.bench.target.Production;
+import io.mooring.cli.cert.CertCommand;
 import io.mooring.member.EmbeddedMember;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,50 +37,105 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   /** Begins the names of the temporary member's threads. */
   static final String THREADS = "mooring-" + MEMBER + "-";
 
-  private static final int REQUESTS = 2_000;
-
   /** A slow machine serves its clients rather than finish the requests. */
-  private static final int MAX_SECONDS = 3;
+  enum Length {
+    SHORT(2_000, 3),
+
+    /** Enough calls for the optimizing compiler, at the launcher's thresholds. */
+    FULL(50_000, 5);
+
+    private final int requests;
+    private final int maxSeconds;
+
+    Length(int requests, int maxSeconds) {
+      this.requests = requests;
+      this.maxSeconds = maxSeconds;
+    }
+  }
 
   private static final int CLIENTS = 50;
   private static final KeySpace KEYS = KeySpace.of(500, 256, CLIENTS);
-  private static final String MIX = "put=8,get=1,lease=1";
+  private static final String MIX = "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
   private static final long MEMORY_BYTES = EmbeddedMember.MIN_MEMORY_BYTES;
 
   /** A plug-in may keep its data outside its directory, so it is not opened twice. */
   private static final Set<String> DISK_ENGINES = Set.of("lmdb", "rocksdb");
 
-  private RequestWarmUp() {}
+  private final Length length;
+  private final BooleanSupplier hasTime;
 
-  /** Runs the warm-up, and blocks. A member serves as well without it, so it never fails. */
-  static void run(String engine) {
-    try {
-      run(
-          Map.of(
-              "name", MEMBER, "storage-engine", DISK_ENGINES.contains(engine) ? engine : "memory"));
+  private RequestWarmUp(Length length, BooleanSupplier hasTime) {
+    this.length = length;
+    this.hasTime = hasTime;
+  }
+
+  /**
+   * Runs the warm-up, and blocks. A member serves as well without it, so it never fails.
+   *
+   * @param secure whether the requests use TLS and a login
+   * @param hasTime the warm-up ends as soon as this is false
+   */
+  static void run(String engine, boolean secure, Length length, BooleanSupplier hasTime) {
+    if (!hasTime.getAsBoolean()) {
+      return;
+    }
+    try (TemporaryDirectory certificates = TemporaryDirectory.create("mooring-warm-up-")) {
+      Production security =
+          secure
+              ? new Production(CertCommand.forLoopback(certificates.path().resolve("certs")))
+              : null;
+      new RequestWarmUp(length, hasTime).run(engine, security);
     } catch (IOException | RuntimeException e) {
       LOG.debug("the warm-up has failed", e);
     }
   }
 
-  private static void run(Map<String, String> flags) throws IOException {
+  private void run(String engine, @Nullable Production security) throws IOException {
     EmbeddedMember member =
         new EmbeddedMember(
-            EmbeddedMember.settings(flags),
+            EmbeddedMember.settings(flags(engine, security)),
             EmbeddedMember.resources(MEMORY_BYTES, 1),
-            new RequestWarmUp());
-    try {
+            this);
+    try (Connector connector =
+        new Connector(1, security == null ? Connector.Credentials.NONE : security.user())) {
       member.start().join();
-      sendRequests(Endpoint.parse(member.config().urls().listenClient().get(0).toString()));
+      Endpoint address = Endpoint.parse(member.config().urls().listenClient().get(0).toString());
+      if (security != null) {
+        Production.logIn(address, connector.with(security.root()), connector);
+      }
+      sendRequests(connector, address);
     } finally {
       member.close(false);
     }
   }
 
-  private static void sendRequests(Endpoint member) throws IOException {
-    try (Connector connector = new Connector(1, Connector.Credentials.NONE);
-        Load load = Load.connect(connector, List.of(member), KEYS, CLIENTS, 1)) {
-      load.run(Mix.parse(MIX, KEYS), 0, MAX_SECONDS, (seconds, answered) -> answered >= REQUESTS);
+  private static Map<String, String> flags(String engine, @Nullable Production security) {
+    Map<String, String> flags = new HashMap<>();
+    flags.put("name", MEMBER);
+    flags.put("storage-engine", DISK_ENGINES.contains(engine) ? engine : "memory");
+    flags.put("auto-compaction-retention", "500ms");
+    if (security != null) {
+      flags.put("listen-client-urls", "https://127.0.0.1:0");
+      flags.put("cert-file", security.certificates().resolve("server.crt").toString());
+      flags.put("key-file", security.certificates().resolve("server.key").toString());
+      flags.put("bcrypt-cost", "4");
+    }
+    return flags;
+  }
+
+  private void sendRequests(Connector connector, Endpoint member) throws IOException {
+    try (Load load = Load.connect(connector, List.of(member), KEYS, CLIENTS, 1)) {
+      load.prepare(1);
+      Recorder phase =
+          load.run(
+              Mix.parse(MIX, KEYS),
+              0,
+              length.maxSeconds,
+              (seconds, answered) -> answered >= length.requests || !hasTime.getAsBoolean());
+      LOG.debug(
+          "the warm-up had {} answers, and the failures {}",
+          phase.succeededCalls(),
+          phase.failures());
     }
   }
 

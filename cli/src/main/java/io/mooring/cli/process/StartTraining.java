@@ -50,7 +50,8 @@ import java.util.stream.IntStream;
  *   <li>Java 25 also writes which methods were busy, and how. Later starts compile these methods at
  *       once and well. For this a cluster of three members serves clients under full load for some
  *       seconds, so that the code of leaders, followers, watches, leases and dialects is all there.
- *       Then the members start again, for the code that recovers a store.
+ *       Then the members start again, for the code that recovers a store. A warm-up adds TLS and
+ *       users.
  * </ul>
  */
 public final class StartTraining {
@@ -94,6 +95,7 @@ public final class StartTraining {
     }
     if (loadSeconds > 0) {
       loadCluster(engines, directory, loadSeconds);
+      RequestWarmUp.run("lmdb", /* secure= */ true, RequestWarmUp.Length.FULL, () -> true);
     }
     Futures.await(vertx.close(), "closing");
     limit.cancel(false);
@@ -133,7 +135,8 @@ public final class StartTraining {
                         engines,
                         "--name=m" + i,
                         "--storage-engine=" + (i == 0 ? "rocksdb" : "lmdb"),
-                        "--engine-option=value-layout=" + (i < 2 ? "separate" : "inline"),
+                        "--engine-option=value-layout=" + (i < 2 ? "separate" : "auto"),
+                        "--auto-compaction-retention=3s",
                         "--data-dir=" + directory.resolve("m" + i),
                         "--listen-peer-urls=" + peers.get(i),
                         "--initial-advertise-peer-urls=" + peers.get(i),

@@ -327,6 +327,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return status.status().with(view().appliedIndex());
   }
 
+  /**
+   * Whether the cluster can do without this member: the others have elected their leader without a
+   * vote of this run, and a majority is connected. Any thread.
+   */
+  public boolean othersServe() {
+    return status.othersServe(view().members().voters());
+  }
+
   @Override
   public long leaderlessNs() {
     return status.leaderlessNs();

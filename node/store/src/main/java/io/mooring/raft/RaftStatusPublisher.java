@@ -1,9 +1,11 @@
 package io.mooring.raft;
 
 import io.mooring.log.SegmentLog;
+import io.mooring.raft.core.HardState;
 import io.mooring.raft.core.Raft;
 import io.mooring.raft.core.Role;
 import io.mooring.raft.core.SoftState;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +19,11 @@ final class RaftStatusPublisher implements MemberLinks {
   private final LongSupplier clockNs;
   private final RaftMeter meter = new RaftMeter();
   private final TermHistory terms;
+  private final HardState atStart;
 
   private volatile RaftStatus status;
   private volatile long leaderLostNs;
+  private volatile boolean voted;
   private volatile Map<Long, Long> matchIndexes = Map.of();
 
   /** Begins with the state of a member that has been opened and does not take part yet. */
@@ -31,6 +35,7 @@ final class RaftStatusPublisher implements MemberLinks {
     this.terms = new TermHistory(clockNs);
     this.leaderLostNs = clockNs.getAsLong();
     SegmentLog log = recovery.log().opened();
+    this.atStart = log.hardState();
     this.status =
         new RaftStatus(
             log.hardState().term(),
@@ -70,6 +75,12 @@ final class RaftStatusPublisher implements MemberLinks {
     return matchIndexes.getOrDefault(other, UNKNOWN);
   }
 
+  /** See {@link RaftDriver#othersServe}. */
+  boolean othersServe(Collection<Long> voters) {
+    long connected = voters.stream().filter(id -> id != memberId && connectedNs(id) >= 0).count();
+    return status.leaderId() != 0 && !voted && connected > voters.size() / 2;
+  }
+
   /** Whether requests can reach the leader: this member leads, or is connected to the leader. */
   boolean reaches(long leaderId) {
     return leaderId == memberId || (leaderId != 0 && connectedNs(leaderId) >= 0);
@@ -82,6 +93,7 @@ final class RaftStatusPublisher implements MemberLinks {
       leaderLostNs = clockNs.getAsLong(); // before the status, which readers check first
     }
     if (soft.leaderId() != 0 && (change || soft.term() != status.term())) {
+      voted |= core.hardState().vote() != 0 && !core.hardState().equals(atStart);
       terms.leaderFound(soft.term(), soft.leaderId(), leaderlessNs());
     }
     status =
