@@ -12,6 +12,7 @@ import io.mooring.bench.load.OtherRegistry;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.bench.load.RetryStorm;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -31,6 +32,9 @@ public final class TrainingLoad {
   private static final KeySpace SPACE = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
   private static final String CALLS =
       "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
+
+  /** Puts in each second. The members recover in the last ones. */
+  private static final double[] OVERLOAD_RATES = {2_000, 30_000, 30_000, 0, 0};
 
   /** The share of the time in which watchers get events. */
   private static final double WATCHING = 0.15;
@@ -62,6 +66,8 @@ public final class TrainingLoad {
       runRegistry(connector, members, Style.JAVA);
       fill(connector, members);
       load.prepare(1);
+      // Deadlines and refusals, or a member would recompile its code just when it is overloaded.
+      RetryStorm.run(connector, members, SPACE, OVERLOAD_RATES, false, Load.Progress.NONE);
       try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
         watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
       }

@@ -108,6 +108,10 @@ public final class Connector implements AutoCloseable {
         .build();
   }
 
+  public int threads() {
+    return loops.executorCount();
+  }
+
   /** Returns the next event loop, in turn. */
   public EventLoop nextLoop() {
     return (EventLoop) loops.next();

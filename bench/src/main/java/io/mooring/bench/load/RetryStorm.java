@@ -10,36 +10,38 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Puts that arrive at a given rate, however many are under way. One without an answer after a
- * second is cancelled and sent again, twice. Its state belongs to one event loop.
+ * second is cancelled and sent again, twice. Each event loop of the connector has an instance.
  */
 public final class RetryStorm {
 
   private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int ATTEMPTS = 3;
-  private static final int CONNECTIONS = 12;
+  private static final int TICK_MS = 4;
 
   /**
    * Of new puts, and of timeouts; the rest stays due. A tick without a bound would keep the loop
    * from reading, so that answered puts time out, and their retries make the next tick longer
    * still.
    */
-  private static final int MAX_PER_TICK = 500;
+  private static final int MAX_PER_TICK = 1_000;
 
   private final EventLoop loop;
   private final Operation put;
   private final List<Link> links = new ArrayList<>();
   private final Exchange exchange = new Exchange(0);
   private final ByteBuf request = Unpooled.buffer();
-  private final SplittableRandom random = new SplittableRandom(1);
+  private final SplittableRandom random;
 
   /** In the order of their timeouts. */
   private final ArrayDeque<Put> sent = new ArrayDeque<>();
@@ -54,21 +56,32 @@ public final class RetryStorm {
 
   /** The attempts of each second: all, those that succeeded in it, and those of it that did not. */
   @SuppressWarnings("ArrayRecordComponent") // counters
-  public record Outcome(long[] sent, long[] succeeded, long[] failed) {}
+  public record Outcome(long[] sent, long[] succeeded, long[] failed) {
+    private Outcome plus(Outcome other) {
+      return new Outcome(
+          sum(sent, other.sent), sum(succeeded, other.succeeded), sum(failed, other.failed));
+    }
+
+    private static long[] sum(long[] one, long[] other) {
+      return IntStream.range(0, one.length).mapToLong(i -> one[i] + other[i]).toArray();
+    }
+  }
 
   private RetryStorm(
       Connector connector,
       List<Endpoint> members,
       KeySpace space,
       double[] rates,
-      boolean retriesRefused) {
+      boolean retriesRefused,
+      int seed) {
+    this.random = new SplittableRandom(seed);
     this.loop = connector.nextLoop();
     this.put = Mix.parse("put", space).operation(0);
     this.rates = rates;
     this.retriesRefused = retriesRefused;
     this.outcome =
         new Outcome(new long[rates.length], new long[rates.length], new long[rates.length]);
-    for (int i = 0; i < CONNECTIONS; i++) {
+    for (int i = 0; i < members.size(); i++) {
       links.add(new Link(connector, loop, members, i));
     }
   }
@@ -86,20 +99,31 @@ public final class RetryStorm {
       boolean retriesRefused,
       Load.Progress watcher)
       throws IOException {
-    RetryStorm storm = new RetryStorm(connector, members, space, rates, retriesRefused);
-    for (Link link : storm.links) {
-      Load.await(link.connect(), 60);
+    double[] shares = Arrays.stream(rates).map(rate -> rate / connector.threads()).toArray();
+    List<RetryStorm> storms = new ArrayList<>();
+    for (int i = 0; i < connector.threads(); i++) {
+      storms.add(new RetryStorm(connector, members, space, shares, retriesRefused, i));
+      for (Link link : storms.get(i).links) {
+        Load.await(link.connect(), 60);
+      }
     }
-    storm.startNs = System.nanoTime();
-    Future<?> ticks = storm.loop.scheduleWithFixedDelay(storm::tick, 0, 1, TimeUnit.MILLISECONDS);
-    try {
-      var done = storm.done.orTimeout(rates.length + 60, TimeUnit.SECONDS);
-      Load.follow(done, storm.startNs, () -> 0, watcher, () -> {});
-      return storm.outcome;
-    } finally {
-      ticks.cancel(false);
-      storm.loop.execute(() -> storm.links.forEach(Link::close));
-    }
+    var all =
+        CompletableFuture.allOf(
+            storms.stream().map(RetryStorm::start).toArray(CompletableFuture[]::new));
+    Load.follow(all, System.nanoTime(), () -> 0, watcher, () -> {});
+    return storms.stream().map(storm -> storm.outcome).reduce(Outcome::plus).orElseThrow();
+  }
+
+  private CompletableFuture<?> start() {
+    startNs = System.nanoTime();
+    Future<?> ticks = loop.scheduleWithFixedDelay(this::tick, 0, TICK_MS, TimeUnit.MILLISECONDS);
+    return done.orTimeout(rates.length + 60, TimeUnit.SECONDS)
+        .whenCompleteAsync(
+            (ended, failure) -> {
+              ticks.cancel(false);
+              links.forEach(Link::close);
+            },
+            loop);
   }
 
   private void tick() {
@@ -141,7 +165,7 @@ public final class RetryStorm {
       outcome.sent[secondOf(nowNs)]++;
       sentNs = nowNs;
       sent.add(this);
-      Connection connection = links.get(random.nextInt(CONNECTIONS)).usable();
+      Connection connection = links.get(random.nextInt(links.size())).usable();
       if (connection != null) {
         connection.setTimeout(1);
         exchange.begin(random.nextLong());

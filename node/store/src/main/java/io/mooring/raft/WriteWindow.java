@@ -84,7 +84,8 @@ final class WriteWindow {
     long elapsedNs = nowNs - beganNs;
     if (!measuring) {
       beginInterval(slow > 0, nowNs);
-    } else if (elapsedNs >= (limit == OPEN ? MIN_INTERVAL_NS : targetNs)) {
+    } else if (completed + expired > 0
+        && elapsedNs >= (limit == OPEN ? MIN_INTERVAL_NS : targetNs)) {
       resize(elapsedNs, nowNs);
       beginInterval(limit != OPEN, nowNs);
     }
