@@ -1,29 +1,22 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.ChangeProbe;
 import io.mooring.bench.load.DnsLoad;
 import io.mooring.bench.load.Instances;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.options.ClientOptions;
-import io.mooring.bench.options.CompactionOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LiveHeap;
 import io.mooring.bench.target.LocalServers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -37,78 +30,48 @@ import picocli.CommandLine.Option;
         "Measures DNS answers a second, the time from a change to DNS and to the JSON API, "
             + "and what the catalogue costs in heap and puts. It runs on lmdb, unless --engines "
             + "names others.")
-final class CatalogueBench implements Workload {
+final class CatalogueBench extends Workload {
 
   private static final int LOADING_SECONDS = 300;
 
   /** The loops of DNS and of the catalogue are small, and soon compiled. */
   private static final int SHORT_WARM_UP_SECONDS = 2;
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final ClientOptions clients;
-  @Mixin private final CompactionOptions compaction;
-  @Mixin private final Turns turns;
-  @Mixin private final WarmUp warmUp;
-
-  @Option(
-      names = "--instances",
-      paramLabel = "N",
-      converter = Converters.Instances.class,
-      description = "in services of 100 [100000]")
+  @Option(names = "--instances", description = "in services of 100 [100000]")
   private int instanceCount = 100_000;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of each phase of a turn [3s]")
+  @Option(names = "--seconds", description = "of each phase of a turn [3s]")
   private int seconds = 3;
 
-  private final Progress progress;
   private final Latencies latenciesToDns = new Latencies("Changes, until DNS has them");
-  private final List<String> warnings = new ArrayList<>();
 
-  private final Metric addresses = rate("DNS answers, A", "each with all addresses of a service");
-  private final Metric services = rate("DNS answers, SRV", "with the addresses of the targets");
-  private final Metric gets = rate("Gets", "of the same member, in turns with DNS");
+  private final Metric addresses =
+      Metric.rate("DNS answers, A", "each with all addresses of a service");
+  private final Metric services =
+      Metric.rate("DNS answers, SRV", "with the addresses of the targets");
+  private final Metric gets = Metric.rate("Gets", "of the same member, in turns with DNS");
   private final Metric toDns = slowest("Change to DNS", "until an answer has it");
   private final Metric toStream = slowest("Change to stream", "until the JSON API's watch has it");
   private final Metric heap =
-      new Metric(
+      Metric.bytes(
           "Heap for an instance",
-          "live objects beyond those of the member without a catalogue, DNS records included",
-          Unit.BYTES,
-          false);
-  private final Metric putsOn = rate("Puts with catalogue", "to keys outside its prefixes");
-  private final Metric putsOff = rate("Puts without catalogue", "in turns with those");
+          "live objects beyond those of the member without a catalogue, DNS records included");
+  private final Metric putsOn = Metric.rate("Puts with catalogue", "to keys outside its prefixes");
+  private final Metric putsOff = Metric.rate("Puts without catalogue", "in turns with those");
   private final Metric putsKept =
       new Metric("Puts with it, in %", "of those without it in the same round", Unit.COUNT, true);
 
   CatalogueBench(Setup setup) {
-    store = setup.store();
-    clients = setup.clients();
-    compaction = setup.compaction();
-    turns = new Turns(setup.progress());
-    warmUp = new WarmUp(setup.progress());
-    progress = setup.progress();
-  }
-
-  private static Metric rate(String title, String explanation) {
-    return new Metric(title, explanation, Unit.PER_SECOND, true);
+    super(setup, Scope.OWN_MEMBERS);
+    uses(store, clients, compaction, turns, warmUp);
   }
 
   private static Metric slowest(String title, String explanation) {
-    return new Metric(
-        title + ", 99 %", "from sending the put " + explanation, Unit.MICROSECONDS, false);
+    return Metric.time(title + ", 99 %", "from sending the put " + explanation);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.OWN_MEMBERS;
-  }
-
-  @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return 2 * Setup.START_SECONDS
         + instanceCount / 8_000.0
         + 3.0 * (warmUp.mostSeconds() + SHORT_WARM_UP_SECONDS)
@@ -116,7 +79,7 @@ final class CatalogueBench implements Workload {
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     return 5 + 3 * turns.rounds();
   }
 
@@ -125,20 +88,15 @@ final class CatalogueBench implements Workload {
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
+  void measure(List<Subject> subjects) throws IOException {
     Turns.once(subjects, this::measure);
   }
 
   private void measure(Subject subject) throws IOException {
-    String target = subject.target.name();
+    String target = subject.name();
     progress.step(target + " starts with and without the catalogue");
     InetSocketAddress address = LocalServers.freeDnsAddress();
-    List<String> dnsFlags =
-        List.of(
-            "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
-            "--dns-rate-limit=0",
-            "--dns-max-udp-bytes=" + DnsLoad.UDP_BYTES);
-    try (Subject on = start(subject, "on", dnsFlags);
+    try (Subject on = start(subject, "on", DnsLoad.serverFlags(address));
         Subject off = start(subject, "off", List.of("--catalogue=false"));
         DnsLoad dns = new DnsLoad(address, instances())) {
       dns.awaitAll(LOADING_SECONDS);
@@ -150,10 +108,9 @@ final class CatalogueBench implements Workload {
   }
 
   @Override
-  public Section report() {
+  Section report() {
     String description =
-        String.format(
-            Locale.ROOT,
+        Text.format(
             "%,d instances in %,d services on one member. DNS over UDP with %d queries at a time"
                 + " and no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
                 + " time, with no other load.",
@@ -165,11 +122,7 @@ final class CatalogueBench implements Workload {
             ChangeProbe.PER_SECOND);
     List<Metric> metrics =
         List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
-    List<String> all = new ArrayList<>(warnings);
-    all.addAll(warmUp.warnings());
-    return Section.of(name(), description, Metric.measured(metrics))
-        .withLatencies(latenciesToDns)
-        .withWarnings(all);
+    return section(description, Metric.measured(metrics)).withLatencies(latenciesToDns);
   }
 
   private Subject start(Subject model, String suffix, List<String> flags) throws IOException {
@@ -177,10 +130,6 @@ final class CatalogueBench implements Workload {
     subject.fill();
     subject.load().register(instances());
     return subject;
-  }
-
-  private static Endpoint endpoint(Subject subject) {
-    return subject.target.endpoints().get(0);
   }
 
   private void measureHeap(String target, Subject on, Subject off) {
@@ -198,20 +147,18 @@ final class CatalogueBench implements Workload {
     List<Subject> both = List.of(on, off);
     for (Subject subject : both) {
       // Both for the same time: a store with more history is slower.
-      progress.step(subject.target.name() + " warms up");
+      progress.step(subject.name() + " warms up");
       subject.put(warmUp.mostSeconds(), Load.Progress.NONE);
+      subject.compactionWarnings(); // those of a warm-up do not count
     }
     for (int round = 0; round < turns.rounds(); round++) {
-      step("puts", round, target);
-      double[] rates = new double[2];
-      for (int i = 0; i < 2; i++) {
-        int turn = (i + round) % 2;
+      turns.announce("catalogue: puts", round, target);
+      for (Subject subject : Turns.order(round, both)) {
         Subject.awaitRest(both);
-        rates[turn] = perSecond(both.get(turn), "put");
+        (subject.equals(on) ? putsOn : putsOff).add(target, perSecond(subject, "put"));
       }
-      putsOn.add(target, rates[0]);
-      putsOff.add(target, rates[1]);
-      putsKept.add(target, 100 * rates[0] / Math.max(1, rates[1]));
+      double without = Math.max(1, putsOff.values(target).get(round));
+      putsKept.add(target, 100 * putsOn.values(target).get(round) / without);
     }
   }
 
@@ -222,7 +169,7 @@ final class CatalogueBench implements Workload {
       dns.run(type, Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
     }
     for (int round = 0; round < turns.rounds(); round++) {
-      step("DNS and gets", round, target);
+      turns.announce("catalogue: DNS and gets", round, target);
       addresses.add(target, perSecond(target, dns, DnsLoad.Type.A));
       services.add(target, perSecond(target, dns, DnsLoad.Type.SRV));
       gets.add(target, perSecond(on, "get"));
@@ -230,20 +177,16 @@ final class CatalogueBench implements Workload {
   }
 
   private void measureChanges(String target, Subject on, DnsLoad dns) throws IOException {
-    try (ChangeProbe probe = new ChangeProbe(on.connector, endpoint(on), instances(), dns)) {
+    try (ChangeProbe probe = new ChangeProbe(on.connector, on.endpoint(), instances(), dns)) {
       probe.run(Math.min(SHORT_WARM_UP_SECONDS, warmUp.mostSeconds()));
       for (int round = 0; round < turns.rounds(); round++) {
-        step("changes", round, target);
+        turns.announce("catalogue: changes", round, target);
         ChangeProbe.Latencies latencies = probe.run(seconds);
         latenciesToDns.add(target, latencies.dns());
         toDns.add(target, (double) latencies.dns().getValueAtPercentile(99));
         toStream.add(target, (double) latencies.stream().getValueAtPercentile(99));
       }
     }
-  }
-
-  private void step(String what, int round, String target) {
-    progress.step("catalogue: %s %s of %s, %s".formatted(what, round + 1, turns.rounds(), target));
   }
 
   private double perSecond(Subject subject, String operation) throws IOException {
@@ -257,8 +200,7 @@ final class CatalogueBench implements Workload {
     DnsLoad.Outcome outcome = dns.run(type, seconds);
     if (outcome.failed() > 0) {
       warnings.add(
-          String.format(
-              Locale.ROOT, "%s: %,d DNS queries got no whole answer.", target, outcome.failed()));
+          Text.format("%s: %,d DNS queries got no whole answer.", target, outcome.failed()));
     }
     return outcome.perSecond();
   }

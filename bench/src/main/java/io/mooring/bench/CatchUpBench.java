@@ -4,19 +4,13 @@ import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.options.ClientOptions;
-import io.mooring.bench.options.ClusterOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -29,62 +23,37 @@ import picocli.CommandLine.Option;
     description =
         "Measures what writers lose to a watcher that reads the history as fast as the server"
             + " sends it.")
-final class CatchUpBench implements Workload {
+final class CatchUpBench extends RoundsWorkload {
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final ClientOptions clients;
-  @Mixin private final ClusterOptions cluster;
-  @Mixin private final Turns turns;
-  @Mixin private final WarmUp warmUp;
-
-  @Option(
-      names = "--behind",
-      paramLabel = "N",
-      converter = Converters.Revisions.class,
-      description = "revisions by which the watcher lags [500000]")
+  @Option(names = "--behind", description = "revisions by which the watcher lags [500000]")
   private int behind = 500_000;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of each of the two phases of a turn [3s]")
+  @Option(names = "--seconds", description = "of each of the two phases of a turn [3s]")
   private int seconds = 3;
 
-  private final Progress progress;
-  private final Metric disturbed = new Metric("Puts beside the watcher", "", Unit.PER_SECOND, true);
-  private final Metric alone = new Metric("Puts alone", "", Unit.PER_SECOND, true);
+  private final Metric disturbed = Metric.rate("Puts beside the watcher", "");
+  private final Metric alone = Metric.rate("Puts alone", "");
   private final Metric kept = new Metric("Share that writers keep", "", Unit.COUNT, true);
-  private final Metric events = new Metric("Events to the watcher", "", Unit.PER_SECOND, true);
-  private final List<String> warnings = new ArrayList<>();
+  private final Metric events = Metric.rate("Events to the watcher", "");
 
   CatchUpBench(Setup setup) {
-    store = setup.store();
-    clients = setup.clients();
-    cluster = setup.cluster();
-    turns = new Turns(setup.progress());
-    warmUp = new WarmUp(setup.progress());
-    progress = setup.progress();
+    super(setup, Scope.ANY_SERVER);
+    uses(store, clients, cluster, turns, warmUp);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.ANY_SERVER;
-  }
-
-  @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     return 2 + turns.rounds();
   }
 
   @Override
-  public void warmUp(Subject subject) throws IOException {
-    String target = subject.target.name();
+  void warmUp(Subject subject) throws IOException {
+    String target = subject.name();
     long firstRevision = subject.revision();
     progress.step(target + " gets its history");
     while (subject.revision() - firstRevision < behind) {
@@ -100,40 +69,28 @@ final class CatchUpBench implements Workload {
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take(
-        "catch-up",
-        subjects,
-        subject -> {
-          String target = subject.target.name();
-          Subject.awaitRest(subjects);
-          double without = putRate(subject);
-          alone.add(target, without);
-          Subject.awaitRest(subjects); // or the second phase would pay for the first one's writes
-          try (KeyWatchers watch = watch(subject)) {
-            double with = putRate(subject);
-            disturbed.add(target, with);
-            kept.add(target, with / Math.max(1, without));
-            events.add(target, (double) watch.events() / seconds);
-          }
-        });
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    String target = subject.name();
+    Subject.awaitRest(all);
+    double without = putRate(subject);
+    alone.add(target, without);
+    Subject.awaitRest(all); // or the second phase would pay for the first one's writes
+    try (KeyWatchers watch = watch(subject)) {
+      double with = putRate(subject);
+      disturbed.add(target, with);
+      kept.add(target, with / Math.max(1, without));
+      events.add(target, (double) watch.events() / seconds);
+    }
   }
 
   @Override
-  public Section report() {
+  Section report() {
     String description =
-        String.format(
-            Locale.ROOT,
+        Text.format(
             "%s put to %s, and a watcher begins %,d revisions back.%s",
-            clients.describe(),
-            store.data().describe(),
-            behind,
-            cluster.describe());
-    List<String> all = new ArrayList<>(warnings);
-    all.addAll(warmUp.warnings());
-    return Section.of(name(), description, List.of(disturbed, alone, kept, events))
-        .withCurves(warmUp.curves())
-        .withWarnings(all);
+            clients.describe(), store.data().describe(), behind, cluster.describe());
+    return section(description, List.of(disturbed, alone, kept, events))
+        .withCurves(warmUp.curves());
   }
 
   private KeyWatchers watch(Subject subject) throws IOException {

@@ -7,16 +7,14 @@ import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
 import io.mooring.bench.load.OtherRegistry;
-import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -38,42 +36,30 @@ final class ConsulBench extends DialectBench {
   /** The time in which the server takes in the blocking queries. */
   private static final int SETTLE_MS = 2_000;
 
-  @Option(
-      names = "--watchers",
-      paramLabel = "N",
-      converter = Converters.Clients.class,
-      description = "blocking queries that wait for one service [10000]")
+  @Option(names = "--watchers", description = "blocking queries that wait for one service [10000]")
   private int queries = 10_000;
 
   private final Metric toQueries =
-      new Metric(
+      Metric.time(
           "Change to the last blocking query",
-          "from sending a registration until all that wait for its service have their answer",
-          Unit.MICROSECONDS,
-          false);
+          "from sending a registration until all that wait for its service have their answer");
   private final Metric puts =
-      new Metric(
+      Metric.rate(
           "KV puts",
-          String.format(
-              Locale.ROOT,
+          Text.format(
               "of %d bytes to %,d keys, from 64 connections",
-              DialectWrites.VALUE_BYTES,
-              DialectWrites.KEYS),
-          Unit.PER_SECOND,
-          true);
+              DialectWrites.VALUE_BYTES, DialectWrites.KEYS));
   private final Metric lastLock =
-      new Metric(
+      Metric.time(
           "Last lock free",
-          "after a session with a lock for each instance has expired, all together",
-          Unit.MICROSECONDS,
-          false);
+          "after a session with a lock for each instance has expired, all together");
 
   ConsulBench(Setup setup) {
     super(CONSUL, setup);
   }
 
   @Override
-  public Set<String> unusedOptions() {
+  Set<String> unusedOptions() {
     return has(Job.LISTS) ? Set.of() : Set.of("--watchers");
   }
 
@@ -83,7 +69,7 @@ final class ConsulBench extends DialectBench {
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     return super.progressSteps() + (has(Job.LISTS) ? WAKE_WARM_UPS + turns.rounds() : 0);
   }
 
@@ -113,10 +99,9 @@ final class ConsulBench extends DialectBench {
     try (Http1Connections connections = new Http1Connections(server.port())) {
       calls.run(() -> calls.expect(CONSUL.register(server.port(), number, TTL_SECONDS)));
       for (int round = -WAKE_WARM_UPS; round < turns.rounds(); round++) {
-        progress.step(
-            String.format(Locale.ROOT, "consul: %,d blocking queries, %s", queries, server.name()));
+        progress.step(Text.format("consul: %,d blocking queries, %s", queries, server.name()));
         String index = calls.run(() -> calls.expect(list)).index();
-        byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index);
+        byte[] query = Http1Connections.request("GET", list.path() + "&index=" + index, "");
         for (int i = 0; i < queries; i++) {
           connections.send(query);
         }
@@ -159,12 +144,9 @@ final class ConsulBench extends DialectBench {
   }
 
   @Override
-  public Section report() {
+  Section report() {
     return report(
-        String.format(
-            Locale.ROOT,
-            "A list is one service, and %,d blocking queries wait in the end.",
-            queries),
+        Text.format("A list is one service, and %,d blocking queries wait in the end.", queries),
         List.of(toQueries, puts, writeCpu, lastLock));
   }
 }

@@ -10,7 +10,9 @@ import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.ThreadTimes;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +34,9 @@ final class Cost {
   private final RunOptions run;
   private final Metric cpu;
   private final Metric memory =
-      new Metric("Resident memory", "cached files of the store included", Unit.BYTES, false);
+      Metric.bytes("Resident memory", "cached files of the store included");
   private final Metric ownMemory =
-      new Metric("Memory of its own", "the part that no cached file takes", Unit.BYTES, false)
+      Metric.bytes("Memory of its own", "the part that no cached file takes")
           .weighedAs(Aspect.MEMORY);
   private final Metric busiestThread =
       new Metric(
@@ -45,7 +47,7 @@ final class Cost {
           .unranked();
   private final Metric written;
   private final List<Double> otherWork = new ArrayList<>();
-  private final List<String> generatorWasLimit = new ArrayList<>();
+  private final Set<String> generatorWasLimit = new LinkedHashSet<>();
 
   /**
    * Creates metrics without values.
@@ -54,32 +56,28 @@ final class Cost {
    */
   Cost(String unit, RunOptions run) {
     this.run = run;
-    this.cpu =
-        new Metric(
-            "CPU time for each " + unit, "of all cores, under full load", Unit.MICROSECONDS, false);
-    this.written =
-        new Metric("Written to disk", "by the whole machine, for each " + unit, Unit.BYTES, false);
+    this.cpu = Metric.time("CPU time for each " + unit, "of all cores, under full load");
+    this.written = Metric.bytes("Written to disk", "by the whole machine, for each " + unit);
   }
 
   /** Measures one target, while the others rest. */
   void measure(Subject subject, List<Subject> all, FullLoad load) throws IOException {
-    String target = subject.target.name();
+    String target = subject.name();
     List<Long> ours = new ArrayList<>(List.of(ProcessHandle.current().pid()));
     all.forEach(one -> ours.addAll(one.target.processes()));
-    Disk disk = Disk.under(run.dataDirectory());
     List<Long> members = subject.target.processes();
     ThreadTimes threadsBefore = ThreadTimes.of(members);
     Machine.@Nullable Clock clockBefore = Machine.Clock.read();
     ProcessUsage oursBefore = ProcessUsage.of(ours);
     ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
     ProcessUsage before = ProcessUsage.of(members);
-    double writtenBefore = disk.writtenBytes();
+    double writtenBefore = Disk.writtenBytes(run.dataDirectory());
     long startNs = System.nanoTime();
 
     long count = Math.max(1, load.run());
 
     double elapsedMs = (System.nanoTime() - startNs) / 1e6;
-    ProcessUsage after = ProcessUsage.of(subject.target.processes());
+    ProcessUsage after = subject.target.usage();
     double generatorMs = ProcessUsage.of(ours.subList(0, 1)).cpuMs() - generatorBefore.cpuMs();
     double oursMs = ProcessUsage.of(ours).cpuMs() - oursBefore.cpuMs();
     Machine.@Nullable Clock clockAfter = Machine.Clock.read();
@@ -92,7 +90,7 @@ final class Cost {
         double share = ThreadTimes.of(members).busiestShareSince(threadsBefore).orElse(Double.NaN);
         busiestThread.add(target, 100 * share);
       }
-      written.add(target, (disk.writtenBytes() - writtenBefore) / count);
+      written.add(target, (Disk.writtenBytes(run.dataDirectory()) - writtenBefore) / count);
     }
     // The time of a member that was restarted meanwhile would count as that of another program.
     boolean sameMembers = members.equals(subject.target.processes());
@@ -102,8 +100,7 @@ final class Cost {
       int cores = Runtime.getRuntime().availableProcessors();
       otherWork.add(busy / Math.max(1, total) - oursMs / (elapsedMs * cores));
     }
-    if (generatorMs / elapsedMs > GENERATOR_LIMIT * run.threads()
-        && !generatorWasLimit.contains(target)) {
+    if (generatorMs / elapsedMs > GENERATOR_LIMIT * run.threads()) {
       generatorWasLimit.add(target);
     }
   }

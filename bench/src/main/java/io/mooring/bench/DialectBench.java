@@ -1,15 +1,15 @@
 package io.mooring.bench;
 
-import io.mooring.bench.client.Http1Connections;
+import io.mooring.bench.load.DialectWrites;
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.OtherRegistry;
-import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.buffer.Buffer;
@@ -18,24 +18,21 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
  * One member in the protocol of another registry, beside a real server of that. Heartbeats and
  * lists are alike in both protocols; the writes are those of the subclass.
  */
-abstract sealed class DialectBench implements Workload permits EurekaBench, ConsulBench {
+abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulBench {
 
   static final int TTL_SECONDS = 3_600;
 
   private static final int LANES = 64;
-  private static final int READY_ATTEMPTS = 600;
+  private static final int READY_SECONDS = 120;
   private static final int POLL_MS = 200;
 
   /** About how long both servers take to start and to list their instances. */
@@ -59,26 +56,10 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
     }
   }
 
-  @FunctionalInterface
-  private interface Turn {
-    void run(Server server) throws IOException;
-  }
-
-  @Mixin final Turns turns;
-  @Mixin final WarmUp warmUp;
-
-  @Option(
-      names = "--instances",
-      paramLabel = "N",
-      converter = Converters.Instances.class,
-      description = "that stay registered [1000]")
+  @Option(names = "--instances", description = "that stay registered [1000]")
   int instances = 1_000;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of each job in a turn [3s]")
+  @Option(names = "--seconds", description = "of each job in a turn [3s]")
   int seconds = 3;
 
   @Option(
@@ -90,29 +71,21 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
 
   @Option(
       names = "--peer",
-      paramLabel = "FILE",
-      converter = Converters.Input.class,
       description = "a real server beside it: the jar of Eureka, or the program consul")
   private @Nullable Path peerProgram;
 
-  final Progress progress;
-  final Metric writeCpu =
-      new Metric("CPU time of a write", "in the warm server", Unit.MICROSECONDS, false);
+  final Metric writeCpu = Metric.time("CPU time of a write", "in the warm server");
 
   private final OtherRegistry protocol;
   private List<Report.TargetFacts> peers = List.of();
-  private final Metric heartbeats =
-      new Metric("Heartbeats", "from 64 connections", Unit.PER_SECOND, true);
-  private final Metric lists =
-      new Metric("Lists", "from 64 connections, which accept gzip", Unit.PER_SECOND, true);
-  private final Metric memory =
-      new Metric("Memory", "after each round, without files", Unit.BYTES, false);
+  private final Metric heartbeats = Metric.rate("Heartbeats", "from 64 connections");
+  private final Metric lists = Metric.rate("Lists", "from 64 connections, which accept gzip");
+  private final Metric memory = Metric.bytes("Memory", "after each round, without files");
 
   DialectBench(OtherRegistry protocol, Setup setup) {
+    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    uses(turns, warmUp);
     this.protocol = protocol;
-    turns = new Turns(setup.progress());
-    warmUp = new WarmUp(setup.progress());
-    progress = setup.progress();
   }
 
   /** Starts the real server of the protocol. */
@@ -141,19 +114,14 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   }
 
   @Override
-  public Scope scope() {
-    return Scope.OWN_MEMBERS_OF_ONE_ENGINE;
-  }
-
-  @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     int perJob = warmUp.mostSeconds() + turns.rounds() * seconds;
     int ofWrites = has(Job.WRITES) ? turns.rounds() * extraWriteSeconds() : 0;
     return PREPARATION_SECONDS + 2.0 * (jobCount() * perJob + ofWrites);
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     int comparisons = (hasReads() ? 1 : 0) + (has(Job.WRITES) ? 1 : 0);
     int ofServer = 1 + (int) jobCount() + comparisons * turns.rounds();
     return (peerProgram == null ? 1 : 2) * ofServer;
@@ -164,14 +132,14 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
+  void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
     int port = RegistryServer.freePort();
     try (HttpCalls calls = new HttpCalls(LANES);
         Subject member = startMember(subject, port);
         RegistryServer peer = startPeerIfNamed()) {
       List<Server> servers = new ArrayList<>();
-      servers.add(new Server(subject.target.name(), port, member.target.processes()));
+      servers.add(new Server(subject.name(), port, member.target.processes()));
       if (peer != null) {
         servers.add(serverOf(peer));
         peers = List.of(new Report.TargetFacts(protocol.word(), peer.name(), "its defaults"));
@@ -194,21 +162,16 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   /** Returns the report, with the sentences and the metrics of the protocol. */
   final Section report(String ownDescription, List<Metric> ownMetrics) {
     String description =
-        String.format(
-            Locale.ROOT,
+        Text.format(
             "%,d instances in services of %d, on one server. %s",
-            instances,
-            OtherRegistry.PER_SERVICE,
-            ownDescription);
+            instances, OtherRegistry.PER_SERVICE, ownDescription);
     List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
     metrics.addAll(ownMetrics);
-    return Section.of(name(), description, Metric.measured(metrics))
-        .withCurves(warmUp.curves())
-        .withWarnings(warmUp.warnings());
+    return section(description, Metric.measured(metrics)).withCurves(warmUp.curves());
   }
 
   @Override
-  public List<Report.TargetFacts> peers() {
+  List<Report.TargetFacts> peers() {
     return peers;
   }
 
@@ -222,19 +185,18 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   }
 
   final Server serverOf(RegistryServer peer) {
-    return new Server(protocol.word(), peer.port(), List.of(peer.pid()));
+    return new Server(protocol.word(), peer.port(), List.of(peer.process().pid()));
   }
 
   /** Warms the servers up, and gives each a turn in every round. Another one begins each round. */
-  private void compare(List<Server> servers, Turn prepare, Turn measure) throws IOException {
+  private void compare(List<Server> servers, Turns.Turn<Server> prepare, Turns.Turn<Server> measure)
+      throws IOException {
     for (Server server : servers) {
       prepare.run(server);
     }
     for (int round = 0; round < turns.rounds(); round++) {
-      for (int i = 0; i < servers.size(); i++) {
-        Server server = servers.get((i + round) % servers.size());
-        progress.step(
-            "%s: %s of %s, %s".formatted(protocol.word(), round + 1, turns.rounds(), server.name));
+      for (Server server : Turns.order(round, servers)) {
+        turns.announce(protocol.word() + ":", round, server.name);
         measure.run(server);
       }
     }
@@ -267,12 +229,7 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   /** Registers the instances, and waits until the lists have them. */
   private void fill(HttpCalls calls, int port) throws IOException {
     awaitReady(calls, port);
-    calls.run(
-        () ->
-            calls.repeat(
-                LANES,
-                i -> i < instances,
-                i -> calls.expect(protocol.register(port, i, TTL_SECONDS))));
+    calls.forAll(LANES, instances, i -> calls.expect(protocol.register(port, i, TTL_SECONDS)));
     awaitLists(calls, port);
   }
 
@@ -283,14 +240,10 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
 
   private static void until(HttpCalls calls, Call call, Predicate<Buffer> wanted)
       throws IOException {
-    for (int attempt = 0; attempt < READY_ATTEMPTS; attempt++) {
-      if (calls.run(
-          () -> calls.expect(call).map(reply -> wanted.test(reply.body())).otherwise(false))) {
-        return;
-      }
-      calls.run(() -> calls.delay(POLL_MS));
-    }
-    throw new IOException(call.path() + " does not give the expected answer");
+    Waits.Condition answers =
+        () ->
+            calls.run(() -> calls.expect(call).map(it -> wanted.test(it.body())).otherwise(false));
+    Waits.until(answers, POLL_MS, READY_SECONDS, call.path() + " lacks the expected answer");
   }
 
   private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {
@@ -308,23 +261,8 @@ abstract sealed class DialectBench implements Workload permits EurekaBench, Cons
   /** Sends the requests of all instances in turn, and returns the replies a second. */
   private double rate(Server server, IntFunction<Call> call, Load.Progress until)
       throws IOException {
-    List<byte[]> requests =
-        IntStream.range(0, instances)
-            .mapToObj(call)
-            .map(it -> Http1Connections.request(it.method().name(), it.path()))
-            .toList();
-    try (Http1Connections connections = new Http1Connections(server.port)) {
-      long startNs = System.nanoTime();
-      long replies = 0;
-      double elapsed;
-      do {
-        while (connections.waiting() < LANES) {
-          connections.send(requests.get((int) ((replies + connections.waiting()) % instances)));
-        }
-        replies += connections.receive();
-        elapsed = (System.nanoTime() - startNs) / 1e9;
-      } while (!until.mayStop(elapsed, replies));
-      return replies / elapsed;
+    try (DialectWrites requests = new DialectWrites(server.port)) {
+      return requests.rate(instances, call, until);
     }
   }
 }

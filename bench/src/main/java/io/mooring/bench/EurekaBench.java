@@ -5,12 +5,11 @@ import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.OtherRegistry;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 
 /** Heartbeats, lists and registrations in Eureka's protocol. */
@@ -31,10 +30,9 @@ final class EurekaBench extends DialectBench {
   private static final int NEW_SERVER_SECONDS = 12;
 
   private final Metric firstRegistrations =
-      new Metric(
-          "First registrations", "on a new server, from 64 connections", Unit.PER_SECOND, true);
+      Metric.rate("First registrations", "on a new server, from 64 connections");
   private final Metric registrations =
-      new Metric("Registrations", "of new instances on a warm server", Unit.PER_SECOND, true);
+      Metric.rate("Registrations", "of new instances on a warm server");
 
   EurekaBench(Setup setup) {
     super(EUREKA, setup);
@@ -50,7 +48,7 @@ final class EurekaBench extends DialectBench {
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     return super.progressSteps() + (has(Job.WRITES) ? turns.rounds() : 0);
   }
 
@@ -65,7 +63,7 @@ final class EurekaBench extends DialectBench {
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
+  void measure(List<Subject> subjects) throws IOException {
     super.measure(subjects);
     if (has(Job.WRITES)) {
       try (HttpCalls calls = new HttpCalls(1)) {
@@ -81,7 +79,7 @@ final class EurekaBench extends DialectBench {
   private void measureNewServers(HttpCalls calls, Subject subject) throws IOException {
     int port = RegistryServer.freePort();
     try (Subject member = startMember(subject, port)) {
-      measureNew(calls, new Server(subject.target.name(), port, member.target.processes()));
+      measureNew(calls, new Server(subject.name(), port, member.target.processes()));
     }
     try (RegistryServer peer = startPeerIfNamed()) {
       if (peer != null) {
@@ -135,12 +133,10 @@ final class EurekaBench extends DialectBench {
   }
 
   @Override
-  public Section report() {
+  Section report() {
     return report(
-        String.format(
-            Locale.ROOT,
-            "A list is the whole registry. Registrations come in batches of %,d.",
-            batchSize()),
+        Text.format(
+            "A list is the whole registry. Registrations come in batches of %,d.", batchSize()),
         List.of(firstRegistrations, registrations, writeCpu));
   }
 }

@@ -2,18 +2,16 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.HttpCalls;
 import io.mooring.bench.load.OtherRegistry;
-import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
-import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
@@ -26,7 +24,7 @@ import picocli.CommandLine.Option;
     description =
         "Many instances register and renew in Eureka's protocol on three members. The leader "
             + "is killed, and no instance may be lost.")
-final class EurekaFaultsBench implements Workload {
+final class EurekaFaultsBench extends Workload {
 
   private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
   private static final int MEMBERS = 3;
@@ -35,54 +33,37 @@ final class EurekaFaultsBench implements Workload {
   private static final int TTL_SECONDS = 90;
   private static final int RETRY_MS = 100;
 
-  @Option(
-      names = "--instances",
-      paramLabel = "N",
-      converter = Converters.Instances.class,
-      description = "that register [100000]")
+  @Option(names = "--instances", description = "that register [100000]")
   private int instances = 100_000;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "after the kill; longer than a lease lasts [120s]")
+  @Option(names = "--seconds", description = "after the kill; longer than a lease lasts [120s]")
   private int seconds = 120;
 
-  private final Progress progress;
-  private final Metric registration =
-      new Metric("Registration", "of all instances", Unit.MICROSECONDS, false);
-  private final Metric refused = new Metric("Heartbeats answered with 404", "", Unit.COUNT, false);
-  private final Metric missing =
-      new Metric("Missing in the end", "from the whole list", Unit.COUNT, false);
-  private final Metric memory =
-      new Metric("Memory", "of the two that are left, without files", Unit.BYTES, false);
+  private final Metric registration = Metric.time("Registration", "of all instances");
+  private final Metric refused = Metric.count("Heartbeats answered with 404", "");
+  private final Metric missing = Metric.count("Missing in the end", "from the whole list");
+  private final Metric memory = Metric.bytes("Memory", "of the two that are left, without files");
   private final List<Integer> ports = new ArrayList<>();
   private final AtomicInteger registered = new AtomicInteger();
   private final AtomicInteger unknown = new AtomicInteger();
   private volatile boolean ended;
 
   EurekaFaultsBench(Setup setup) {
-    progress = setup.progress();
+    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.OWN_MEMBERS_OF_ONE_ENGINE;
-  }
-
-  @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return 3 * Setup.START_SECONDS + instances / 1_000.0 + seconds;
   }
 
   @Override
-  public int progressSteps() {
+  int progressSteps() {
     return 2;
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
+  void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
     List<List<String>> flags = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
@@ -91,41 +72,38 @@ final class EurekaFaultsBench implements Workload {
     }
     try (Subject cluster = subject.startVariant(name(), flags);
         HttpCalls calls = new HttpCalls(2 * LANES)) {
-      run(subject.target.name(), cluster, calls);
+      run(subject.name(), cluster, calls);
     }
   }
 
   @Override
-  public Section report() {
+  Section report() {
     String description =
-        String.format(
-            Locale.ROOT,
+        Text.format(
             "%,d Eureka instances on three members renew every 30 s, while the leader is killed.",
             instances);
-    return Section.of(name(), description, List.of(registration, refused, missing, memory));
+    return section(description, List.of(registration, refused, missing, memory));
   }
 
   private void run(String target, Subject cluster, HttpCalls calls) throws IOException {
     progress.step(name() + ": the instances register");
     long startNs = System.nanoTime();
-    Future<Integer> renewals =
+    Future<Void> renewals =
         calls.start(() -> calls.repeat(1, round -> !ended, round -> renewAll(calls)));
-    calls.run(
-        () ->
-            calls.repeat(
-                LANES,
-                i -> i < instances,
-                i ->
-                    anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
-                        .onSuccess(status -> registered.incrementAndGet())));
+    calls.forAll(
+        LANES,
+        instances,
+        i ->
+            anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
+                .onSuccess(status -> registered.incrementAndGet()));
     registration.add(target, (System.nanoTime() - startNs) / 1e3);
     progress.step(name() + ": the leader is killed");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
-    calls.run(() -> calls.delay(1_000L * seconds));
+    Waits.pause(1_000L * seconds);
     ended = true;
     HttpCalls.await(renewals);
-    double privateKib = ProcessUsage.of(cluster.target.processes()).privateKib();
+    double privateKib = cluster.target.usage().privateKib();
     Buffer list =
         calls.run(() -> calls.expect(EUREKA.list(ports.get((leader + 1) % MEMBERS), 0))).body();
     refused.add(target, unknown.get());

@@ -1,20 +1,13 @@
 package io.mooring.bench;
 
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.options.ClientOptions;
-import io.mooring.bench.options.ClusterOptions;
-import io.mooring.bench.options.CompactionOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.LocalServers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -27,83 +20,46 @@ import picocli.CommandLine.Option;
     description =
         "Kills the leader of a cluster, waits until another member answers a put, and "
             + "measures how fast the new leader is at first. It needs --members 3.")
-final class FailoverBench implements Workload {
+final class FailoverBench extends RoundsWorkload {
   private static final int AFTER_SECONDS = 2;
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final ClientOptions clients;
-  @Mixin private final ClusterOptions cluster;
-  @Mixin private final CompactionOptions compaction;
-  @Mixin private final Turns turns;
-
-  @Option(
-      names = "--warm-up",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of puts before each kill [15s]")
+  @Option(names = "--warm-up", description = "of puts before each kill [15s]")
   private int warmUpSeconds = 15;
 
-  private final Progress progress;
   private final Metric outage =
-      new Metric(
-          "Without writes", "from kill -9 to the first answered put", Unit.MICROSECONDS, false);
-  private final Metric before = new Metric("Old leader", "puts", Unit.PER_SECOND, true);
+      Metric.time("Without writes", "from kill -9 to the first answered put");
+  private final Metric before = Metric.rate("Old leader", "puts");
   private final Metric after =
-      new Metric(
-          "New leader", "puts from one to two seconds after its first", Unit.PER_SECOND, true);
-  private final List<String> warnings = new ArrayList<>();
+      Metric.rate("New leader", "puts from one to two seconds after its first");
 
   FailoverBench(Setup setup) {
-    store = setup.store();
-    clients = setup.clients();
-    cluster = setup.cluster();
-    compaction = setup.compaction();
-    turns = new Turns(setup.progress());
-    progress = setup.progress();
+    super(setup, Scope.DISPOSABLE_SERVERS);
+    uses(store, clients, cluster, compaction, turns);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.DISPOSABLE_SERVERS;
-  }
-
-  @Override
-  public void check() {
+  void check() {
     cluster.members().requireCluster(name());
   }
 
   @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return turns.rounds() * (warmUpSeconds + 2.0 * Setup.START_SECONDS);
   }
 
   @Override
-  public int progressSteps() {
-    return turns.rounds();
-  }
-
-  @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take(
-        "failover",
-        subjects,
-        subject -> {
-          Subject.awaitRest(subjects);
-          failOver(subject);
-        });
-  }
-
-  @Override
-  public Section report() {
+  Section report() {
     String description =
         ("The leader is killed after %s s of puts from %s, to %s.%s The new leader has one"
                 + " follower less to share the machine with.")
             .formatted(
                 warmUpSeconds, clients.describe(), store.data().describe(), cluster.describe());
-    return Section.of(name(), description, List.of(outage, before, after)).withWarnings(warnings);
+    return section(description, List.of(outage, before, after));
   }
 
-  private void failOver(Subject subject) throws IOException {
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    Subject.awaitRest(all);
     LocalServers servers = subject.servers();
     before.add(servers.name(), rateInLastSecond(subject, warmUpSeconds));
     int leader = subject.leader();

@@ -1,5 +1,6 @@
 package io.mooring.bench;
 
+import io.mooring.bench.support.Waits;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ final class Interruption implements AutoCloseable {
     for (Stop stop : stops) {
       running.add(CompletableFuture.runAsync(() -> out.println("  " + stop.run())));
     }
-    CompletableFuture.allOf(running.toArray(CompletableFuture[]::new)).join();
+    Waits.all(running).join();
     if (reported) {
       return;
     }

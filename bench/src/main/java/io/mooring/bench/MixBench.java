@@ -3,29 +3,21 @@ package io.mooring.bench;
 import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.options.ClientOptions;
-import io.mooring.bench.options.ClusterOptions;
-import io.mooring.bench.options.CompactionOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Aspect;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.DiskUse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -49,7 +41,7 @@ import picocli.CommandLine.Option;
           lease          a lease granted and revoked
           renew          a lease renewed on a stream that stays open; renew-each on a new one\
         """)
-final class MixBench implements Workload {
+final class MixBench extends RoundsWorkload {
 
   /** What a service registry's clients do all day; the default load. */
   static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
@@ -62,39 +54,23 @@ final class MixBench implements Workload {
   /** With fewer samples, the 99.9th percentile is merely the slowest request. */
   private static final int FEWEST_SAMPLES = 1_000;
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final ClientOptions clients;
-  @Mixin private final ClusterOptions cluster;
-  @Mixin private final CompactionOptions compaction;
-  @Mixin private final Turns turns;
-  @Mixin private final WarmUp warmUp;
-
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of each of the two phases of a turn [4s]")
+  @Option(names = "--seconds", description = "of each of the two phases of a turn [4s]")
   private int seconds = 4;
 
   @Option(
       names = "--rate",
-      paramLabel = "N",
-      converter = Converters.Rate.class,
       description = "requests a second for the latencies [half of what the slowest target can]")
   private int rate;
 
   private final String operations;
-  private final Setup setup;
-  private final Cost cost;
-  private final Set<String> warnings = new LinkedHashSet<>();
+  private final Cost cost = new Cost("request", setup.run());
 
-  private final Metric throughput =
-      new Metric("Throughput", "", Unit.PER_SECOND, true).weighedAs(Aspect.SPEED);
+  private final Metric throughput = Metric.rate("Throughput", "").weighedAs(Aspect.SPEED);
   private final Metric median = latency("Median latency");
   private final Metric slowest = latency("99th percentile").weighedAs(Aspect.LATENCY);
   private final Metric tail = latency("99.9th percentile");
   private final Metric engineFiles =
-      new Metric("Engine's files", "without the log, when the keys were loaded", Unit.BYTES, false)
+      Metric.bytes("Engine's files", "without the log, when the keys were loaded")
           .weighedAs(Aspect.DISK);
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
@@ -105,44 +81,33 @@ final class MixBench implements Workload {
    * @param operations as for {@link Mix#parse}
    */
   MixBench(String operations, Setup setup) {
+    super(setup, Scope.ANY_SERVER);
+    uses(store, clients, cluster, compaction, turns, warmUp);
     this.operations = operations;
-    this.setup = setup;
-    store = setup.store();
-    clients = setup.clients();
-    cluster = setup.cluster();
-    compaction = setup.compaction();
-    turns = new Turns(setup.progress());
-    warmUp = new WarmUp(setup.progress());
-    cost = new Cost("request", setup.run());
   }
 
   private static Metric latency(String title) {
-    return new Metric(title, "at the same rate for all", Unit.MICROSECONDS, false);
+    return Metric.time(title, "at the same rate for all");
   }
 
   @Override
-  public String name() {
+  String name() {
     return operations.equals(REGISTRY_CALLS) ? "Calls of a service registry" : operations;
   }
 
   @Override
-  public Scope scope() {
-    return Scope.ANY_SERVER;
+  String roundName() {
+    return "round";
   }
 
   @Override
-  public void check() {
+  void check() {
     var unused = mix();
   }
 
   @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
-  }
-
-  @Override
-  public int progressSteps() {
-    return 1 + turns.rounds();
   }
 
   private Mix mix() {
@@ -151,7 +116,7 @@ final class MixBench implements Workload {
 
   /** Lets a target reach its full speed, and keeps the curve. */
   @Override
-  public void warmUp(Subject subject) throws IOException {
+  void warmUp(Subject subject) throws IOException {
     subject.followLeader();
     try (KeyWatchers unused = watch(subject)) {
       warmUp.run(
@@ -173,12 +138,8 @@ final class MixBench implements Workload {
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take("round", subjects, subject -> round(subject, subjects));
-  }
-
-  private void round(Subject subject, List<Subject> all) throws IOException {
-    String target = subject.target.name();
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    String target = subject.name();
     Subject.awaitRest(all);
     subject.followLeader();
     try (KeyWatchers unused = watch(subject)) {
@@ -199,7 +160,7 @@ final class MixBench implements Workload {
   }
 
   private void fixedLoad(Subject subject) throws IOException {
-    String target = subject.target.name();
+    String target = subject.name();
     Recorder recorder = run(subject, fixedRate());
     Histogram samples = recorder.allLatencies();
     median.add(target, (double) samples.getValueAtPercentile(50));
@@ -219,14 +180,14 @@ final class MixBench implements Workload {
   }
 
   private Recorder run(Subject subject, double perSecond) throws IOException {
-    Recorder recorder = subject.run(mix(), perSecond, seconds, new Timeline(setup.progress()));
+    Recorder recorder = subject.run(mix(), perSecond, seconds, new Timeline(progress));
     warnings.addAll(subject.failures(recorder));
     return recorder;
   }
 
   private long fullLoad(Subject subject) throws IOException {
     long succeeded = run(subject, 0).succeededCalls();
-    throughput.add(subject.target.name(), (double) succeeded / seconds);
+    throughput.add(subject.name(), (double) succeeded / seconds);
     return succeeded;
   }
 
@@ -248,11 +209,10 @@ final class MixBench implements Workload {
   }
 
   @Override
-  public Section report() {
+  Section report() {
     Mix mix = mix();
     String registry =
-        String.format(
-            Locale.ROOT, " under %,d leases, %,d watchers", setup.space().leases(), watchers());
+        Text.format(" under %,d leases, %,d watchers", setup.space().leases(), watchers());
     String description =
         ("%s. %s, and %s, each of which sends its next request when it has an answer. Latencies are"
                 + " taken at %s for all.%s")
@@ -265,17 +225,10 @@ final class MixBench implements Workload {
     List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
     metrics.addAll(cost.metrics(mix.writes()));
     metrics.addAll(Metric.measured(List.of(engineFiles)));
-    return Section.of(name(), description, metrics)
+    return section(description, metrics)
         .withDetails(List.copyOf(details.values()))
         .withLatencies(latencies)
         .withCurves(warmUp.curves())
-        .withWarnings(conclusions());
-  }
-
-  private List<String> conclusions() {
-    List<String> all = new ArrayList<>(warnings);
-    all.addAll(warmUp.warnings());
-    all.addAll(cost.warnings());
-    return all;
+        .withWarnings(cost.warnings());
   }
 }

@@ -1,16 +1,12 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.RegistryBench.await;
+import static io.mooring.bench.support.Waits.await;
 
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
-import io.mooring.bench.options.ClusterOptions;
-import io.mooring.bench.options.CompactionOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
@@ -20,7 +16,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Offers a cluster twice the puts that it can take, while instances renew their leases. */
@@ -30,7 +25,7 @@ import picocli.CommandLine.Option;
     description =
         "Measures the best throughput, offers twice as much, and then half. A put without "
             + "an answer after a second is sent again, twice. 1,000 leases of 5 s are renewed.")
-final class OverloadBench implements Workload {
+final class OverloadBench extends RoundsWorkload {
 
   private static final int SATURATING_CLIENTS = 4_096;
   private static final int RECOVERY_SECONDS = 9;
@@ -38,24 +33,15 @@ final class OverloadBench implements Workload {
   private static final RegistryShape INSTANCES =
       RegistryShape.quiet(1_000, 10, 10, RegistryShape.Style.JAVA).withTtl(5);
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final ClusterOptions cluster;
-  @Mixin private final CompactionOptions compaction;
-  @Mixin private final Turns turns;
-
   @Option(
       names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
       description = "of full load, of which half is a warm-up, and of overload [20s]")
   private int seconds = 20;
 
   @Option(names = "--retry-refused", description = "also repeat refused puts, after a second")
   private boolean retriesRefused;
 
-  private final Progress progress;
-  private final Metric best =
-      new Metric("Best throughput", "of 4,096 clients", Unit.PER_SECOND, true);
+  private final Metric best = Metric.rate("Best throughput", "of 4,096 clients");
   private final Metric offered =
       new Metric(
           "Offered",
@@ -64,57 +50,36 @@ final class OverloadBench implements Workload {
           true);
   private final Metric kept =
       new Metric("Under overload", "answered in time, of the best", Unit.PERCENT, true);
-  private final Metric recovery =
-      new Metric("Recovery", "until no put fails any more", Unit.MICROSECONDS, false);
-  private final Metric elections = new Metric("Elections", "must be 0", Unit.COUNT, false);
-  private final Metric expired = new Metric("Expired leases", "must be 0", Unit.COUNT, false);
+  private final Metric recovery = Metric.time("Recovery", "until no put fails any more");
+  private final Metric elections = Metric.count("Elections", "must be 0");
+  private final Metric expired = Metric.count("Expired leases", "must be 0");
 
   OverloadBench(Setup setup) {
-    store = setup.store();
-    cluster = setup.cluster();
-    compaction = setup.compaction();
-    turns = new Turns(setup.progress());
-    progress = setup.progress();
+    super(setup, Scope.DISPOSABLE_SERVERS);
+    uses(store, cluster, compaction, turns);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.DISPOSABLE_SERVERS;
-  }
-
-  @Override
-  public int usualMembers() {
+  int usualMembers() {
     return 3;
   }
 
   @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return turns.rounds() * (2.0 * seconds + RECOVERY_SECONDS);
   }
 
   @Override
-  public int progressSteps() {
-    return turns.rounds();
-  }
-
-  @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take(
-        name(),
-        subjects,
-        subject -> {
-          Subject.awaitRest(subjects);
-          try (Registry instances =
-              new Registry(subject.connector, subject.target.endpoints(), INSTANCES)) {
-            await(instances.register(), PATIENCE_SECONDS);
-            await(instances.watch(), PATIENCE_SECONDS);
-            overload(subject);
-            expired.add(
-                subject.target.name(),
-                (double) await(instances.outcome(1), PATIENCE_SECONDS).expired());
-            await(instances.finish(), PATIENCE_SECONDS);
-          }
-        });
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    Subject.awaitRest(all);
+    try (Registry instances =
+        new Registry(subject.connector, subject.target.endpoints(), INSTANCES)) {
+      await(instances.register(), PATIENCE_SECONDS);
+      await(instances.watch(), PATIENCE_SECONDS);
+      overload(subject);
+      expired.add(subject.name(), (double) await(instances.outcome(1), PATIENCE_SECONDS).expired());
+      await(instances.finish(), PATIENCE_SECONDS);
+    }
   }
 
   private void overload(Subject subject) throws IOException {
@@ -145,7 +110,7 @@ final class OverloadBench implements Workload {
                 .max()
                 .orElse(seconds - 1)
             + 1;
-    String target = subject.target.name();
+    String target = subject.name();
     best.add(target, bestRate);
     offered.add(target, percentOf(bestRate, storm.sent()));
     kept.add(target, percentOf(bestRate, storm.succeeded()));
@@ -162,11 +127,10 @@ final class OverloadBench implements Workload {
   }
 
   @Override
-  public Section report() {
+  Section report() {
     String description =
         "Twice the best rate of puts for %s s, and then half of it for %s s, to %s.%s"
             .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
-    return Section.of(
-        name(), description, List.of(best, offered, kept, recovery, elections, expired));
+    return section(description, List.of(best, offered, kept, recovery, elections, expired));
   }
 }

@@ -110,7 +110,7 @@ final class Plan {
     ofStep.applyTo(setup.cluster().members());
     List<Workload> workloads = loads.stream().map(word -> Workloads.named(word, setup)).toList();
     for (Workload load : workloads) {
-      ofStep.applyTo(load);
+      load.optionHolders().forEach(ofStep::applyTo);
       setup.cluster().members().prefer(load.usualMembers());
     }
     for (Workload load : workloads) {

@@ -1,28 +1,26 @@
 package io.mooring.bench;
 
-import static io.mooring.bench.RegistryBench.await;
+import static io.mooring.bench.support.Waits.await;
 
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.MemberOptions;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.UsageMeter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -37,7 +35,7 @@ import picocli.CommandLine.Option;
         "New members idle, take the registration of all instances, and then serve renewals, "
             + "restarts of instances and watchers, far below saturation. It measures CPU time, "
             + "wake-ups, memory and latency over time.")
-sealed class QuietBench implements Workload {
+sealed class QuietBench extends RoundsWorkload {
 
   /** The same load, in which the leader is killed and all clients connect again. */
   @Command(
@@ -70,14 +68,7 @@ sealed class QuietBench implements Workload {
   /** For the estimate of a round's length. */
   private static final int INSTANCES_PER_SECOND = 500;
 
-  @Mixin private final MemberOptions members;
-  @Mixin private final Turns turns;
-
-  @Option(
-      names = "--clients",
-      paramLabel = "N",
-      converter = Converters.Clients.class,
-      description = "which share the instances and watchers [500]")
+  @Option(names = "--clients", description = "which share the instances and watchers [500]")
   private int clients = 500;
 
   @Option(
@@ -86,50 +77,28 @@ sealed class QuietBench implements Workload {
       description = "the client that they imitate: go or java [go]")
   private Library library = Library.GO;
 
-  @Option(
-      names = "--instances",
-      paramLabel = "N",
-      converter = Converters.Instances.class,
-      description = "each with a lease [5000]")
+  @Option(names = "--instances", description = "each with a lease [5000]")
   private int instances = 5_000;
 
-  @Option(
-      names = "--watchers",
-      paramLabel = "N",
-      converter = Converters.Clients.class,
-      description = "ten for each service [2000]")
+  @Option(names = "--watchers", description = "ten for each service [2000]")
   private int watchers = 2_000;
 
-  @Option(
-      names = "--rate",
-      paramLabel = "N",
-      converter = Converters.Rate.class,
-      description = "instances that register anew in a second [50]")
+  @Option(names = "--rate", description = "instances that register anew in a second [50]")
   private int rate;
 
-  @Option(
-      names = "--idle",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "for which the members have no clients at first [60s]")
+  @Option(names = "--idle", description = "for which the members have no clients at first [60s]")
   private int idleSeconds = 60;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
-      description = "of renewals and changes [180s]")
+  @Option(names = "--seconds", description = "of renewals and changes [180s]")
   private int seconds = 180;
 
-  private final Progress progress;
-  private final Cost cost;
+  private final Cost cost = new Cost("run", setup.run());
   private final Latencies allLatencies = new Latencies("Changes, until each watcher");
 
   // By title, in the order of the report.
   private final Map<String, Metric> metrics = new LinkedHashMap<>();
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Map<String, Metric> timelines = new LinkedHashMap<>();
-  private final List<String> warnings = new ArrayList<>();
 
   /**
    * How the time of the load is divided. A short run has shorter steps and windows.
@@ -167,43 +136,32 @@ sealed class QuietBench implements Workload {
       ToDoubleFunction<List<Step>> of) {}
 
   QuietBench(Setup setup) {
-    members = setup.cluster().members();
-    turns = new Turns(1, setup.progress());
-    progress = setup.progress();
-    cost = new Cost("run", setup.run());
+    super(setup, Scope.DISPOSABLE_SERVERS);
+    uses(members, turns);
+    turns.prefer(1);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.DISPOSABLE_SERVERS;
-  }
-
-  @Override
-  public int usualMembers() {
+  int usualMembers() {
     return 3;
   }
 
   @Override
-  public void check() {
+  void check() {
     if (hasFaults()) {
       members.requireCluster(name());
     }
   }
 
   @Override
-  public boolean suitsProduction() {
+  boolean suitsProduction() {
     return !hasFaults();
   }
 
   @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return Setup.START_SECONDS
         + turns.rounds() * (idleSeconds + 3.0 * instances / INSTANCES_PER_SECOND + seconds);
-  }
-
-  @Override
-  public int progressSteps() {
-    return turns.rounds();
   }
 
   private boolean hasFaults() {
@@ -223,33 +181,25 @@ sealed class QuietBench implements Workload {
   }
 
   @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take(name(), subjects, subject -> round(subject, subjects));
-  }
-
-  @Override
-  public void restore(Subject subject) throws IOException {
+  void restore(Subject subject) throws IOException {
     subject.startEmpty();
     subject.fill();
   }
 
   @Override
-  public Section report() {
-    List<String> all = new ArrayList<>(warnings);
-    all.addAll(cost.otherWork());
+  Section report() {
     long stepMs = Schedule.of(seconds).stepSeconds * 1_000L;
-    return Section.of(name(), describe(), List.copyOf(metrics.values()))
+    return section(describe(), List.copyOf(metrics.values()))
         .withDetails(List.copyOf(details.values()))
         .withLatencies(allLatencies)
         .withCurves(new Section.Curves(Map.of(), List.copyOf(timelines.values()), stepMs))
-        .withWarnings(all);
+        .withWarnings(cost.otherWork());
   }
 
   private String describe() {
     RegistryShape shape = shape();
     Schedule schedule = Schedule.of(seconds);
-    return String.format(
-        Locale.ROOT,
+    return Text.format(
         "New members idle for %d s. Then %,d clients like %s register %,d instances of %,d"
             + " services with leases of %d s, and start %,d watchers of one service each. For %d s"
             + " they renew, and %,d instances a second register anew.%s \"Early\" is %d to %d s"
@@ -274,11 +224,12 @@ sealed class QuietBench implements Workload {
         schedule.windowSteps * schedule.stepSeconds);
   }
 
-  private void round(Subject subject, List<Subject> all) throws IOException {
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
     // What idle members of other targets take is not small beside this load.
     all.forEach(one -> one.servers().killAll());
     subject.startEmpty();
-    String target = subject.target.name();
+    String target = subject.name();
     List<UsageMeter.Reading> idle = idle(subject.servers());
     List<Step> load = new ArrayList<>();
     double firstUs;
@@ -300,7 +251,7 @@ sealed class QuietBench implements Workload {
         .add(target, (double) outcome.missed());
     metric(metrics, "Vanished instances", "although renewed; must be 0", Unit.COUNT)
         .add(target, (double) outcome.expired());
-    warnings.addAll(RegistryBench.losses(target, outcome));
+    warnings.addAll(outcome.warnings(target));
     try (Registry again = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       double warmUs = register(again);
       metric(metrics, "Registration, warm members", "once more after the load", Unit.MICROSECONDS)
@@ -315,7 +266,7 @@ sealed class QuietBench implements Workload {
     UsageMeter meter = new UsageMeter(servers.processes());
     List<UsageMeter.Reading> readings = new ArrayList<>();
     for (long ms : List.of(windowMs, idleSeconds * 1_000L - 2 * windowMs, windowMs)) {
-      Subject.pause(ms);
+      Waits.pause(ms);
       readings.add(meter.read(servers.processes()));
     }
     return List.of(readings.get(0), readings.get(2));
@@ -351,7 +302,7 @@ sealed class QuietBench implements Workload {
       if (faults && i == 2 * steps / 3) {
         registry.reconnect();
       }
-      Subject.pause(
+      Waits.pause(
           1_000L * schedule.stepSeconds * (i + 1) - (System.nanoTime() - startNs) / 1_000_000);
       List<Long> pids = servers.processes();
       subject.checkAlive();
@@ -457,11 +408,9 @@ sealed class QuietBench implements Workload {
       UsageMeter.Reading used = idle.get(i);
       String when = i == 0 ? "at first" : "at last";
       String explanation =
-          String.format(
-              Locale.ROOT,
+          Text.format(
               "of all members, in the %s %.0f s without clients",
-              i == 0 ? "first" : "last",
-              used.seconds());
+              i == 0 ? "first" : "last", used.seconds());
       metric(metrics, "Idle CPU time " + when, explanation, Unit.PERCENT)
           .add(target, totalMs(used) / used.seconds() / 10);
       metric(details, "Idle compilers " + when, explanation, Unit.PERCENT)

@@ -1,29 +1,21 @@
 package io.mooring.bench;
 
+import static io.mooring.bench.support.Waits.await;
+
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
-import io.mooring.bench.options.ClusterOptions;
-import io.mooring.bench.options.Converters;
-import io.mooring.bench.options.MemberOptions;
-import io.mooring.bench.options.StoreOptions;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -38,7 +30,7 @@ import picocli.CommandLine.Option;
         "Instances with leases register and change while watchers look on, a release changes "
             + "a fifth of them at once, and a tenth dies. With --members 3 the leader is killed in "
             + "the middle. It counts missed events and late expiries, and always uses all members.")
-final class RegistryBench implements Workload {
+final class RegistryBench extends RoundsWorkload {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PART_SECONDS = 6;
@@ -52,82 +44,43 @@ final class RegistryBench implements Workload {
   private static final int PATIENCE_SECONDS = 30;
   private static final int REGISTER_SECONDS = 300;
 
-  @Mixin private final StoreOptions store;
-  @Mixin private final MemberOptions members;
-  @Mixin private final Turns turns;
-
-  @Option(
-      names = "--instances",
-      paramLabel = "N",
-      converter = Converters.Instances.class,
-      description = "of the one service [1000]")
+  @Option(names = "--instances", description = "of the one service [1000]")
   private int instances = 1_000;
 
-  @Option(
-      names = "--watchers",
-      paramLabel = "N",
-      converter = Converters.Clients.class,
-      description = "that each see all instances [200]")
+  @Option(names = "--watchers", description = "that each see all instances [200]")
   private int watchers = 200;
 
-  private final ClusterOptions cluster;
   private final Latencies latencies = new Latencies("Changes, until the last watcher");
-  private final Metric last =
-      new Metric("Change to last watcher", "median", Unit.MICROSECONDS, false);
+  private final Metric last = Metric.time("Change to last watcher", "median");
   private final Metric slowest =
-      new Metric(
-          "Slowest 1 % of changes", "until the last watcher has them", Unit.MICROSECONDS, false);
+      Metric.time("Slowest 1 % of changes", "until the last watcher has them");
   private final Metric register =
-      new Metric("All instances register", "with a lease and a key each", Unit.MICROSECONDS, false);
-  private final Metric renewals =
-      new Metric("Renewals", "answered from the release on", Unit.PER_SECOND, true);
+      Metric.time("All instances register", "with a lease and a key each");
+  private final Metric renewals = Metric.rate("Renewals", "answered from the release on");
   private final Metric late =
-      new Metric(
+      Metric.time(
           "Slowest 1 % of expiries",
-          "from the end of the TTL of a dead instance to the first watcher",
-          Unit.MICROSECONDS,
-          false);
-  private final Metric cpu =
-      new Metric("CPU time", "of all members, for the whole day", Unit.MICROSECONDS, false);
-  private final Metric missed = new Metric("Events that a watcher missed", "", Unit.COUNT, false);
-  private final Metric expired =
-      new Metric("Instances that vanished although renewed", "", Unit.COUNT, false);
-  private final List<String> warnings = new ArrayList<>();
+          "from the end of the TTL of a dead instance to the first watcher");
+  private final Metric cpu = Metric.time("CPU time", "of all members, for the whole day");
+  private final Metric missed = Metric.count("Events that a watcher missed", "");
+  private final Metric expired = Metric.count("Instances that vanished although renewed", "");
 
   RegistryBench(Setup setup) {
-    store = setup.store();
-    members = setup.cluster().members();
-    turns = new Turns(setup.progress());
-    cluster = setup.cluster();
+    super(setup, Scope.ANY_SERVER);
+    uses(store, members, turns);
   }
 
   @Override
-  public Scope scope() {
-    return Scope.ANY_SERVER;
-  }
-
-  @Override
-  public double expectedSeconds() {
+  double expectedSeconds() {
     return turns.rounds() * daySeconds();
   }
 
   @Override
-  public int progressSteps() {
-    return turns.rounds();
-  }
-
-  @Override
-  public void measure(List<Subject> subjects) throws IOException {
-    turns.take("registry", subjects, this::day);
-  }
-
-  @Override
-  public Section report() {
+  Section report() {
     List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
     metrics.addAll(Metric.measured(List.of(late, cpu)));
     String description =
-        String.format(
-            Locale.ROOT,
+        Text.format(
             "%,d instances with leases of %d s, %,d watchers that each see all of them,"
                 + " %d changes a second and a release that changes %,d at once%s."
                 + " In the end %,d die. The store also has %s.%s",
@@ -140,10 +93,9 @@ final class RegistryBench implements Workload {
             dying(),
             store.data().describe(),
             Recipients.ALL.describe(cluster.size()));
-    return Section.of(name(), description, metrics)
+    return section(description, metrics)
         .withDetails(List.of(missed, expired))
-        .withLatencies(latencies)
-        .withWarnings(warnings);
+        .withLatencies(latencies);
   }
 
   /** Returns about how long one day lasts. */
@@ -171,11 +123,12 @@ final class RegistryBench implements Workload {
     return Math.max(1, instances / 10);
   }
 
-  private void day(Subject subject) throws IOException {
-    String target = subject.target.name();
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    String target = subject.name();
     Registry registry =
         new Registry(subject.connector, subject.target.endpoints(), instances, watchers);
-    double cpuBeforeMs = ProcessUsage.of(subject.target.processes()).cpuMs();
+    double cpuBeforeMs = subject.target.usage().cpuMs();
     long startNs = System.nanoTime();
     await(registry.register(), REGISTER_SECONDS);
     register.add(target, (System.nanoTime() - startNs) / 1_000.0);
@@ -201,7 +154,7 @@ final class RegistryBench implements Workload {
       late.add(target, (double) expiries.getValueAtPercentile(99));
     }
     await(registry.finish(), REGISTER_SECONDS);
-    double cpuMs = ProcessUsage.of(subject.target.processes()).cpuMs() + killedCpuMs - cpuBeforeMs;
+    double cpuMs = subject.target.usage().cpuMs() + killedCpuMs - cpuBeforeMs;
     if (killed >= 0 && subject.target instanceof LocalServers servers) {
       servers.startMember(killed);
       subject.awaitReturn();
@@ -214,30 +167,6 @@ final class RegistryBench implements Workload {
     if (!subject.target.processes().isEmpty()) {
       cpu.add(target, cpuMs * 1_000.0);
     }
-    warnings.addAll(losses(target, outcome));
-  }
-
-  /** Returns a warning if anything was lost. */
-  static List<String> losses(String target, Registry.Outcome outcome) {
-    return outcome.missed() + outcome.expired() == 0
-        ? List.of()
-        : List.of(
-            String.format(
-                Locale.ROOT,
-                "%s: watchers missed %,d events, and %,d instances vanished although they were"
-                    + " renewed.",
-                target,
-                outcome.missed(),
-                outcome.expired()));
-  }
-
-  static <T> T await(Future<T> future, int seconds) throws IOException {
-    try {
-      return future.get(seconds, TimeUnit.SECONDS);
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IOException("the registry's clients failed: " + e.getMessage(), e);
-    } catch (TimeoutException e) {
-      throw new IOException("the server needs more than " + seconds + " s for its registry", e);
-    }
+    warnings.addAll(outcome.warnings(target));
   }
 }

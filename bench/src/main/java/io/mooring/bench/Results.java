@@ -126,9 +126,9 @@ final class Results {
     Map<Measurement, Section> sections = new LinkedHashMap<>();
     measured.forEach(
         (key, section) ->
-            sections.put(
-                key, section.withWarnings(conceal(section.warnings())).withoutUnmeasurable()));
-    List<String> allWarnings = new ArrayList<>(conceal(warnings));
+            sections.put(key, section.concealed(data::conceal).withoutUnmeasurable()));
+    List<String> allWarnings = new ArrayList<>(warnings);
+    allWarnings.replaceAll(data::conceal);
     if (!complete) {
       allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");
     }
@@ -145,10 +145,6 @@ final class Results {
         growing == null ? List.of() : growth(growing, sections),
         recommend(plain),
         allWarnings);
-  }
-
-  private List<String> conceal(List<String> messages) {
-    return messages.stream().map(data::conceal).toList();
   }
 
   /** Sorts the results of all steps by their loads. */

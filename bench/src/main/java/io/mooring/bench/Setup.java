@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.function.Function;
 
 /**
- * What the loads on one set of servers share. A load takes a group of these options by declaring it
- * as a mixin; a group that no load declares keeps its defaults.
+ * What the loads on one set of servers share. A load takes a group of these options with {@link
+ * Workload#uses}; a group that no load uses keeps its defaults.
  */
 record Setup(
     RunOptions run,
@@ -36,7 +36,7 @@ record Setup(
         store,
         clients,
         new ClusterOptions(run, clients),
-        new CompactionOptions(store),
+        new CompactionOptions(run, store),
         progress);
   }
 

@@ -2,13 +2,15 @@ package io.mooring.bench;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
-import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Compaction;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.DiskUse;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
@@ -19,7 +21,6 @@ import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +34,7 @@ final class Subject implements AutoCloseable {
   private static final long WRITE_SECONDS = 300;
   private static final int REFUSED_PAUSE_MS = 10;
   private static final int UNANSWERED_PAUSE_MS = 50;
+  private static final int POLL_MS = 50;
   private static final int REST_STEP_MS = 200;
   private static final int MOST_REST_MS = 3_000;
 
@@ -52,7 +54,6 @@ final class Subject implements AutoCloseable {
   private @Nullable DiskUse loadedFiles;
   private UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
   private @Nullable IOException failure;
-  private @Nullable IOException cleanupFailure;
 
   /**
    * Waits until a target serves, and connects the clients.
@@ -69,7 +70,8 @@ final class Subject implements AutoCloseable {
     if (target instanceof RunningServer) {
       connector.logIn(target.endpoints().get(0));
     }
-    this.version = awaitReady(READY_SECONDS);
+    awaitReady(READY_SECONDS);
+    this.version = Recipients.status(endpoint(), admin).getVersion();
     this.compaction = newCompaction();
     this.recipients = recipients();
     this.load = connect();
@@ -79,10 +81,18 @@ final class Subject implements AutoCloseable {
     return target instanceof LocalServers servers ? servers.production() : null;
   }
 
-  /** The history of a running server belongs to its users. */
+  /** Each new store needs its own, since it remembers revisions. */
   private Compaction newCompaction() {
-    return new Compaction(
-        admin, target instanceof RunningServer ? 0 : setup.compaction().seconds());
+    return new Compaction(admin, setup.compaction().seconds());
+  }
+
+  String name() {
+    return target.name();
+  }
+
+  /** Returns the address of the first member. */
+  Endpoint endpoint() {
+    return target.endpoints().get(0);
   }
 
   /**
@@ -190,10 +200,7 @@ final class Subject implements AutoCloseable {
   List<String> failures(Recorder phase) {
     List<String> all = new ArrayList<>(compactionWarnings());
     String format = "%s: %,d requests failed: %s";
-    phase
-        .failures()
-        .forEach(
-            (why, count) -> all.add(String.format(Locale.ROOT, format, target.name(), count, why)));
+    phase.failures().forEach((why, count) -> all.add(Text.format(format, name(), count, why)));
     return all;
   }
 
@@ -259,6 +266,7 @@ final class Subject implements AutoCloseable {
   /** Replaces the members with new ones that have no data, and waits until they serve. */
   void startEmpty() throws IOException {
     servers().startEmpty();
+    filled = false;
     compaction = newCompaction();
     awaitReturn();
   }
@@ -275,34 +283,26 @@ final class Subject implements AutoCloseable {
     load = connect();
   }
 
-  /** Waits until all members serve, and returns the version that the first one reports. */
-  String awaitReady(long seconds) throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    List<String> versions = new ArrayList<>();
-    while (versions.size() < target.endpoints().size()) {
-      Endpoint next = target.endpoints().get(versions.size());
-      try {
-        if (production() != null) {
-          Production.logIn(next, admin, connector); // a member that has restarted knows no token
-        }
-        StatusResponse status = Recipients.status(next, admin);
-        if (status.getLeader() != 0) {
-          versions.add(status.getVersion());
-          continue;
-        }
-      } catch (IOException notYet) {
-        if (target instanceof RunningServer) {
-          throw new IOException(next + ": " + notYet.getMessage(), notYet);
-        }
-      }
-      checkAlive();
-      if (System.nanoTime() - deadlineNs >= 0) {
-        throw new IOException(
-            "%s does not serve at %s after %s s".formatted(target.name(), next, seconds));
-      }
-      pause(50);
+  /** Waits until all members serve. */
+  void awaitReady(long seconds) throws IOException {
+    for (Endpoint member : target.endpoints()) {
+      Waits.until(() -> serves(member), POLL_MS, seconds, name() + " does not serve at " + member);
     }
-    return versions.get(0);
+  }
+
+  private boolean serves(Endpoint member) throws IOException {
+    checkAlive();
+    try {
+      if (production() != null) {
+        Production.logIn(member, admin, connector); // a member that has restarted knows no token
+      }
+      return Recipients.status(member, admin).getLeader() != 0;
+    } catch (IOException notYet) {
+      if (target instanceof RunningServer) {
+        throw new IOException(member + ": " + notYet.getMessage(), notYet);
+      }
+      return false;
+    }
   }
 
   /**
@@ -314,35 +314,15 @@ final class Subject implements AutoCloseable {
     subjects.forEach(subject -> processes.addAll(subject.target.processes()));
     for (int i = 0; i < MOST_REST_MS / REST_STEP_MS; i++) {
       double beforeMs = ProcessUsage.of(processes).cpuMs();
-      pause(REST_STEP_MS);
+      Waits.pause(REST_STEP_MS);
       if (ProcessUsage.of(processes).cpuMs() - beforeMs <= REST_STEP_MS / 10) {
         return;
       }
     }
   }
 
-  static void pause(long ms) throws IOException {
-    try {
-      TimeUnit.MILLISECONDS.sleep(ms);
-    } catch (InterruptedException e) {
-      throw new IOException("interrupted", e);
-    }
-  }
-
-  /** Returns why {@link #close} could not remove the keys and leases, or null. */
-  @Nullable IOException cleanupFailure() {
-    return cleanupFailure;
-  }
-
   @Override
   public void close() {
-    if (target instanceof RunningServer) {
-      try {
-        Load.clean(connector, target.endpoints().get(0), space);
-      } catch (IOException e) {
-        cleanupFailure = e;
-      }
-    }
     load.close();
     target.close();
   }

@@ -270,10 +270,12 @@ final class Targets implements AutoCloseable {
   }
 
   private void close(Subject subject) {
-    subject.close();
-    @Nullable IOException failure = subject.cleanupFailure();
-    if (failure != null) {
-      results.warn(keysLeft(subject.target.endpoints().get(0), failure));
+    try (subject) {
+      if (subject.target instanceof RunningServer) {
+        Load.clean(connector, subject.endpoint(), subject.space);
+      }
+    } catch (IOException e) {
+      results.warn(keysLeft(subject.endpoint(), e));
     }
   }
 

@@ -1,38 +1,35 @@
 package io.mooring.bench;
 
-import io.mooring.bench.options.Converters;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
- * Gives targets their turns. One that fails gets no further turn, and the others go on. A mixin of
- * the loads that have rounds.
+ * Gives targets their turns. One that fails gets no further turn, and the others go on. Has the
+ * option of the loads that have rounds.
  */
 final class Turns {
 
   /** What one target does in a round. */
   @FunctionalInterface
-  interface Turn {
-    void run(Subject subject) throws IOException;
+  interface Turn<T> {
+    void run(T target) throws IOException;
   }
 
-  @Option(
-      names = "--rounds",
-      paramLabel = "N",
-      converter = Converters.Rounds.class,
-      description = "turns of each target [${DEFAULT-VALUE}]")
-  private int rounds;
+  @Option(names = "--rounds", description = "turns of each target [${DEFAULT-VALUE}]")
+  private int rounds = 3;
 
   private final Progress progress;
 
   Turns(Progress progress) {
-    this(3, progress);
+    this.progress = progress;
   }
 
-  Turns(int usualRounds, Progress progress) {
-    this.rounds = usualRounds;
-    this.progress = progress;
+  /** Changes the default, for a load with long rounds. */
+  void prefer(int usualRounds) {
+    rounds = usualRounds;
   }
 
   int rounds() {
@@ -40,22 +37,31 @@ final class Turns {
   }
 
   /**
-   * Runs all rounds. Another target begins each one, so that none always runs after the same.
+   * Runs all rounds.
    *
    * @param name what the progress calls a round
    * @throws IOException when no target is left
    */
-  void take(String name, List<Subject> subjects, Turn turn) throws IOException {
+  void take(String name, List<Subject> subjects, Turn<Subject> turn) throws IOException {
     for (int round = 0; round < rounds; round++) {
-      for (int i = 0; i < subjects.size(); i++) {
-        Subject subject = subjects.get((i + round) % subjects.size());
+      for (Subject subject : order(round, subjects)) {
         if (subject.failure() == null) {
-          progress.step(
-              "%s %s of %s, %s".formatted(name, round + 1, rounds, subject.target.name()));
+          announce(name, round, subject.name());
           run(subject, subjects, turn);
         }
       }
     }
+  }
+
+  /** Another target begins each round, so that none always runs after the same. */
+  static <T> List<T> order(int round, List<T> targets) {
+    List<T> order = new ArrayList<>(targets);
+    Collections.rotate(order, -round);
+    return order;
+  }
+
+  void announce(String name, int round, String target) {
+    progress.step("%s %s of %s, %s".formatted(name, round + 1, rounds, target));
   }
 
   /**
@@ -63,7 +69,7 @@ final class Turns {
    *
    * @throws IOException when no target is left
    */
-  static void once(List<Subject> subjects, Turn turn) throws IOException {
+  static void once(List<Subject> subjects, Turn<Subject> turn) throws IOException {
     for (Subject subject : subjects) {
       if (subject.failure() == null) {
         run(subject, subjects, turn);
@@ -71,7 +77,8 @@ final class Turns {
     }
   }
 
-  private static void run(Subject subject, List<Subject> all, Turn turn) throws IOException {
+  private static void run(Subject subject, List<Subject> all, Turn<Subject> turn)
+      throws IOException {
     try {
       turn.run(subject);
       subject.checkAlive();

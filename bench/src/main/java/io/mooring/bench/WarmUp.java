@@ -1,7 +1,6 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.Load;
-import io.mooring.bench.options.Converters;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ProcessUsage;
@@ -17,7 +16,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Lets targets reach their full speed, judged by the curve and not by the clock, and keeps the
- * curves for the report. A mixin of the loads that need it.
+ * curves for the report. Has the option of the loads that need it.
  */
 final class WarmUp {
 
@@ -39,8 +38,6 @@ final class WarmUp {
 
   @Option(
       names = "--warm-up",
-      paramLabel = "TIME",
-      converter = Converters.Seconds.class,
       description = "at most; it ends when the rate no longer rises [${DEFAULT-VALUE}s]")
   private int mostSeconds;
 

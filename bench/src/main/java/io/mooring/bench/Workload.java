@@ -1,20 +1,30 @@
 package io.mooring.bench;
 
+import io.mooring.bench.options.ClientOptions;
+import io.mooring.bench.options.ClusterOptions;
+import io.mooring.bench.options.CompactionOptions;
+import io.mooring.bench.options.MemberOptions;
+import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.target.Production;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /**
  * One load of the command line, which becomes one section of the report.
  *
  * <p>picocli's annotations on the class declare its name, its help and its options: its own as
- * fields, and groups of the {@link Setup} as mixins. They are filled after the constructor has run.
- * Its methods belong to the main thread.
+ * fields, and the groups that it {@link #uses}. They are filled after the constructor has run. Its
+ * methods belong to the main thread.
  */
-interface Workload {
+abstract class Workload {
 
   /** The targets that a load can measure. */
   enum Scope {
@@ -34,25 +44,66 @@ interface Workload {
     }
   }
 
+  final Setup setup;
+  final Progress progress;
+  final Set<String> warnings = new LinkedHashSet<>();
+
+  // The groups of options. The last two are its own; all loads of the setup share the others.
+  final StoreOptions store;
+  final ClientOptions clients;
+  final ClusterOptions cluster;
+  final MemberOptions members;
+  final CompactionOptions compaction;
+  final Turns turns;
+  final WarmUp warmUp;
+
+  private final Scope scope;
+  private final List<Object> groups = new ArrayList<>();
+
+  Workload(Setup setup, Scope scope) {
+    this.setup = setup;
+    this.scope = scope;
+    progress = setup.progress();
+    store = setup.store();
+    clients = setup.clients();
+    cluster = setup.cluster();
+    members = cluster.members();
+    compaction = setup.compaction();
+    turns = new Turns(progress);
+    warmUp = new WarmUp(progress);
+  }
+
+  /** Declares exactly the groups of options that it takes, since {@link Plan} names all others. */
+  final void uses(Object... optionGroups) {
+    groups.addAll(List.of(optionGroups));
+  }
+
+  /** Returns the objects whose fields are its options. */
+  final List<Object> optionHolders() {
+    return Stream.concat(groups.stream(), Stream.of(this)).toList();
+  }
+
   /** Returns the word that chooses it. */
-  default String name() {
+  String name() {
     return getClass().getAnnotation(Command.class).name();
   }
 
-  Scope scope();
+  final Scope scope() {
+    return scope;
+  }
 
   /** Whether its clients use TLS, and log in again after a member has restarted. */
-  default boolean suitsProduction() {
+  boolean suitsProduction() {
     return !scope().startsOwnMembers();
   }
 
   /** Returns the size of the clusters unless another is asked for. */
-  default int usualMembers() {
+  int usualMembers() {
     return 1;
   }
 
   /** Returns those of its declared options on which its results do not depend. */
-  default Set<String> unusedOptions() {
+  Set<String> unusedOptions() {
     return Set.of();
   }
 
@@ -61,36 +112,52 @@ interface Workload {
    *
    * @throws IllegalArgumentException names what is wrong
    */
-  default void check() {}
+  void check() {}
 
   /** Whether it loads the keys itself, so that targets need not have them before. */
-  default boolean loadsKeys() {
+  boolean loadsKeys() {
     return false;
   }
 
   /** Returns about how long it takes for one target. */
-  double expectedSeconds();
+  abstract double expectedSeconds();
 
   /** Returns how many steps of progress it shows for one target. */
-  int progressSteps();
+  int progressSteps() {
+    return turns.rounds() + (groups.contains(warmUp) ? 1 : 0);
+  }
 
   /** Prepares one target; for the first load, this follows directly after the target's start. */
-  default void warmUp(Subject subject) throws IOException {}
+  void warmUp(Subject subject) throws IOException {}
 
   /** Measures all targets in turn. */
-  void measure(List<Subject> subjects) throws IOException;
+  abstract void measure(List<Subject> subjects) throws IOException;
 
   /** Gives a target its keys back, if the load has lost them and another one follows. */
-  default void restore(Subject subject) throws IOException {}
+  void restore(Subject subject) throws IOException {
+    if (!subject.isFilled()) {
+      subject.fill();
+    }
+  }
 
   /**
    * Returns what has been measured so far, without side effects. It is also called at each step of
    * {@link #measure}, so that an interrupted run keeps its results.
    */
-  Section report();
+  abstract Section report();
+
+  /** Begins a report, with the warnings so far and the settings that every load must name. */
+  final Section section(String description, List<Metric> metrics) {
+    String settings =
+        (groups.contains(compaction) ? compaction.describe() : "")
+            + (setup.run().isProduction() ? Production.DESCRIPTION : "");
+    return Section.of(name(), description + settings, metrics)
+        .withWarnings(warnings)
+        .withWarnings(warmUp.warnings());
+  }
 
   /** Returns the servers beside the targets that {@link #measure} has started itself. */
-  default List<Report.TargetFacts> peers() {
+  List<Report.TargetFacts> peers() {
     return List.of();
   }
 }

@@ -43,7 +43,8 @@ final class Workloads {
 
   /** Returns the options on which the results of a load depend. */
   static List<OptionSpec> optionsOf(Workload load, Arguments arguments) {
-    return arguments.declaredBy(load).stream()
+    return load.optionHolders().stream()
+        .flatMap(holder -> arguments.declaredBy(holder).stream())
         .filter(option -> !load.unusedOptions().contains(option.longestName()))
         .toList();
   }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
       "",
       """
       It runs on this machine, writes one HTML page, and ends with the engine to take. Without a \
-      load and options it compares all engines under the calls of a service registry, in about two \
+      load and options it compares all engines under the calls of a service registry, in a few \
       minutes. For example:
         mooring bench --from backup.db --like http://localhost:2379
         mooring bench size put get --values records --engines lmdb,rocksdb:compression=zstd

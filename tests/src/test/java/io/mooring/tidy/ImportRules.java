@@ -49,6 +49,7 @@ final class ImportRules {
       bench.load   bench.report
       bench.target
       bench.client
+      bench.support
 
       # dialect-consul
       dialect.consul

@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
+import io.mooring.bench.support.Waits;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -33,9 +34,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +65,7 @@ public final class Connector implements AutoCloseable {
 
   private final MultiThreadIoEventLoopGroup loops;
   private final Credentials credentials;
-  private final @Nullable SslContext tls;
+  private final SslContext tls;
   private volatile @Nullable String token;
 
   /** Creates a connector with event loops of its own. */
@@ -157,7 +156,7 @@ public final class Connector implements AutoCloseable {
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
-                if (server.tls() && tls != null) {
+                if (server.tls()) {
                   channel
                       .pipeline()
                       .addLast(
@@ -218,16 +217,9 @@ public final class Connector implements AutoCloseable {
       Endpoint server, String path, MessageLite request, Parser<T> parser) throws IOException {
     CompletableFuture<ByteString> reply = send(server, path, request);
     try {
-      return parser.parseFrom(reply.get(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS));
-    } catch (ExecutionException e) {
-      @Nullable Throwable cause = e.getCause();
-      throw new IOException(cause == null ? e.toString() : cause.getMessage(), e);
-    } catch (TimeoutException e) {
-      throw new IOException(server + " has not answered for " + CALL_TIMEOUT_SECONDS + " s", e);
+      return parser.parseFrom(Waits.await(reply, CALL_TIMEOUT_SECONDS));
     } catch (InvalidProtocolBufferException e) {
       throw new IOException(server + " sent a reply that cannot be read", e);
-    } catch (InterruptedException e) {
-      throw new IOException("interrupted", e);
     } finally {
       reply.cancel(false);
     }

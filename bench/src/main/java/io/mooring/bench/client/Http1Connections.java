@@ -34,11 +34,6 @@ public final class Http1Connections implements AutoCloseable {
     this.server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
-  /** Encodes a request without a body, which accepts JSON and gzip. */
-  public static byte[] request(String method, String path) {
-    return request(method, path, "");
-  }
-
   /** Encodes a request that accepts JSON and gzip. Its body is ASCII, and is declared as JSON. */
   public static byte[] request(String method, String path, String body) {
     return (method

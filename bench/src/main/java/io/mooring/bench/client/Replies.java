@@ -12,12 +12,12 @@ public interface Replies {
   int UNAVAILABLE = 14;
 
   /**
-   * Takes one message.
+   * Takes one message, unless only the status matters.
    *
    * @param message the encoded protobuf message between its reader and writer index; valid during
    *     this call only
    */
-  void message(ByteBuf message);
+  default void message(ByteBuf message) {}
 
   /**
    * Takes the end of the call, after which nothing follows.

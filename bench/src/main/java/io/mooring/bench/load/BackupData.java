@@ -1,7 +1,5 @@
 package io.mooring.bench.load;
 
-import java.io.BufferedOutputStream;
-import java.nio.channels.Channels;
 import static java.nio.channels.FileChannel.MapMode.READ_ONLY;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
@@ -9,17 +7,19 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.bench.support.Text;
 import io.netty.buffer.ByteBuf;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
@@ -122,11 +122,9 @@ public final class BackupData implements Dataset {
 
   @Override
   public String describe() {
-    return String.format(
-        Locale.ROOT,
+    return Text.format(
         "%,d keys of a backup, each with %,d bytes of key and value on average",
-        count(),
-        totalBytes / count());
+        count(), totalBytes / count());
   }
 
   /** Further lines come from a server's log, which may quote keys and values in any encoding. */

@@ -2,6 +2,7 @@ package io.mooring.bench.load;
 
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
@@ -29,7 +30,7 @@ public final class ChangeProbe implements AutoCloseable {
   /** The rate of changes, unless one takes longer to arrive. */
   public static final int PER_SECOND = 100;
 
-  private static final long POLL_NS = 100_000;
+  private static final double POLL_MS = 0.1;
   private static final int PATIENCE_SECONDS = 30;
 
   /** Times in microseconds. */
@@ -88,12 +89,8 @@ public final class ChangeProbe implements AutoCloseable {
             link.callUntilDone("/etcdserverpb.KV/Put", Unpooled.wrappedBuffer(put), () -> {});
             link.flush();
           });
-      while (!dns.has(instance % instances.services(), address)) {
-        if (System.nanoTime() - sentNs > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-          throw new IOException("a change is not in DNS after " + PATIENCE_SECONDS + " s");
-        }
-        LockSupport.parkNanos(POLL_NS);
-      }
+      Waits.Condition isInDns = () -> dns.has(instance % instances.services(), address);
+      Waits.until(isInDns, POLL_MS, PATIENCE_SECONDS, "a change is not in DNS");
       latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);
       long arrivalNs = awaitLine('"' + NetUtil.intToIpAddress(address) + '"');
       latencies.stream().recordValue((arrivalNs - sentNs) / 1_000);

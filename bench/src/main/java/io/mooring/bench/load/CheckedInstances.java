@@ -1,33 +1,23 @@
 package io.mooring.bench.load;
 
 import static io.mooring.bench.load.HttpCalls.await;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.PoolOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.DatagramPacket;
-import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 
 /**
  * Instances with an HTTP check each, and the servers of this process that answer those. Most share
@@ -41,11 +31,9 @@ public final class CheckedInstances implements AutoCloseable {
   private static final int LANES = 32;
   private static final int PER_SERVICE = 100;
   private static final int PATIENCE_SECONDS = 120;
-  private static final long POLL_NS = 5_000_000;
-  private static final int DNS_ANSWER_COUNT_AT = 6;
+  private static final int POLL_MS = 5;
 
-  private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
-  private final HttpClient http = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(LANES));
+  private final HttpCalls calls = new HttpCalls(LANES);
   private final LongAdder probes = new LongAdder();
   private final Endpoint member;
   private final InetSocketAddress dns;
@@ -62,28 +50,20 @@ public final class CheckedInstances implements AutoCloseable {
     return probes.sum();
   }
 
-  private HttpServer listen() throws IOException {
-    return await(
-        vertx
-            .createHttpServer()
-            .requestHandler(
-                request -> {
-                  probes.increment();
-                  request.response().end("{\"status\":\"UP\"}");
-                })
-            .listen(LocalServers.freeDnsAddress().getPort(), HOST));
-  }
-
   /** Registers instances that stay healthy. */
   public void register(int count) throws IOException {
-    int port = listen().actualPort();
-    for (int first = 0; first < count; first += LANES) {
-      await(
-          Future.all(
-              IntStream.range(first, Math.min(count, first + LANES))
-                  .mapToObj(i -> register("service-" + i / PER_SERVICE, i, port))
-                  .toList()));
-    }
+    HttpServer server = calls.newServer();
+    server.requestHandler(
+        request -> {
+          probes.increment();
+          request.response().end("{\"status\":\"UP\"}");
+        });
+    int port = listen(server);
+    calls.forAll(LANES, count, i -> register("service-" + i / PER_SERVICE, i, port));
+  }
+
+  private static int listen(HttpServer server) throws IOException {
+    return await(server.listen(LocalServers.freeDnsAddress().getPort(), HOST)).actualPort();
   }
 
   private Future<?> register(String service, int number, int port) {
@@ -100,21 +80,9 @@ public final class CheckedInstances implements AutoCloseable {
             JsonArray.of(url),
             "checks",
             JsonArray.of(check));
-    return http.request(HttpMethod.POST, member.port(), member.host(), "/catalogue/v1/register")
-        .compose(
-            request ->
-                request
-                    .putHeader("Content-Type", "application/json")
-                    .send(body.toBuffer())
-                    .compose(
-                        response ->
-                            response
-                                .body()
-                                .compose(
-                                    text ->
-                                        response.statusCode() == 200
-                                            ? Future.succeededFuture()
-                                            : Future.failedFuture(text.toString()))));
+    return calls.expect(
+        new HttpCalls.Call(
+            HttpMethod.POST, member.port(), "/catalogue/v1/register", body.encode()));
   }
 
   /**
@@ -125,7 +93,7 @@ public final class CheckedInstances implements AutoCloseable {
     Map<String, Long> diedNs = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       String service = "mortal-" + mortals++;
-      HttpServer server = vertx.createHttpServer();
+      HttpServer server = calls.newServer();
       AtomicInteger left = new AtomicInteger(2); // the first probe is ahead of the schedule
       server.requestHandler(
           request ->
@@ -139,46 +107,26 @@ public final class CheckedInstances implements AutoCloseable {
                           server.close();
                         }
                       }));
-      await(
-          server
-              .listen(LocalServers.freeDnsAddress().getPort(), HOST)
-              .compose(open -> register(service, 0, open.actualPort())));
+      await(register(service, 0, listen(server)));
     }
-    long startNs = System.nanoTime();
-    long longestNs = 0;
-    try (DatagramSocket socket = new DatagramSocket()) {
-      socket.setSoTimeout(PATIENCE_SECONDS * 1_000);
-      socket.connect(dns);
-      for (int gone = 0; gone < count; LockSupport.parkNanos(POLL_NS)) {
-        for (String service : List.copyOf(diedNs.keySet())) {
-          if (!isInDns(socket, service)) {
-            longestNs =
-                Math.max(
-                    longestNs, System.nanoTime() - Objects.requireNonNull(diedNs.remove(service)));
-            gone++;
-          }
-        }
-        if (System.nanoTime() - startNs > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-          throw new IOException("a dead instance is in DNS after " + PATIENCE_SECONDS + " s");
-        }
-      }
+    Map<String, Long> tookNs = new HashMap<>();
+    try (DnsLoad names = new DnsLoad(dns, new Instances(count))) {
+      Waits.Condition allGone =
+          () -> {
+            for (Map.Entry<String, Long> death : diedNs.entrySet()) {
+              if (!tookNs.containsKey(death.getKey()) && names.lacks(death.getKey())) {
+                tookNs.put(death.getKey(), System.nanoTime() - death.getValue());
+              }
+            }
+            return tookNs.size() == count;
+          };
+      Waits.until(allGone, POLL_MS, PATIENCE_SECONDS, "a dead instance is in DNS");
     }
-    return longestNs / 1_000;
-  }
-
-  private static boolean isInDns(DatagramSocket socket, String service) throws IOException {
-    ByteBuffer message = ByteBuffer.allocate(512).putInt(0).putShort((short) 1).put(new byte[6]);
-    for (String label : List.of(service, "service", "mooring", "")) {
-      message.put((byte) label.length()).put(label.getBytes(US_ASCII));
-    }
-    message.putShort((short) 1).putShort((short) 1); // A, in the internet
-    socket.send(new DatagramPacket(message.array(), message.position()));
-    socket.receive(new DatagramPacket(message.array(), message.capacity()));
-    return message.getShort(DNS_ANSWER_COUNT_AT) > 0;
+    return Collections.max(tookNs.values()) / 1_000;
   }
 
   @Override
   public void close() throws IOException {
-    await(vertx.close());
+    calls.close();
   }
 }

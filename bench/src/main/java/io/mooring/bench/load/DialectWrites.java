@@ -5,11 +5,12 @@ import io.mooring.bench.load.HttpCalls.Call;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
 /**
- * Writes to one server in the protocol of Eureka or Consul, with one request at a time on each of
- * 64 connections. For one thread.
+ * Timed writes and lists for one server in the protocol of Eureka or Consul, with one request at a
+ * time on each of 64 connections. For one thread.
  */
 public final class DialectWrites implements AutoCloseable {
 
@@ -83,15 +84,29 @@ public final class DialectWrites implements AutoCloseable {
    * @return the number of puts
    */
   public long put(Load.Progress until) throws IOException {
+    return sendUntil(number -> nextPut(), until);
+  }
+
+  private byte[] nextPut() {
+    String value = (putCount + PADDING).substring(0, VALUE_BYTES);
+    return Http1Connections.request("PUT", "/v1/kv/bench/" + putCount++ % KEYS, value);
+  }
+
+  /** Sends so many calls in turn, again and again, and returns the replies a second. */
+  public double rate(int count, IntFunction<Call> call, Load.Progress until) throws IOException {
+    List<byte[]> requests = encode(0, count, call);
     long startNs = System.nanoTime();
-    long before = putCount;
+    return sendUntil(number -> requests.get((int) (number % count)), until) / secondsSince(startNs);
+  }
+
+  private long sendUntil(LongFunction<byte[]> request, Load.Progress until) throws IOException {
+    long startNs = System.nanoTime();
+    long sent = 0;
     do {
-      String value = (putCount + PADDING).substring(0, VALUE_BYTES);
-      sendInTurn(Http1Connections.request("PUT", "/v1/kv/bench/" + putCount % KEYS, value));
-      putCount++;
-    } while (!until.mayStop(secondsSince(startNs), putCount - before));
+      sendInTurn(request.apply(sent++));
+    } while (!until.mayStop(secondsSince(startNs), sent));
     awaitReplies();
-    return putCount - before;
+    return sent;
   }
 
   private void sendInTurn(byte[] request) throws IOException {

@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.bench.support.Waits;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -10,7 +11,6 @@ import java.nio.channels.Selector;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 
 /** Asks one member's DNS server for the services of some {@link Instances}, over UDP. */
 public final class DnsLoad implements AutoCloseable {
@@ -71,21 +71,39 @@ public final class DnsLoad implements AutoCloseable {
     channel.configureBlocking(false).register(selector, SelectionKey.OP_READ);
   }
 
+  /** Returns the flags with which a member answers all queries at an address, and each whole. */
+  public static List<String> serverFlags(InetSocketAddress address) {
+    return List.of(
+        "--listen-dns=" + address.getAddress().getHostAddress() + ":" + address.getPort(),
+        "--dns-rate-limit=0",
+        "--dns-max-udp-bytes=" + UDP_BYTES);
+  }
+
   /** Waits until each service is answered whole, with records of both types. */
   public void awaitAll(int seconds) throws IOException {
-    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    for (int service = 0; service < instances.services(); service++) {
-      for (Type type : Type.values()) {
-        do {
-          if (System.nanoTime() - deadlineNs > 0) {
-            throw new IOException(
-                "DNS lacks instances of %s after %s s"
-                    .formatted(instances.nameOf(service), seconds));
-          }
-          send(service, type);
-        } while (!receive() || !isWhole());
+    for (int i = 0; i < instances.services(); i++) {
+      int service = i;
+      String failure = "DNS lacks instances of " + instances.nameOf(service);
+      Waits.until(() -> ask(service, Type.A) && ask(service, Type.SRV), 0, seconds, failure);
+    }
+  }
+
+  /** Asks once, and returns whether the answer is whole. */
+  private boolean ask(int service, Type type) throws IOException {
+    send(service, type);
+    return receive() && isWhole();
+  }
+
+  /** Asks once for any service, and returns whether the answer is that it has no address. */
+  boolean lacks(String service) throws IOException {
+    char id = nextId;
+    send(service, Type.A);
+    while (receive()) {
+      if (response.getChar(0) == id) {
+        return response.getShort(6) == 0;
       }
     }
+    return false;
   }
 
   /** Asks for random services as fast as the server answers. */
@@ -111,8 +129,7 @@ public final class DnsLoad implements AutoCloseable {
 
   /** Asks once, and returns whether the answer has an address. */
   boolean has(int service, int address) throws IOException {
-    send(service, Type.A);
-    if (!receive() || !isWhole()) {
+    if (!ask(service, Type.A)) {
       return false;
     }
     int end = HEADER_BYTES;
@@ -131,8 +148,12 @@ public final class DnsLoad implements AutoCloseable {
 
   private void send(int service, Type type) throws IOException {
     asked[nextId] = service;
+    send(instances.nameOf(service), type);
+  }
+
+  private void send(String service, Type type) throws IOException {
     query.clear().putChar(nextId++).putShort((short) 0).putInt(1 << 16).putInt(1);
-    for (String label : List.of(instances.nameOf(service), "service", "mooring", "")) {
+    for (String label : List.of(service, "service", "mooring", "")) {
       query.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
     }
     query.putShort((short) type.number).putShort((short) 1);

@@ -2,11 +2,11 @@ package io.mooring.bench.load;
 
 import io.mooring.bench.load.HttpCalls.Call;
 import io.mooring.bench.load.HttpCalls.Reply;
+import io.mooring.bench.support.Waits;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
 
 /** Sessions of Consul that each hold a lock, are renewed together once, and then expire. */
 public final class EndingSessions {
@@ -17,7 +17,7 @@ public final class EndingSessions {
   private static final String SESSION = "{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}";
   private static final String LOCKS = "/v1/kv/bench-locks/";
   private static final int POLL_MS = 50;
-  private static final long PATIENCE_NS = TimeUnit.MINUTES.toNanos(2);
+  private static final int PATIENCE_SECONDS = 120;
 
   private final HttpCalls calls;
   private final int port;
@@ -31,21 +31,16 @@ public final class EndingSessions {
 
   /** Returns the nanoseconds from the end of the last session's time until no key is locked. */
   public long run() throws IOException {
-    forAll(this::createAndLock);
-    forAll(number -> put("/v1/session/renew/" + ids[number], ""));
+    calls.forAll(DialectWrites.CONNECTIONS, ids.length, this::createAndLock);
+    calls.forAll(
+        DialectWrites.CONNECTIONS,
+        ids.length,
+        number -> put("/v1/session/renew/" + ids[number], ""));
     long dueNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
-    calls.run(() -> calls.delay(TimeUnit.SECONDS.toMillis(LIFE_SECONDS)));
-    while (isAnyLocked()) {
-      if (System.nanoTime() - dueNs > PATIENCE_NS) {
-        throw new IOException("sessions that have expired keep their locks");
-      }
-      calls.run(() -> calls.delay(POLL_MS));
-    }
+    Waits.pause(TimeUnit.SECONDS.toMillis(LIFE_SECONDS));
+    Waits.until(
+        () -> !isAnyLocked(), POLL_MS, PATIENCE_SECONDS, "expired sessions keep their locks");
     return System.nanoTime() - dueNs;
-  }
-
-  private void forAll(IntFunction<Future<?>> step) throws IOException {
-    calls.run(() -> calls.repeat(DialectWrites.CONNECTIONS, number -> number < ids.length, step));
   }
 
   private Future<?> createAndLock(int number) {

@@ -2,6 +2,7 @@ package io.mooring.bench.load;
 
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -135,7 +136,7 @@ public final class FanOut implements AutoCloseable {
       accepted.add(group.start());
     }
     try {
-      Load.await(CompletableFuture.allOf(accepted.toArray(CompletableFuture[]::new)), WAIT_SECONDS);
+      Waits.await(Waits.all(accepted), WAIT_SECONDS);
     } catch (IOException e) {
       fanOut.close();
       throw e;

@@ -1,9 +1,9 @@
 package io.mooring.bench.load;
 
+import io.mooring.bench.support.Text;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
@@ -87,12 +87,9 @@ public final class GeneratedData implements Dataset {
 
   @Override
   public String describe() {
-    return String.format(
-        Locale.ROOT,
+    return Text.format(
         "%,d keys with %s of %,d bytes",
-        count,
-        values == Values.RECORDS ? "records" : "random values",
-        valueBytes);
+        count, values == Values.RECORDS ? "records" : "random values", valueBytes);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.bench.support.Waits;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -9,15 +10,11 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -84,7 +81,7 @@ public final class HttpCalls implements AutoCloseable {
             reply ->
                 reply.status / 100 == 2
                     ? Future.succeededFuture(reply)
-                    : Future.failedFuture(call.path + ": HTTP " + reply.status));
+                    : Future.failedFuture(call.path + ": HTTP " + reply.status + " " + reply.body));
   }
 
   /** Starts work on the event loop. */
@@ -102,15 +99,7 @@ public final class HttpCalls implements AutoCloseable {
 
   /** Waits for a result. Not on the event loop. */
   public static <T> T await(Future<T> future) throws IOException {
-    try {
-      return future
-          .toCompletionStage()
-          .toCompletableFuture()
-          .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
-          .join();
-    } catch (CompletionException e) {
-      throw new IOException(String.valueOf(e.getCause()), e);
-    }
+    return Waits.await(future.toCompletionStage().toCompletableFuture(), PATIENCE_SECONDS);
   }
 
   /** Completes on the event loop after a time. */
@@ -118,30 +107,19 @@ public final class HttpCalls implements AutoCloseable {
     return vertx.timer(ms);
   }
 
-  /**
-   * Takes numbered steps in lanes, each of which begins its next when its last has ended.
-   *
-   * @param more whether the step with a number is taken
-   * @return the number of steps; fails with the first step that does
-   */
-  public Future<Integer> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
-    AtomicInteger next = new AtomicInteger();
-    List<Future<Void>> ends = new ArrayList<>();
-    for (int lane = 0; lane < lanes; lane++) {
-      Promise<Void> end = Promise.promise();
-      ends.add(end.future());
-      next(next, more, step, end);
-    }
-    return Future.all(ends).map(all -> next.get());
+  /** Takes numbered steps in {@link Lanes}. On the event loop. */
+  public Future<Void> repeat(int lanes, IntPredicate more, IntFunction<Future<?>> step) {
+    Lanes steps = new Lanes(more, number -> step.apply(number).toCompletionStage());
+    return Future.fromCompletionStage(steps.start(lanes, Runnable::run), context);
   }
 
-  private void next(
-      AtomicInteger next, IntPredicate more, IntFunction<Future<?>> step, Promise<Void> end) {
-    if (more.test(next.get())) {
-      step.apply(next.getAndIncrement()).onComplete(done -> next(next, more, step, end), end::fail);
-    } else {
-      end.complete();
-    }
+  /** Takes a step for each number below a count, and waits for the last. */
+  public void forAll(int lanes, int count, IntFunction<Future<?>> step) throws IOException {
+    run(() -> repeat(lanes, number -> number < count, step));
+  }
+
+  HttpServer newServer() {
+    return vertx.createHttpServer();
   }
 
   @Override

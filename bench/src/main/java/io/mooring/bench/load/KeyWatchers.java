@@ -3,6 +3,7 @@ package io.mooring.bench.load;
 import com.google.protobuf.ByteString;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.support.Waits;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +39,12 @@ public final class KeyWatchers implements AutoCloseable {
       watchers.add(new Watcher(links.get(i % links.size()), from, to, accepted[i]));
     }
     loop.execute(() -> watchers.forEach(watcher -> watcher.startAt(revision)));
-    Load.await(CompletableFuture.allOf(accepted), WAIT_SECONDS);
+    try {
+      Waits.await(CompletableFuture.allOf(accepted), WAIT_SECONDS);
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
   }
 
   private static final class Accepted extends CompletableFuture<Boolean>

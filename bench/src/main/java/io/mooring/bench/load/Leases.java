@@ -16,6 +16,10 @@ final class Leases {
     Protobuf.writeNumber(out, 2, id);
   }
 
+  static void revoke(ByteBuf out, long id) {
+    Protobuf.writeNumber(out, 1, id);
+  }
+
   /** The renewal of a random one of the leases. */
   record Renew(Style style, int leases) implements Operation {
     @Override
@@ -38,7 +42,7 @@ final class Leases {
   }
 
   /** A lease that is granted and revoked. */
-  record GrantAndRevoke() implements Operation {
+  record GrantAndRevoke() implements Writes.Write {
     @Override
     public String path(Exchange exchange) {
       return exchange.step == 0
@@ -52,23 +56,13 @@ final class Leases {
       if (exchange.step == 0) {
         grant(out, id);
       } else {
-        Protobuf.writeNumber(out, 1, id);
+        revoke(out, id);
       }
-    }
-
-    @Override
-    public void read(ByteBuf reply, Exchange exchange) {
-      Writes.requireRevision(reply, exchange);
     }
 
     @Override
     public boolean complete(Exchange exchange) {
       return exchange.step == 1 || exchange.wrong != null;
-    }
-
-    @Override
-    public boolean writes() {
-      return true;
     }
   }
 }

@@ -5,6 +5,7 @@ import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
 import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
@@ -107,8 +108,7 @@ final class Link {
 
   /** Opens the connections. */
   CompletableFuture<Void> connect() {
-    return CompletableFuture.allOf(
-        slots.stream().map(Slot::connect).toArray(CompletableFuture<?>[]::new));
+    return Waits.all(slots.stream().map(Slot::connect).toList());
   }
 
   /** Closes the connections, and opens new ones. */
@@ -156,21 +156,13 @@ final class Link {
     open.call(
         path,
         request,
-        new Replies() {
-          @Override
-          public void message(ByteBuf message) {
-            // Only the status matters.
-          }
-
-          @Override
-          public void end(int status, String reason) {
-            // Leases: an earlier attempt has worked although its reply was lost.
-            if (status == OK || reason.matches(".*lease (already exists|not found).*")) {
-              done.run();
-            } else {
-              failure = reason;
-              retry(() -> callUntilDone(path, request, done));
-            }
+        (status, reason) -> {
+          // Leases: an earlier attempt has worked although its reply was lost.
+          if (status == Replies.OK || reason.matches(".*lease (already exists|not found).*")) {
+            done.run();
+          } else {
+            failure = reason;
+            retry(() -> callUntilDone(path, request, done));
           }
         });
   }

@@ -2,34 +2,33 @@ package io.mooring.bench.load;
 
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
-import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.PrimitiveIterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated clients of one target. Its methods may wait, and belong to one thread. Between two
  * phases the clients rest, and so does the target.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
 public final class Load implements AutoCloseable {
 
+  private static final String TXN = "/etcdserverpb.KV/Txn";
   private static final String REVOKE = "/etcdserverpb.Lease/LeaseRevoke";
   private static final int LOADING_CALLS = 256;
   private static final int LOADING_TXNS = 16;
@@ -69,19 +68,19 @@ public final class Load implements AutoCloseable {
       opened.add(worker.connect(connections, first, count));
       load.workers.add(worker);
     }
-    await(CompletableFuture.allOf(opened.toArray(CompletableFuture[]::new)), WAIT_SECONDS);
+    await(Waits.all(opened), WAIT_SECONDS);
     return load;
   }
 
   /**
-   * Puts all keys in a scattered order, and grants all leases.
+   * Grants all leases, which the keys may need, and puts all keys in a scattered order.
    *
    * @param versions how often each key is put
    * @throws IOException names the first request that failed
    */
   public void prepare(int versions) throws IOException {
-    putKeys(versions, LoadOrder.SCATTERED);
     grantLeases();
+    putKeys(versions, LoadOrder.SCATTERED);
   }
 
   /**
@@ -92,18 +91,11 @@ public final class Load implements AutoCloseable {
    */
   public void putKeys(int versions, LoadOrder order) throws IOException {
     for (int i = 0; i < versions; i++) {
-      Requests txns =
-          new Requests() {
-            private int position;
-
-            @Override
-            public boolean writeNext(ByteBuf out) {
-              int first = position;
-              position = Writes.putMany(out, space, order, first);
-              return position > first;
-            }
-          };
-      await(new Bulk("/etcdserverpb.KV/Txn", LOADING_TXNS, txns).start(), LOADING_SECONDS);
+      AtomicInteger position = new AtomicInteger();
+      callAll(
+          TXN,
+          number -> position.get() < space.count(),
+          (out, number) -> position.set(Writes.putMany(out, space, order, position.get())));
     }
   }
 
@@ -113,14 +105,10 @@ public final class Load implements AutoCloseable {
    * @throws IOException names the first request that failed
    */
   public void grantLeases() throws IOException {
-    Bulk leases =
-        new Bulk(
-            "/etcdserverpb.Lease/LeaseGrant",
-            LOADING_CALLS,
-            Requests.numbered(
-                space.leases(),
-                (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number)));
-    await(leases.start(), LOADING_SECONDS);
+    callAll(
+        "/etcdserverpb.Lease/LeaseGrant",
+        number -> number < space.leases(),
+        (out, number) -> Leases.grant(out, Operation.FIRST_LEASE + number));
   }
 
   /**
@@ -129,14 +117,10 @@ public final class Load implements AutoCloseable {
    * @throws IOException names the first request that failed
    */
   public void register(Instances instances) throws IOException {
-    Bulk keys =
-        new Bulk(
-            "/etcdserverpb.KV/Txn",
-            LOADING_TXNS,
-            Requests.numbered(
-                instances.txnCount(),
-                (out, number) -> out.writeBytes(instances.txn(number).toByteArray())));
-    await(keys.start(), LOADING_SECONDS);
+    callAll(
+        TXN,
+        number -> number < instances.txnCount(),
+        (out, number) -> out.writeBytes(instances.txn(number).toByteArray()));
   }
 
   /**
@@ -156,17 +140,10 @@ public final class Load implements AutoCloseable {
   }
 
   private void revokeLeases() throws IOException {
-    LeaseRevokeRequest.Builder revoke = LeaseRevokeRequest.newBuilder();
-    Bulk leases =
-        new Bulk(
-            REVOKE,
-            LOADING_CALLS,
-            Requests.numbered(
-                space.leases(),
-                (out, number) ->
-                    out.writeBytes(
-                        revoke.setID(Operation.FIRST_LEASE + number).build().toByteArray())));
-    await(leases.start(), LOADING_SECONDS);
+    callAll(
+        REVOKE,
+        number -> number < space.leases(),
+        (out, number) -> Leases.revoke(out, Operation.FIRST_LEASE + number));
   }
 
   /**
@@ -184,8 +161,7 @@ public final class Load implements AutoCloseable {
     for (Worker worker : workers) {
       running.add(worker.run(mix, ratePerSecond / workers.size(), startNs, endNs));
     }
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(running.toArray(CompletableFuture[]::new));
+    CompletableFuture<Void> all = Waits.all(running);
     follow(
         all,
         startNs,
@@ -225,16 +201,7 @@ public final class Load implements AutoCloseable {
   }
 
   static void await(CompletableFuture<?> future, int seconds) throws IOException {
-    try {
-      future.get(seconds, TimeUnit.SECONDS);
-    } catch (ExecutionException e) {
-      @Nullable Throwable cause = e.getCause();
-      throw new IOException(cause == null ? e.toString() : cause.getMessage(), e);
-    } catch (TimeoutException e) {
-      throw new IOException("the server needs more than " + seconds + " s", e);
-    } catch (InterruptedException e) {
-      throw new IOException("interrupted", e);
-    }
+    Waits.await(future, seconds);
   }
 
   @Override
@@ -242,90 +209,42 @@ public final class Load implements AutoCloseable {
     workers.forEach(Worker::close);
   }
 
-  /** The requests of a {@link Bulk}. */
-  @FunctionalInterface
-  private interface Requests {
-    /** Writes the next request. Returns false when there is none. */
-    boolean writeNext(ByteBuf out);
-
-    /** Returns a request for each number below the count. */
-    static Requests numbered(int count, ObjIntConsumer<ByteBuf> writer) {
-      PrimitiveIterator.OfInt numbers = IntStream.range(0, count).iterator();
-      return out -> {
-        boolean more = numbers.hasNext();
-        if (more) {
-          writer.accept(out, numbers.nextInt());
-        }
-        return more;
-      };
+  /** Makes numbered calls of one kind on a connection of their own, a bounded number at a time. */
+  private void callAll(String path, IntPredicate more, ObjIntConsumer<ByteBuf> writer)
+      throws IOException {
+    EventLoop loop = connector.nextLoop();
+    Connection connection = Waits.await(connector.connect(loop, endpoints.get(0)), WAIT_SECONDS);
+    ByteBuf request = Unpooled.buffer(1 << 10);
+    Lanes calls =
+        new Lanes(
+            more,
+            number -> {
+              writer.accept(request.clear(), number);
+              return call(connection, path, request);
+            });
+    try {
+      await(calls.start(path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS, loop), LOADING_SECONDS);
+    } finally {
+      loop.execute(connection::close);
     }
   }
 
-  /** Many calls of one kind on a connection of their own, a bounded number at a time. */
-  private final class Bulk implements Replies {
-    private final String path;
-    private final int callsAtOnce;
-    private final Requests requests;
-    private final ByteBuf request = Unpooled.buffer(1 << 10);
-    private final CompletableFuture<Void> done = new CompletableFuture<>();
-    private @Nullable Connection connection;
-    private int openCalls;
-
-    Bulk(String path, int callsAtOnce, Requests requests) {
-      this.path = path;
-      this.callsAtOnce = callsAtOnce;
-      this.requests = requests;
-    }
-
-    CompletableFuture<Void> start() {
-      EventLoop loop = connector.nextLoop();
-      connector
-          .connect(loop, endpoints.get(0))
-          // The connection may be open before this is registered, and belongs to its loop.
-          .whenCompleteAsync(
-              (connection, failure) -> {
-                if (connection == null) {
-                  done.completeExceptionally(failure);
-                  return;
-                }
-                done.whenComplete((nothing, ignored) -> loop.execute(connection::close));
-                this.connection = connection;
-                for (int i = 0; i < callsAtOnce; i++) {
-                  callNext();
-                }
-                connection.flush();
-              },
-              loop);
-      return done;
-    }
-
-    private void callNext() {
-      if (connection == null || done.isDone()) {
-        return;
-      }
-      if (requests.writeNext(request.clear())) {
-        openCalls++;
-        connection.call(path, request, this);
-      } else if (openCalls == 0) {
-        done.complete(null);
-      }
-    }
-
-    @Override
-    public void message(ByteBuf message) {
-      // The status says all that matters here.
-    }
-
-    @Override
-    public void end(int status, String reason) {
-      // A benchmark that was killed leaves its leases; one that is interrupted has not granted all.
-      String harmless = path.equals(REVOKE) ? "lease not found" : "lease already exists";
-      if (status != OK && !reason.contains(harmless)) {
-        done.completeExceptionally(new IOException(path + ": " + reason));
-      }
-      openCalls--;
-      callNext();
-    }
+  private static CompletableFuture<Void> call(Connection connection, String path, ByteBuf request) {
+    // A benchmark that was killed leaves its leases; one that is interrupted has not granted all.
+    String harmless = path.equals(REVOKE) ? "lease not found" : "lease already exists";
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    connection.call(
+        path,
+        request,
+        (status, reason) -> {
+          if (status == Replies.OK || reason.contains(harmless)) {
+            done.complete(null);
+          } else {
+            done.completeExceptionally(new IOException(path + ": " + reason));
+          }
+        });
+    connection.flush();
+    return done;
   }
 
   /** Watches a phase while it runs. */

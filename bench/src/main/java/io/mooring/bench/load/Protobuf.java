@@ -57,17 +57,39 @@ final class Protobuf {
   /** Returns a number of a message, 0 if it is absent, and leaves the message unread. */
   static long number(ByteBuf message, int field) {
     int start = message.readerIndex();
-    long value = 0;
-    while (message.isReadable()) {
-      int tag = (int) readVarint(message);
-      if (tag == (field << 3 | VARINT)) {
-        value = readVarint(message);
-      } else {
-        skip(message, tag);
-      }
-    }
+    long value =
+        seek(message, field << 3 | VARINT, message.writerIndex()) ? readVarint(message) : 0;
     message.readerIndex(start);
     return value;
+  }
+
+  /** Like {@link #number}, for a field of the first message in an outer field. */
+  static long nestedNumber(ByteBuf message, int outer, int field) {
+    int start = message.readerIndex();
+    boolean found =
+        seek(message, outer << 3 | BYTES, message.writerIndex())
+            && seek(message, field << 3 | VARINT, endOfField(message));
+    long value = found ? readVarint(message) : 0;
+    message.readerIndex(start);
+    return value;
+  }
+
+  /** Reads up to the value of the next field with a tag. Returns false at the end. */
+  static boolean seek(ByteBuf in, int wanted, int end) {
+    while (in.readerIndex() < end) {
+      int tag = (int) readVarint(in);
+      if (tag == wanted) {
+        return true;
+      }
+      skip(in, tag);
+    }
+    return false;
+  }
+
+  /** Reads the length of a field of bytes, and returns the index behind it. */
+  static int endOfField(ByteBuf in) {
+    int length = (int) readVarint(in);
+    return in.readerIndex() + length;
   }
 
   /** Skips the value of a field whose tag has been read. */

@@ -192,14 +192,9 @@ final class Reads {
 
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
-      while (reply.isReadable()) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == (1 << 3 | Protobuf.BYTES)) {
-          Protobuf.readVarint(reply);
-          super.read(reply, exchange);
-        } else {
-          Protobuf.skip(reply, tag);
-        }
+      if (Protobuf.seek(reply, 1 << 3 | Protobuf.BYTES, reply.writerIndex())) {
+        Protobuf.readVarint(reply);
+        super.read(reply, exchange);
       }
     }
   }

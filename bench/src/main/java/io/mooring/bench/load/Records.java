@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.bench.support.Text;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -44,8 +45,7 @@ final class Records {
         "10." + (40 + random.nextInt(4)) + "." + random.nextInt(256) + "." + random.nextInt(256);
     int port = 8080 + random.nextInt(4);
     String version = "2." + random.nextInt(20) + "." + random.nextInt(4);
-    return String.format(
-        Locale.ROOT,
+    return Text.format(
         """
     {"id":"%1$s-%2$s:%4$s","name":"%1$s","version":"%5$s","endpoints":["http://%3$s:%4$s"],\
     "metadata":{"zone":"eu-west-1%6$s","commit":"%9$08x"},\

@@ -12,6 +12,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.bench.support.Text;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -20,6 +21,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -72,7 +74,17 @@ public final class Registry implements AutoCloseable {
    * @param missed events that a watcher never got
    * @param expired instances that vanished although their leases were renewed
    */
-  public record Outcome(Histogram latencies, long missed, long expired) {}
+  public record Outcome(Histogram latencies, long missed, long expired) {
+
+    /** Returns a warning if anything was lost. */
+    public List<String> warnings(String target) {
+      String format =
+          "%s: watchers missed %,d events, and %,d instances vanished although they were renewed.";
+      return missed + expired == 0
+          ? List.of()
+          : List.of(Text.format(format, target, missed, expired));
+    }
+  }
 
   /** Creates the clients of {@link RegistryShape#oneService}. */
   public Registry(Connector connector, List<Endpoint> members, int instances, int watcherCount) {
@@ -327,33 +339,8 @@ public final class Registry implements AutoCloseable {
   }
 
   /** Runs a task for each number, a bounded number at a time. */
-  private CompletableFuture<Void> each(int count, IntFunction<CompletableFuture<?>> task) {
-    class Tasks {
-      final CompletableFuture<Void> done = new CompletableFuture<>();
-      int started;
-      int ended;
-
-      void startNext() {
-        if (started < count && !done.isDone()) {
-          var unused =
-              task.apply(started++)
-                  .whenComplete(
-                      (result, failure) -> {
-                        if (failure != null) {
-                          done.completeExceptionally(failure);
-                        } else if (++ended == count) {
-                          done.complete(null);
-                        }
-                        startNext();
-                      });
-        }
-      }
-    }
-    Tasks tasks = new Tasks();
-    for (int i = 0; i < shape.callsAtOnce(); i++) {
-      loop.execute(tasks::startNext);
-    }
-    return tasks.done;
+  private CompletableFuture<Void> each(int count, IntFunction<CompletionStage<?>> task) {
+    return new Lanes(number -> number < count, task).start(shape.callsAtOnce(), loop);
   }
 
   /** Runs an action at even intervals, each at its own time, which it is given. */

@@ -1,6 +1,6 @@
 package io.mooring.bench.load;
 
-import java.util.Locale;
+import io.mooring.bench.support.Text;
 
 /**
  * The size of a simulated {@link Registry}, and the habits of its clients. Instances take turns at
@@ -86,6 +86,6 @@ public record RegistryShape(
   }
 
   String prefix(int service) {
-    return String.format(Locale.ROOT, prefixFormat, service);
+    return Text.format(prefixFormat, service);
   }
 }

@@ -134,27 +134,20 @@ final class Watcher implements Replies {
     }
     Watch watch = watches.get((int) id);
     if (watch.nextRevision == 0) {
-      int start = message.readerIndex();
       watch.nextRevision = Writes.revision(message) + 1;
-      message.readerIndex(start);
     }
     if (!watch.accepted) {
       watch.accepted = true;
       watch.observer.accepted();
     }
-    while (message.isReadable()) {
-      int tag = (int) Protobuf.readVarint(message);
-      if (tag == EVENTS) {
-        eventCount++;
-        event(watch, message);
-      } else {
-        Protobuf.skip(message, tag);
-      }
+    while (Protobuf.seek(message, EVENTS, message.writerIndex())) {
+      eventCount++;
+      event(watch, message);
     }
   }
 
   private static void event(Watch watch, ByteBuf message) {
-    int end = endOfField(message);
+    int end = Protobuf.endOfField(message);
     boolean deletion = false;
     int change = -1;
     while (message.readerIndex() < end) {
@@ -177,14 +170,14 @@ final class Watcher implements Replies {
 
   /** Returns the number at the start of the value, or in a deleted key; −1 if there is none. */
   private static int keyValue(Watch watch, ByteBuf message, boolean deleted) {
-    int end = endOfField(message);
+    int end = Protobuf.endOfField(message);
     int change = -1;
     while (message.readerIndex() < end) {
       int tag = (int) Protobuf.readVarint(message);
       if (tag == MOD_REVISION) {
         watch.nextRevision = Protobuf.readVarint(message) + 1;
       } else if (tag == (deleted ? KEY : VALUE)) {
-        int valueEnd = endOfField(message);
+        int valueEnd = Protobuf.endOfField(message);
         message.skipBytes(deleted ? watch.from.size() : 0);
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));
         message.readerIndex(valueEnd);
@@ -193,11 +186,6 @@ final class Watcher implements Replies {
       }
     }
     return change;
-  }
-
-  private static int endOfField(ByteBuf message) {
-    int length = (int) Protobuf.readVarint(message);
-    return message.readerIndex() + length;
   }
 
   private static int number(ByteBuf message, int end) {

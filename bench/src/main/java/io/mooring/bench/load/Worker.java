@@ -4,6 +4,7 @@ import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -90,7 +91,7 @@ final class Worker {
     for (int i = 0; i < clientCount; i++) {
       clients.add(new Client(links.get(i % connections), firstClient + i));
     }
-    return CompletableFuture.allOf(opened.toArray(CompletableFuture[]::new));
+    return Waits.all(opened);
   }
 
   /** Runs one phase. The future completes when every reply has arrived or is given up. */

@@ -3,10 +3,14 @@ package io.mooring.bench.load;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.mooring.api.etcdserverpb.Compare;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.etcdserverpb.TxnResponse;
+import io.mooring.api.mvccpb.KeyValue;
 import io.netty.buffer.ByteBuf;
 import java.util.function.LongToIntFunction;
 
@@ -14,7 +18,6 @@ import java.util.function.LongToIntFunction;
 final class Writes {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
-  private static final int HEADER = 1 << 3 | Protobuf.BYTES;
   private static final int TXN_KEYS = 100;
   private static final int TXN_BYTES = 256 << 10;
 
@@ -56,33 +59,28 @@ final class Writes {
     return position;
   }
 
-  /** Reads the revision from the header of any reply, which comes first; 0 when it has none. */
+  /** Returns the revision in the header of any reply; 0 when it has none. */
   static long revision(ByteBuf reply) {
-    if (!reply.isReadable() || reply.readByte() != HEADER) {
-      return 0;
-    }
-    int end = (int) Protobuf.readVarint(reply);
-    end += reply.readerIndex();
-    long revision = 0;
-    while (reply.readerIndex() < end) {
-      int tag = (int) Protobuf.readVarint(reply);
-      if (tag == 3 << 3) {
-        revision = Protobuf.readVarint(reply);
-      } else {
-        Protobuf.skip(reply, tag);
-      }
-    }
-    return revision;
+    return Protobuf.nestedNumber(reply, 1, ResponseHeader.REVISION_FIELD_NUMBER);
   }
 
-  static void requireRevision(ByteBuf reply, Exchange exchange) {
-    if (revision(reply) <= 0) {
-      exchange.wrong = "a reply to a write has no revision";
+  /** An operation that writes. */
+  interface Write extends Operation {
+    @Override
+    default void read(ByteBuf reply, Exchange exchange) {
+      if (revision(reply) <= 0) {
+        exchange.wrong = "a reply to a write has no revision";
+      }
+    }
+
+    @Override
+    default boolean writes() {
+      return true;
     }
   }
 
   /** A new value for a random key. */
-  record Put(KeySpace space, LongToIntFunction keys) implements Operation {
+  record Put(KeySpace space, LongToIntFunction keys) implements Write {
     Put(KeySpace space) {
       this(space, space.distribution().chooser(space.count()));
     }
@@ -96,20 +94,10 @@ final class Writes {
     public void write(ByteBuf out, Exchange exchange) {
       put(out, space, keys.applyAsInt(exchange.random), exchange.random);
     }
-
-    @Override
-    public void read(ByteBuf reply, Exchange exchange) {
-      requireRevision(reply, exchange);
-    }
-
-    @Override
-    public boolean writes() {
-      return true;
-    }
   }
 
   /** A transaction that gives a random key a new value if its version is above 0. */
-  record CompareAndPut(Put put) implements Operation {
+  record CompareAndPut(Put put) implements Write {
     /** Of the fields for the comparison's result and version. */
     private static final int CONDITION_BYTES = 4;
 
@@ -135,15 +123,10 @@ final class Writes {
         exchange.wrong = "a comparison has not found its key";
       }
     }
-
-    @Override
-    public boolean writes() {
-      return true;
-    }
   }
 
   /** The put of a new key, and its deletion. Every client has keys of its own. */
-  record PutAndDelete(KeySpace space) implements Operation {
+  record PutAndDelete(KeySpace space) implements Write {
     /** Above the numbers of all other keys. */
     private static final int FIRST_KEY = 2_000_000_000;
 
@@ -163,14 +146,9 @@ final class Writes {
 
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
-      requireRevision(reply, exchange);
-      while (exchange.step == 1 && reply.isReadable()) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == 2 << 3) {
-          exchange.found = (int) Protobuf.readVarint(reply);
-        } else {
-          Protobuf.skip(reply, tag);
-        }
+      Write.super.read(reply, exchange);
+      if (exchange.step == 1) {
+        exchange.found = (int) Protobuf.number(reply, DeleteRangeResponse.DELETED_FIELD_NUMBER);
       }
     }
 
@@ -181,11 +159,6 @@ final class Writes {
       }
       return exchange.step == 1 || exchange.wrong != null;
     }
-
-    @Override
-    public boolean writes() {
-      return true;
-    }
   }
 
   /**
@@ -193,7 +166,7 @@ final class Writes {
    * is still the one that was read. The operation repeats both until it succeeds, and its latency
    * includes all attempts.
    */
-  record Increment() implements Operation {
+  record Increment() implements Write {
     static final String PREFIX = "bench-counter/";
 
     private static final int COUNTERS = 16;
@@ -231,33 +204,14 @@ final class Writes {
 
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
-      requireRevision(reply, exchange);
-      exchange.memory = exchange.step % 2 == 0 ? 0 : exchange.memory;
-      while (reply.isReadable()) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (exchange.step % 2 == 0 && tag == (2 << 3 | Protobuf.BYTES)) {
-          exchange.memory = modRevision(reply);
-        } else if (exchange.step % 2 == 1 && tag == 2 << 3) {
-          exchange.found = (int) Protobuf.readVarint(reply);
-        } else {
-          Protobuf.skip(reply, tag);
-        }
+      Write.super.read(reply, exchange);
+      if (exchange.step % 2 == 0) {
+        exchange.memory =
+            Protobuf.nestedNumber(
+                reply, RangeResponse.KVS_FIELD_NUMBER, KeyValue.MOD_REVISION_FIELD_NUMBER);
+      } else {
+        exchange.found = (int) Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER);
       }
-    }
-
-    private static long modRevision(ByteBuf reply) {
-      int end = (int) Protobuf.readVarint(reply);
-      end += reply.readerIndex();
-      long revision = 0;
-      while (reply.readerIndex() < end) {
-        int tag = (int) Protobuf.readVarint(reply);
-        if (tag == 3 << 3) {
-          revision = Protobuf.readVarint(reply);
-        } else {
-          Protobuf.skip(reply, tag);
-        }
-      }
-      return revision;
     }
 
     @Override
@@ -266,11 +220,6 @@ final class Writes {
         exchange.wrong = "no success in " + MAX_ATTEMPTS / 2 + " attempts";
       }
       return exchange.found == 1 || exchange.wrong != null;
-    }
-
-    @Override
-    public boolean writes() {
-      return true;
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.mooring.bench.options;
 
-import io.mooring.bench.client.Endpoint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -10,7 +9,6 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.IFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -35,7 +33,7 @@ public final class Arguments {
 
   private final Map<String, List<String>> texts;
   private final Program program;
-  private final IFactory converters;
+  private final Converters converters;
   private final Map<String, Object> converted = new HashMap<>();
 
   /**
@@ -52,7 +50,7 @@ public final class Arguments {
         });
     this.texts = texts;
     this.program = program;
-    this.converters = Converters.factory(program);
+    this.converters = new Converters(program);
   }
 
   /** Returns these options, with texts for some that were not given. */
@@ -69,7 +67,7 @@ public final class Arguments {
 
   /** Returns the options that an object declares with picocli's annotations. */
   public List<OptionSpec> declaredBy(Object annotated) {
-    return CommandSpec.forAnnotatedObject(annotated, converters).options();
+    return model(annotated).options();
   }
 
   /**
@@ -78,7 +76,8 @@ public final class Arguments {
    * @throws IllegalArgumentException names the option that is wrong, and what is allowed
    */
   public void applyTo(Object annotated) {
-    CommandLine parser = parser(annotated);
+    CommandLine parser = new CommandLine(model(annotated));
+    parser.setExpandAtFiles(false).setAllowOptionsAsOptionParameters(true);
     List<String> words = new ArrayList<>();
     for (OptionSpec option : parser.getCommandSpec().options()) {
       String name = option.longestName();
@@ -97,23 +96,12 @@ public final class Arguments {
     }
   }
 
-  private CommandLine parser(Object annotated) {
-    CommandLine parser =
-        new CommandLine(annotated, converters)
-            .setExpandAtFiles(false)
-            .setAllowOptionsAsOptionParameters(true)
-            .registerConverter(Endpoint.class, Endpoint::parse)
-            .registerConverter(EngineChoice.class, EngineChoice::parse);
-    for (OptionSpec option : parser.getCommandSpec().options()) {
-      registerIfEnum(parser, option.auxiliaryTypes()[0]);
+  private CommandSpec model(Object annotated) {
+    CommandSpec model = CommandSpec.create();
+    for (OptionSpec option : CommandSpec.forAnnotatedObject(annotated).options()) {
+      model.addOption(converters.typed(option));
     }
-    return parser;
-  }
-
-  private static <T> void registerIfEnum(CommandLine parser, Class<T> type) {
-    if (type.isEnum()) {
-      parser.registerConverter(type, text -> Converters.constant(type, text));
-    }
+    return model;
   }
 
   /** Returns the option that has several values, or null. */

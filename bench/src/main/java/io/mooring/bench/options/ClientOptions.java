@@ -1,7 +1,7 @@
 package io.mooring.bench.options;
 
 import io.mooring.bench.load.Distribution;
-import java.util.Locale;
+import io.mooring.bench.support.Text;
 import picocli.CommandLine.Option;
 
 /** The simulated clients that send the operations of a load. */
@@ -9,8 +9,6 @@ public final class ClientOptions {
 
   @Option(
       names = "--clients",
-      paramLabel = "N",
-      converter = Converters.Clients.class,
       description = "simulated clients, each with one request at a time [200]")
   private int count = 200;
 
@@ -31,10 +29,7 @@ public final class ClientOptions {
 
   /** Describes the clients within a sentence of a report. */
   public String describe() {
-    return String.format(
-        Locale.ROOT,
-        "%,d clients%s",
-        count,
-        distribution == Distribution.ZIPFIAN ? " (zipfian keys)" : "");
+    return Text.format(
+        "%,d clients%s", count, distribution == Distribution.ZIPFIAN ? " (zipfian keys)" : "");
   }
 }

@@ -10,19 +10,29 @@ public final class CompactionOptions {
 
   @Option(
       names = "--compaction",
-      paramLabel = "TIME",
-      converter = Converters.SecondsOrOff.class,
       description = "its period, fitted into each phase, or off [4s; with --versions off]")
   private @Nullable Integer seconds;
 
+  private final RunOptions run;
   private final StoreOptions store;
 
-  public CompactionOptions(StoreOptions store) {
+  public CompactionOptions(RunOptions run, StoreOptions store) {
+    this.run = run;
     this.store = store;
   }
 
   /** Returns the period; 0 for no compaction. */
   public int seconds() {
+    if (!run.endpoints().isEmpty()) {
+      return 0; // its history belongs to its users, and the targets beside it get the same load
+    }
     return Objects.requireNonNullElse(seconds, store.versions() > 1 ? 0 : USUAL_SECONDS);
+  }
+
+  /** Returns a sentence for a report, with a blank before it. */
+  public String describe() {
+    return seconds() == 0
+        ? " Compaction is off."
+        : " Compaction runs about every %s s, and at least once in a phase.".formatted(seconds());
   }
 }

@@ -18,30 +18,23 @@ public final class KeyOptions {
 
   @Option(
       names = "--from",
-      paramLabel = "BACKUP",
-      converter = Converters.Input.class,
       description =
           "takes the keys and values of a backup of Mooring or etcd, in place of the next three."
               + " The report shows none of them")
   private @Nullable Path backup;
 
-  @Option(
-      names = "--keys",
-      paramLabel = "N",
-      converter = Converters.Keys.class,
-      description = "keys in the store [10000]")
+  @Option(names = "--keys", description = "keys in the store [10000; without a load 300000]")
   private int count = 10_000;
 
   @Option(
       names = "--values",
       paramLabel = "KIND",
-      description = "random, or records that compress like those of a registry [random]")
+      description =
+          "random, or records that compress like a registry's [random; without a load records]")
   private Values values = Values.RANDOM;
 
   @Option(
       names = "--value-size",
-      paramLabel = "SIZE",
-      converter = Converters.ValueSize.class,
       description = "of each value, such as 100 or 4KiB [256; of records 850]")
   private @Nullable Integer valueBytes;
 

@@ -8,9 +8,7 @@ public final class MemberOptions {
 
   @Option(
       names = "--members",
-      paramLabel = "N",
-      converter = Converters.Members.class,
-      description = "clusters of N members [1; with quiet 3]")
+      description = "clusters of N members [1; with quiet, rolling or overload 3]")
   private @Nullable Integer count;
 
   private int usualCount = 1;

@@ -14,7 +14,6 @@ public final class RunOptions {
 
   @Option(
       names = "--engines",
-      paramLabel = "A,B",
       split = ",",
       description =
           "these engines only. One may come again with settings:"
@@ -29,8 +28,6 @@ public final class RunOptions {
 
   @Option(
       names = "--against",
-      paramLabel = "etcd",
-      converter = Converters.Etcd.class,
       description = "a real etcd beside them, from the PATH; or etcd=/path/of/etcd")
   private @Nullable Path etcd;
 
@@ -42,14 +39,12 @@ public final class RunOptions {
 
   @Option(
       names = "--like",
-      paramLabel = "URL",
       description =
           "adds the mix that a running Mooring or etcd has served; only reads its metrics")
   private @Nullable Endpoint like;
 
   @Option(
       names = "--endpoints",
-      paramLabel = "URL,...",
       split = ",",
       description = "measures running members; the keys they get are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
@@ -59,52 +54,32 @@ public final class RunOptions {
 
   @Option(
       names = "--cacert",
-      paramLabel = "FILE",
-      converter = Converters.Input.class,
       description = "for --endpoints and --like: the CA of their certificates")
   private @Nullable Path cacert;
 
   @Option(
       names = "--cert",
-      paramLabel = "FILE",
-      converter = Converters.Input.class,
       description = "for --endpoints and --like: the certificate of the clients")
   private @Nullable Path cert;
 
-  @Option(
-      names = "--key",
-      paramLabel = "FILE",
-      converter = Converters.Input.class,
-      description = "its key")
+  @Option(names = "--key", description = "its key")
   private @Nullable Path key;
 
   /** Two cores are best shared with one. */
-  @Option(
-      names = "--threads",
-      paramLabel = "N",
-      converter = Converters.Threads.class,
-      description = "of the load generator [a quarter of the cores]")
+  @Option(names = "--threads", description = "of the load generator [a quarter of the cores]")
   private int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
 
   @Option(
       names = "--data-dir",
-      paramLabel = "DIRECTORY",
-      converter = Converters.Directory.class,
       description = "for the servers' data; choose the disk that you mean")
   private @Nullable Path dataDirectory;
 
   @Option(
       names = "--output",
-      paramLabel = "FILE",
-      converter = Converters.Output.class,
       description = "the page, with its figures as JSON beside it [mooring-bench-TIME.html]")
   private @Nullable Path output;
 
-  @Option(
-      names = "--markdown",
-      paramLabel = "FILE",
-      converter = Converters.Output.class,
-      description = "the page as Markdown, too")
+  @Option(names = "--markdown", description = "the page as Markdown, too")
   private @Nullable Path markdown;
 
   /** Returns the engines that were named; empty if none was. */

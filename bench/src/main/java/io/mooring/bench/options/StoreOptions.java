@@ -15,8 +15,6 @@ public final class StoreOptions {
 
   @Option(
       names = "--versions",
-      paramLabel = "N",
-      converter = Converters.Versions.class,
       description = "of each key before the measurement: the depth of the history [1]")
   private int versions = 1;
 
@@ -28,9 +26,8 @@ public final class StoreOptions {
 
   @Option(
       names = "--leases",
-      paramLabel = "N",
-      converter = Converters.Leases.class,
-      description = "in the store, of which renew picks any [one for each client]")
+      description =
+          "in the store, of which renew picks any [one for each client; without a load 10000]")
   private @Nullable Integer leases;
 
   private boolean registry;

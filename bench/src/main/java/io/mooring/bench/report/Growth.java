@@ -1,9 +1,9 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -50,6 +50,6 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
   }
 
   private String label(int step) {
-    return String.format(Locale.ROOT, "%,d", steps.get(step));
+    return Text.format("%,d", steps.get(step));
   }
 }

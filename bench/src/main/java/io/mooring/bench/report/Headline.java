@@ -1,7 +1,7 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Puts the first metric of a load into a sentence. Only the {@link Recommendation} gives advice.
@@ -24,7 +24,7 @@ final class Headline {
   private static String compared(Metric lead, String best, String other) {
     String text =
         lead.moreIsBetter() && lead.median(other) > 0
-            ? String.format(Locale.ROOT, "%.1f × %s", lead.median(best) / lead.median(other), other)
+            ? Text.format("%.1f × %s", lead.median(best) / lead.median(other), other)
             : other + " has " + lead.text(other);
     return lead.overlap(best, other) ? text + " (their rounds overlap)" : text;
   }

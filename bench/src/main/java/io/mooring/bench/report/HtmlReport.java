@@ -1,5 +1,6 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -95,13 +96,11 @@ public final class HtmlReport {
 
   private void recommendation(Recommendation recommendation) {
     element("p", "lead", recommendation.reasons());
-    out.append("<div class=\"grid\">\n<div class=\"card wide\">");
-    element("h3", "", "Verdict");
-    element("p", "soft", recommendation.method());
+    out.append("<div class=\"grid\">\n");
+    openCard("card wide", "Verdict", recommendation.method());
     table(recommendation.scores());
-    out.append("</div>\n<div class=\"card wide\">");
-    element("h3", "", "The setting");
-    element("p", "soft", Recommendation.HOW_TO_SWITCH);
+    out.append("</div>\n");
+    openCard("card wide", "The setting", Recommendation.HOW_TO_SWITCH);
     element("pre", "", recommendation.setting());
     out.append("</div>\n</div>\n");
   }
@@ -128,16 +127,12 @@ public final class HtmlReport {
     }
     for (int i = 0; i < section.curves().timelines().size(); i++) {
       Metric timeline = section.curves().timelines().get(i);
-      out.append("<div class=\"card\">");
-      element("h3", "", timeline.title() + " over time");
-      element("p", "soft", sentence(timeline.explanation()));
+      openCard("card", timeline.title() + " over time", sentence(timeline.explanation()));
       chart(timeline.targets(), "data-section=\"%s\" data-timeline=\"%s\"".formatted(index, i));
       out.append("</div>\n");
     }
     if (!section.details().isEmpty()) {
-      out.append("<div class=\"card wide\">");
-      element("h3", "", "In detail");
-      element("p", "soft", "Medians of the rounds");
+      openCard("card wide", "In detail", "Medians of the rounds");
       table(section.details());
       out.append("</div>\n");
     }
@@ -155,10 +150,8 @@ public final class HtmlReport {
         .curves()
         .forEach(
             (title, steps) -> {
-              out.append("<div class=\"card\">");
-              element("h3", "", title);
-              element(
-                  "p", "soft", steps.get(0).moreIsBetter() ? "More is better" : "Less is better");
+              openCard(
+                  "card", title, steps.get(0).moreIsBetter() ? "More is better" : "Less is better");
               chart(
                   steps.get(0).targets(),
                   "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, title));
@@ -180,39 +173,29 @@ public final class HtmlReport {
     if (metric.targets().isEmpty()) {
       return;
     }
-    out.append("<div class=\"card").append(wide ? " wide" : "").append("\">");
-    element("h3", "", metric.title());
     String direction = metric.moreIsBetter() ? "more is better" : "less is better";
     String caption =
         Stream.of(metric.explanation(), metric.isRanked() ? direction : "")
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining(" · "));
-    element("p", "soft", sentence(caption));
+    openCard(wide ? "card wide" : "card", metric.title(), sentence(caption));
     double most = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
     double scale = most > 0 ? 100 / most : 0;
     String best = metric.isRanked() ? metric.ranking().get(0) : "";
-    for (Report.TargetFacts facts : report.targets()) {
-      String target = facts.name();
-      if (metric.values(target).isEmpty()) {
-        continue;
-      }
+    for (String target : report.targetsIn(List.of(metric))) {
       double low = metric.lowest(target) * scale;
       double high = metric.highest(target) * scale;
       out.append("<div class=\"bar").append(target.equals(best) ? " best" : "").append("\">");
       element("span", "name", target);
       out.append(
-          String.format(
-              Locale.ROOT,
+          Text.format(
               "<div class=\"track %s\"><div class=\"fill\" style=\"width:%.2f%%\"></div>",
-              colour(target),
-              metric.median(target) * scale));
+              colour(target), metric.median(target) * scale));
       if (metric.values(target).size() > 1) {
         out.append(
-            String.format(
-                Locale.ROOT,
+            Text.format(
                 "<div class=\"spread\" style=\"left:%.2f%%;width:%.2f%%\"></div>",
-                low,
-                high - low));
+                low, high - low));
       }
       out.append("</div>");
       element("span", "value", metric.text(target));
@@ -245,20 +228,16 @@ public final class HtmlReport {
   private void histogram(Latencies latencies) {
     Metric samples = latencies.samples();
     List<String> targets = report.targetsIn(List.of(samples));
-    out.append("<div class=\"card wide\">");
-    element("h3", "", "Histogram of latencies");
-    element("p", "soft", latencies.subject() + ", in all rounds");
-    out.append("<div class=\"scroll\"><table class=\"histogram\"><tr><th></th>");
-    targets.forEach(target -> element("th", "", target));
-    out.append("</tr>\n");
+    openCard("card wide", "Histogram of latencies", latencies.subject() + ", in all rounds");
+    out.append("<div class=\"scroll\"><table class=\"histogram\">");
+    row("th", "", targets);
     for (Metric bucket : latencies.buckets()) {
       out.append("<tr>");
       element("td", "", bucket.title());
       for (String target : targets) {
         double count = bucket.median(target);
         out.append(
-            String.format(
-                Locale.ROOT,
+            Text.format(
                 "<td class=\"%s\" style=\"--share:%.1f%%\">%s</td>",
                 colour(target),
                 100 * count / samples.median(target),
@@ -266,16 +245,15 @@ public final class HtmlReport {
       }
       out.append("</tr>\n");
     }
-    out.append("<tr>");
-    element("td", "", "Samples");
-    targets.forEach(target -> element("td", "", samples.text(target)));
-    out.append("</tr></table></div></div>\n");
+    row("td", "Samples", samples.cells(targets));
+    out.append("</table></div></div>\n");
   }
 
   private void curves(int index, Section section) {
-    out.append("<div class=\"card wide\">");
-    element("h3", "", "From the first second");
-    element("p", "soft", "Requests or events a second while a target warms up.");
+    openCard(
+        "card wide",
+        "From the first second",
+        "Requests or events a second while a target warms up.");
     chart(section.curves().warmUp().keySet(), "data-section=\"" + index + "\"");
     out.append("</div>\n");
   }
@@ -292,17 +270,9 @@ public final class HtmlReport {
 
   private void table(List<Metric> metrics) {
     List<String> targets = report.targetsIn(metrics);
-    out.append("<div class=\"scroll\"><table><tr><th></th>");
-    targets.forEach(target -> element("th", "", target));
-    out.append("</tr>\n");
-    for (Metric metric : metrics) {
-      out.append("<tr>");
-      element("td", "", metric.title());
-      for (String target : targets) {
-        element("td", "", metric.values(target).isEmpty() ? "–" : metric.text(target));
-      }
-      out.append("</tr>\n");
-    }
+    out.append("<div class=\"scroll\"><table>");
+    row("th", "", targets);
+    metrics.forEach(metric -> row("td", metric.title(), metric.cells(targets)));
     out.append("</table></div>");
   }
 
@@ -310,10 +280,8 @@ public final class HtmlReport {
     out.append("<details><summary>Every round</summary><div class=\"scroll\"><table>\n");
     for (Metric metric : section.metrics()) {
       for (String target : metric.targets()) {
-        out.append("<tr>");
-        element("td", "", metric.title() + ", " + target);
-        metric.values(target).forEach(value -> element("td", "", metric.unit().format(value)));
-        out.append("</tr>\n");
+        List<String> values = metric.values(target).stream().map(metric.unit()::format).toList();
+        row("td", metric.title() + ", " + target, values);
       }
     }
     out.append("</table></div></details>\n");
@@ -321,14 +289,7 @@ public final class HtmlReport {
 
   private void facts() {
     out.append("<details><summary>Machine, versions and commands</summary><dl>\n");
-    fact(
-        "Machine",
-        String.format(
-            Locale.ROOT,
-            "%d cores of %s, %,d MiB of memory",
-            report.machine().cores(),
-            report.machine().describeProcessor(),
-            report.machine().memoryMib()));
+    fact("Machine", report.machine().hardware());
     fact("System", report.machine().system());
     if (!report.machine().fileSystem().isEmpty()) {
       fact("Data on", report.machine().fileSystem());
@@ -354,6 +315,19 @@ public final class HtmlReport {
         lowest and the highest. Targets took turns on the same machine, and the load generator ran \
         there too: trust the ratios more than the figures.</p>
         """);
+  }
+
+  private void openCard(String style, String title, String caption) {
+    out.append("<div class=\"").append(style).append("\">");
+    element("h3", "", title);
+    element("p", "soft", caption);
+  }
+
+  private void row(String tag, String title, List<String> cells) {
+    out.append("<tr>");
+    element(tag, "", title);
+    cells.forEach(cell -> element(tag, "", cell));
+    out.append("</tr>\n");
   }
 
   private void fact(String name, String value) {

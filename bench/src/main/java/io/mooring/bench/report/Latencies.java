@@ -73,7 +73,7 @@ public final class Latencies {
     List<Metric> all = new ArrayList<>();
     for (int bucket : occupied().toArray()) {
       String title = "up to " + Unit.MICROSECONDS.format((double) BOUNDS_US[bucket]);
-      Metric metric = new Metric(title, "", Unit.COUNT, false);
+      Metric metric = Metric.count(title, "");
       counts.forEach((target, buckets) -> metric.add(target, (double) buckets[bucket]));
       all.add(metric);
     }

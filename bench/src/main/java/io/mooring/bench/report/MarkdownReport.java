@@ -1,8 +1,8 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.target.Machine;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The report as Markdown, for documentation that is kept with the sources. */
@@ -62,16 +62,11 @@ public final class MarkdownReport {
     }
     paragraph("## How it was measured");
     report.warnings().forEach(this::paragraph);
+    Machine machine = report.machine();
     paragraph(
-        String.format(
-            Locale.ROOT,
-            "On %d cores of %s with %,d MiB of memory, %s, data on %s, finished at %s.",
-            report.machine().cores(),
-            report.machine().describeProcessor(),
-            report.machine().memoryMib(),
-            report.machine().system(),
-            report.machine().fileSystem(),
-            report.finished()));
+        "On %s, %s, data on %s, finished at %s."
+            .formatted(
+                machine.hardware(), machine.system(), machine.fileSystem(), report.finished()));
     paragraph(
         "Targets took turns on this machine, which the load generator shares. Figures are medians"
             + " of the rounds, some with the lowest and the highest in brackets. The generator"
@@ -100,16 +95,10 @@ public final class MarkdownReport {
     out.append("| | ").append(String.join(" | ", targets)).append(" |\n|---|");
     out.append("---|".repeat(targets.size())).append('\n');
     for (Metric metric : metrics) {
-      if (metric.targets().isEmpty()) {
-        continue;
+      if (!metric.targets().isEmpty()) {
+        List<String> cells = targets.stream().map(it -> cell(metric, it, withSpread)).toList();
+        out.append("| %s | %s |\n".formatted(metric.title(), String.join(" | ", cells)));
       }
-      out.append("| ").append(metric.title()).append(" |");
-      for (String target : targets) {
-        out.append(' ')
-            .append(metric.values(target).isEmpty() ? "–" : cell(metric, target, withSpread));
-        out.append(" |");
-      }
-      out.append('\n');
     }
     out.append('\n');
   }

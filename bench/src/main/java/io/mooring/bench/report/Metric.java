@@ -2,6 +2,7 @@ package io.mooring.bench.report;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,26 @@ public final class Metric {
     this.moreIsBetter = moreIsBetter;
   }
 
+  /** Creates a number a second, of which more is better. */
+  public static Metric rate(String title, String explanation) {
+    return new Metric(title, explanation, Unit.PER_SECOND, true);
+  }
+
+  /** Creates a time in microseconds, of which less is better. */
+  public static Metric time(String title, String explanation) {
+    return new Metric(title, explanation, Unit.MICROSECONDS, false);
+  }
+
+  /** Creates a size, of which less is better. */
+  public static Metric bytes(String title, String explanation) {
+    return new Metric(title, explanation, Unit.BYTES, false);
+  }
+
+  /** Creates a plain number, of which less is better. */
+  public static Metric count(String title, String explanation) {
+    return new Metric(title, explanation, Unit.COUNT, false);
+  }
+
   /** Adds the value of one more round. NaN stands for one that cannot be measured here. */
   public Metric add(String target, double value) {
     attempted = true;
@@ -54,7 +75,7 @@ public final class Metric {
 
   /** Returns those of some metrics that the run has tried to measure. */
   public static List<Metric> measured(List<Metric> metrics) {
-    return metrics.stream().filter(metric -> metric.attempted).toList();
+    return metrics.stream().filter(Metric::isAttempted).toList();
   }
 
   /** Returns a copy with another title. */
@@ -85,6 +106,10 @@ public final class Metric {
 
   @Nullable Aspect aspect() {
     return aspect;
+  }
+
+  boolean isAttempted() {
+    return attempted;
   }
 
   boolean isUnmeasurable() {
@@ -130,13 +155,8 @@ public final class Metric {
 
   /** Returns the targets from the best median to the worst. */
   List<String> ranking() {
-    List<String> sorted = new ArrayList<>(targets());
-    sorted.sort(
-        (a, b) ->
-            moreIsBetter
-                ? Double.compare(median(b), median(a))
-                : Double.compare(median(a), median(b)));
-    return sorted;
+    Comparator<String> rising = Comparator.comparingDouble(this::median);
+    return targets().stream().sorted(moreIsBetter ? rising.reversed() : rising).toList();
   }
 
   /** Whether the rounds of two targets overlap, so that the order of their medians says little. */
@@ -144,8 +164,12 @@ public final class Metric {
     return lowest(one) <= highest(other) && lowest(other) <= highest(one);
   }
 
-  /** Returns the median of a target as text with its unit. */
+  /** Returns the median of a target as text with its unit; a dash if it has none. */
   public String text(String target) {
-    return unit.format(median(target));
+    return values(target).isEmpty() ? "–" : unit.format(median(target));
+  }
+
+  List<String> cells(List<String> targets) {
+    return targets.stream().map(this::text).toList();
   }
 }

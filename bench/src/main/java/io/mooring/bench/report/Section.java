@@ -1,9 +1,11 @@
 package io.mooring.bench.report;
 
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -53,8 +55,16 @@ public record Section(
     return new Section(name, description, metrics, details, latencies, curves, warnings);
   }
 
-  public Section withWarnings(List<String> warnings) {
-    return new Section(name, description, metrics, details, latencies, curves, warnings);
+  /** Returns a section with further warnings. */
+  public Section withWarnings(Collection<String> more) {
+    List<String> all = Stream.concat(warnings.stream(), more.stream()).toList();
+    return new Section(name, description, metrics, details, latencies, curves, all);
+  }
+
+  /** Returns a section whose warnings have passed a filter. */
+  public Section concealed(UnaryOperator<String> filter) {
+    List<String> all = warnings.stream().map(filter).toList();
+    return new Section(name, description, metrics, details, latencies, curves, all);
   }
 
   /** Leaves out what could not be measured, and names it in a warning. */
@@ -66,37 +76,26 @@ public record Section(
             .map(Metric::title)
             .distinct()
             .toList();
-    List<String> allWarnings = new ArrayList<>(warnings);
-    if (!titles.isEmpty()) {
-      allWarnings.add("Not measurable on this system: " + String.join("; ", titles) + ".");
-    }
-    return new Section(
-        name,
-        description,
-        measurable(metrics),
-        measurable(details),
-        latencies,
-        new Curves(curves.warmUp, measurable(curves.timelines), curves.stepMs),
-        allWarnings);
-  }
-
-  private static List<Metric> measurable(List<Metric> metrics) {
-    return metrics.stream().filter(metric -> !metric.isUnmeasurable()).toList();
+    String warning = "Not measurable on this system: " + String.join("; ", titles) + ".";
+    return copy(metric -> !metric.isUnmeasurable())
+        .withWarnings(titles.isEmpty() ? List.of() : List.of(warning));
   }
 
   /** Returns a copy that further rounds do not change, without the metrics that have no values. */
   public Section snapshot() {
+    return copy(Metric::isAttempted);
+  }
+
+  private Section copy(Predicate<Metric> kept) {
+    UnaryOperator<List<Metric>> copy =
+        all -> all.stream().filter(kept).map(it -> it.withTitle(it.title())).toList();
     return new Section(
         name,
         description,
-        copy(metrics),
-        copy(details),
+        copy.apply(metrics),
+        copy.apply(details),
         latencies.copy(),
-        new Curves(new LinkedHashMap<>(curves.warmUp), copy(curves.timelines), curves.stepMs),
-        List.copyOf(warnings));
-  }
-
-  private static List<Metric> copy(List<Metric> metrics) {
-    return Metric.measured(metrics).stream().map(it -> it.withTitle(it.title())).toList();
+        new Curves(new LinkedHashMap<>(curves.warmUp), copy.apply(curves.timelines), curves.stepMs),
+        warnings);
   }
 }

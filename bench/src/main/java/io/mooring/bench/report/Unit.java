@@ -1,6 +1,6 @@
 package io.mooring.bench.report;
 
-import java.util.Locale;
+import io.mooring.bench.support.Text;
 
 /** The unit of a metric, and how its values are written for people. */
 public enum Unit {
@@ -41,14 +41,14 @@ public enum Unit {
   private static String number(double value) {
     double size = Math.abs(value);
     if (size >= 10_000) {
-      return String.format(Locale.ROOT, "%,d", Math.round(value / 100) * 100);
+      return Text.format("%,d", Math.round(value / 100) * 100);
     }
     if (size >= 1_000) {
-      return String.format(Locale.ROOT, "%,d", Math.round(value / 10) * 10);
+      return Text.format("%,d", Math.round(value / 10) * 10);
     }
     if (size >= 100 || value == Math.rint(value)) {
-      return String.format(Locale.ROOT, "%,d", Math.round(value));
+      return Text.format("%,d", Math.round(value));
     }
-    return String.format(Locale.ROOT, size >= 10 ? "%.1f" : "%.2f", value);
+    return Text.format(size >= 10 ? "%.1f" : "%.2f", value);
   }
 }

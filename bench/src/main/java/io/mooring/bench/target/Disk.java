@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The disk under a directory.
@@ -21,33 +20,20 @@ public final class Disk {
   private static final int SECTOR_BYTES = 512;
   private static final int WRITTEN_SECTORS = 6;
 
-  private final @Nullable Path statistics;
+  private Disk() {}
 
-  private Disk(@Nullable Path statistics) {
-    this.statistics = statistics;
-  }
-
-  /** Finds the disk under a directory, which need not be known: some file systems have none. */
-  public static Disk under(Path directory) {
+  /**
+   * Returns all bytes written since the machine started; NaN if the directory has no known disk.
+   */
+  public static double writtenBytes(Path directory) {
     if (!ProcFs.AVAILABLE) {
-      return new Disk(null);
+      return Double.NaN;
     }
     try {
       long device = FileOps.device(directory).orElse(0);
       long major = device >>> 8 & 0xFFF;
       long minor = device & 0xFF | device >>> 12 & 0xFFF00;
-      return new Disk(Path.of("/sys/dev/block/" + major + ":" + minor + "/stat"));
-    } catch (IOException e) {
-      return new Disk(null);
-    }
-  }
-
-  /** Returns all bytes written to the disk since the machine started; NaN if that is unknown. */
-  public double writtenBytes() {
-    if (statistics == null) {
-      return Double.NaN;
-    }
-    try {
+      Path statistics = Path.of("/sys/dev/block/" + major + ":" + minor + "/stat");
       String[] fields =
           Files.readString(statistics, StandardCharsets.US_ASCII).strip().split(" +", -1);
       return Long.parseLong(fields[WRITTEN_SECTORS]) * SECTOR_BYTES;

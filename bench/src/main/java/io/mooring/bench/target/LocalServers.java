@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -49,6 +50,10 @@ public final class LocalServers implements Target {
       this.data = data;
       this.log = log;
     }
+
+    Optional<Process> running() {
+      return Optional.ofNullable(process).filter(Process::isAlive);
+    }
   }
 
   /**
@@ -76,7 +81,7 @@ public final class LocalServers implements Target {
   }
 
   /**
-   * * Starts members on free ports.
+   * Starts members on free ports.
    *
    * @throws IOException when the program cannot be started
    */
@@ -98,9 +103,7 @@ public final class LocalServers implements Target {
       members.add(member(memberName(i), ports[2 * i], ports[2 * i + 1], cluster.toString()));
       members.get(i).command.addAll(flagsByMember.get(i));
     }
-    for (int i = 0; i < count; i++) {
-      startMember(i);
-    }
+    startAll();
   }
 
   /** The name of a target may have the settings of its engine, which no member's name can. */
@@ -214,6 +217,11 @@ public final class LocalServers implements Target {
     checkOpen();
     killAll();
     members.forEach(member -> deleteAll(member.data));
+    startAll();
+  }
+
+  /** Starts all members, of which none may run. */
+  public void startAll() throws IOException {
     for (int i = 0; i < members.size(); i++) {
       startMember(i);
     }
@@ -238,10 +246,7 @@ public final class LocalServers implements Target {
 
   /** Ends one member at once, as a power cut would, and waits until it is gone. */
   public void kill(int index) {
-    @Nullable Process process = members.get(index).process;
-    if (process != null) {
-      process.destroyForcibly().onExit().join();
-    }
+    members.get(index).running().ifPresent(process -> process.destroyForcibly().onExit().join());
   }
 
   /** Returns the last lines of a member's log if it has ended by itself; null while it runs. */
@@ -272,14 +277,7 @@ public final class LocalServers implements Target {
 
   @Override
   public List<Long> processes() {
-    List<Long> pids = new ArrayList<>();
-    for (Member member : members) {
-      @Nullable Process process = member.process;
-      if (process != null && process.isAlive()) {
-        pids.add(process.pid());
-      }
-    }
-    return pids;
+    return members.stream().flatMap(member -> member.running().stream()).map(Process::pid).toList();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.mooring.bench.target;
 import com.sun.management.OperatingSystemMXBean;
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.api.os.ProcFs;
+import io.mooring.bench.support.Text;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -31,9 +32,10 @@ public record Machine(
         fileSystem(dataDirectory));
   }
 
-  /** Returns the processor as a part of a sentence. */
-  public String describeProcessor() {
-    return processor.isEmpty() ? "an unknown processor" : processor;
+  /** Returns the processor and the memory as a part of a sentence. */
+  public String hardware() {
+    String model = processor.isEmpty() ? "an unknown processor" : processor;
+    return Text.format("%d cores of %s with %,d MiB of memory", cores, model, memoryMib);
   }
 
   /** Whether a directory only looks like one on a disk. */

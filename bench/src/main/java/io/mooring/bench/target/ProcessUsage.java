@@ -28,11 +28,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
 
   /** Reads the sum over processes. One that has ended counts as nothing. */
   public static ProcessUsage of(List<Long> pids) {
-    ProcessUsage sum = NONE;
-    for (long pid : pids) {
-      sum = sum.plus(of(pid));
-    }
-    return sum;
+    return pids.stream().map(ProcessUsage::of).reduce(NONE, ProcessUsage::plus);
   }
 
   private static ProcessUsage of(long pid) {
@@ -53,45 +49,25 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
         .sum();
   }
 
-  /** What one thread has used so far; its CPU time only if it is a compiler. */
-  record OfThread(long compilerMs, long wakeUps) {}
+  /** What one thread has used so far. Its CPU time is either that of a compiler, or work. */
+  record OfThread(long compilerMs, long workMs, long wakeUps) {}
 
   /** Reads the threads of a process, by their ids. */
   static Map<Long, OfThread> threads(long pid) {
     Map<Long, OfThread> all = new HashMap<>();
-    for (String id : threadIds(pid)) {
+    for (String id : ProcFs.list(pid + "/task")) {
       String thread = pid + "/task/" + id;
       try {
         List<String> status = lines(thread + "/status");
         boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith(COMPILER));
-        long compilerMs = compiles ? cpuMs(ProcFs.read(thread + "/stat")) : 0;
-        all.put(
-            Long.valueOf(id), new OfThread(compilerMs, number(status, "voluntary_ctxt_switches:")));
+        long ms = cpuMs(ProcFs.read(thread + "/stat"));
+        long wakeUps = number(status, "voluntary_ctxt_switches:");
+        all.put(Long.valueOf(id), new OfThread(compiles ? ms : 0, compiles ? 0 : ms, wakeUps));
       } catch (IOException ended) {
         // What has ended uses nothing.
       }
     }
     return all;
-  }
-
-  /** Reads the CPU time of the threads of a process that are no compilers, by their ids. */
-  static Map<Long, Long> threadCpuMs(long pid) {
-    Map<Long, Long> all = new HashMap<>();
-    for (String id : threadIds(pid)) {
-      try {
-        String stat = ProcFs.read(pid + "/task/" + id + "/stat");
-        if (!stat.contains(COMPILER)) {
-          all.put(Long.valueOf(id), cpuMs(stat));
-        }
-      } catch (IOException ended) {
-        // What has ended uses nothing.
-      }
-    }
-    return all;
-  }
-
-  private static List<String> threadIds(long pid) {
-    return ProcFs.list(pid + "/task");
   }
 
   private static long cpuMs(String stat) {

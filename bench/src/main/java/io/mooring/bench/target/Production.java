@@ -23,6 +23,10 @@ import java.util.UUID;
  * @param certificates what {@code mooring cert member} has made, which all members share
  */
 public record Production(Path certificates) {
+  /** A sentence for a report, with a blank before it. */
+  public static final String DESCRIPTION =
+      " With --production: TLS, a user with a role, and Mooring's preset for a registry.";
+
   private static final String USER = "bench";
   private static final String ROOT = "root";
   private static final String PASSWORD = UUID.randomUUID().toString();
@@ -87,7 +91,14 @@ public record Production(Path certificates) {
 
   private record Auth(Endpoint member, Connector root) {
     void call(String method, MessageLite.Builder request) throws IOException {
-      root.call(member, "/etcdserverpb.Auth/" + method, request.build(), Empty.parser());
+      try {
+        root.call(member, "/etcdserverpb.Auth/" + method, request.build(), Empty.parser());
+      } catch (IOException e) {
+        // An election may have ended an earlier attempt halfway.
+        if (!String.valueOf(e.getMessage()).contains("already exists")) {
+          throw e;
+        }
+      }
     }
   }
 }

@@ -8,25 +8,22 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.ZipFile;
 
-/** A real server of Eureka or Consul, alone and on loopback, with its own defaults otherwise. */
-public final class RegistryServer implements AutoCloseable {
+/**
+ * A real server of Eureka or Consul, alone and on loopback, with its own defaults otherwise. Its
+ * name includes its version.
+ */
+public record RegistryServer(String name, int port, Path directory, Process process)
+    implements AutoCloseable {
 
-  private final Process process;
-  private final Path directory;
-  private final String name;
-  private final int port;
-
-  private RegistryServer(String name, int port, Path directory, List<String> command)
+  private static RegistryServer start(String name, int port, Path directory, List<String> command)
       throws IOException {
-    this.name = name;
-    this.port = port;
-    this.directory = directory;
-    this.process =
+    Process process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+    return new RegistryServer(name, port, directory, process);
   }
 
   /** Starts the jar of a Spring Boot application with Eureka's server. */
@@ -41,7 +38,7 @@ public final class RegistryServer implements AutoCloseable {
               .orElseThrow(() -> new IOException(jar + " has no Eureka server"));
     }
     int port = freePort();
-    return new RegistryServer(
+    return start(
         "Eureka " + version,
         port,
         Files.createTempDirectory("mooring-bench"),
@@ -65,7 +62,7 @@ public final class RegistryServer implements AutoCloseable {
     String settings =
         "disable_update_check=true\nlimits{http_max_conns_per_client=1000}\n"
             + "ports{http=%s,dns=-1,serf_wan=-1,serf_lan=%s,server=%s}";
-    return new RegistryServer(
+    return start(
         new String(printed, UTF_8).lines().findFirst().orElse("Consul"),
         port,
         directory,
@@ -83,19 +80,6 @@ public final class RegistryServer implements AutoCloseable {
   /** Returns a port on loopback that is free just now. */
   public static int freePort() throws IOException {
     return LocalServers.freeDnsAddress().getPort();
-  }
-
-  /** Returns its name with its version. */
-  public String name() {
-    return name;
-  }
-
-  public int port() {
-    return port;
-  }
-
-  public long pid() {
-    return process.pid();
   }
 
   @Override

@@ -15,6 +15,10 @@ public interface Target extends AutoCloseable {
   /** Returns the processes of a target that runs here; empty for others. */
   List<Long> processes();
 
+  default ProcessUsage usage() {
+    return ProcessUsage.of(processes());
+  }
+
   /** Returns how it was started, for the report. */
   String command();
 

@@ -19,7 +19,10 @@ public final class ThreadTimes {
   /** Reads the times now. */
   public static ThreadTimes of(List<Long> pids) {
     Map<Long, Map<Long, Long>> cpuMs = new HashMap<>();
-    pids.forEach(pid -> cpuMs.put(pid, ProcessUsage.threadCpuMs(pid)));
+    for (long pid : pids) {
+      Map<Long, Long> threads = cpuMs.computeIfAbsent(pid, absent -> new HashMap<>());
+      ProcessUsage.threads(pid).forEach((id, thread) -> threads.put(id, thread.workMs()));
+    }
     return new ThreadTimes(cpuMs);
   }
 

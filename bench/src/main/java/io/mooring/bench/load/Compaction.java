@@ -1,10 +1,9 @@
-package io.mooring.bench;
+package io.mooring.bench.load;
 
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
-import io.mooring.bench.load.Load;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.List;
@@ -18,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * does. A server's own timer would also run while other targets have their turns, and would put a
  * compaction into one measurement and none into the next.
  */
-final class Compaction {
+public final class Compaction {
   private final Connector admin;
   private final int wantedSeconds;
   private final Set<String> problems = ConcurrentHashMap.newKeySet();
@@ -29,13 +28,13 @@ final class Compaction {
   private long compactedRevision;
 
   /** Creates the compaction of one store, with a period of about so many seconds; 0 for none. */
-  Compaction(Connector admin, int wantedSeconds) {
+  public Compaction(Connector admin, int wantedSeconds) {
     this.admin = admin;
     this.wantedSeconds = wantedSeconds;
   }
 
   /** Divides a phase into whole periods, and returns a watcher that compacts as each begins. */
-  Load.Progress during(double seconds, List<Endpoint> members, Load.Progress watcher) {
+  public Load.Progress during(double seconds, List<Endpoint> members, Load.Progress watcher) {
     long periods = wantedSeconds == 0 ? 0 : Math.max(1, Math.round(seconds / wantedSeconds));
     AtomicLong begun = new AtomicLong();
     return (elapsed, succeeded) -> {
@@ -68,7 +67,7 @@ final class Compaction {
   }
 
   /** Waits for a running compaction, and returns what went wrong since the last call. */
-  List<String> takeProblems() {
+  public List<String> takeProblems() {
     running.join();
     List<String> taken = List.copyOf(problems);
     problems.clear();
