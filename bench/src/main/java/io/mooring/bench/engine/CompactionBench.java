@@ -1,21 +1,17 @@
 package io.mooring.bench.engine;
 
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
@@ -23,64 +19,46 @@ import org.openjdk.jmh.annotations.Warmup;
  * revision to the newest revision, until the engine reports that everything below it is physically
  * removed.
  */
-@State(Scope.Benchmark)
-@Threads(1)
-@Fork(
-    value = 1,
-    jvmArgsAppend = {ServerFlags.COLLECTOR, ServerFlags.NIO, ServerFlags.NIO_CHANNEL})
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 1)
 @Measurement(iterations = 3)
-public class CompactionBench {
+public class CompactionBench extends EngineFixture {
 
   private static final int RECORDS = 1_000_000;
   private static final int PUTS_PER_COMMIT = 1_000;
   private static final long POLL_NS = 100_000;
 
-  /** Name of the engine's provider. */
-  @Param({"memory", "lmdb", "rocksdb"})
-  public String engine = "";
-
   /** Number of keys in the store. */
   @Param("100000")
   public int keys;
 
-  @SuppressWarnings("NullAway.Init") // JMH calls setup first
-  private EngineFixture fixture;
-
   /** Opens a store with all keys. */
   @Setup(Level.Trial)
-  public void setup() {
-    fixture = EngineFixture.openTemporary(engine);
-    fixture.load(keys, PUTS_PER_COMMIT);
+  public void setup() throws IOException {
+    open();
+    load(keys, PUTS_PER_COMMIT);
   }
 
   /** Writes the history to be removed. */
   @Setup(Level.Invocation)
   public void write() {
     for (int done = 0; done < RECORDS; done += PUTS_PER_COMMIT) {
-      fixture.putRandom(PUTS_PER_COMMIT, keys);
+      putRandom(PUTS_PER_COMMIT, keys);
     }
-    fixture.engine().sync();
+    engine().sync();
   }
 
   /** Microseconds per removed change. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public void compact() {
-    long revision = fixture.engine().state().revision();
-    fixture.compact(revision);
-    while (fixture.engine().reclaimedRevision() < revision) {
-      if (!fixture.engine().maintain()) {
+    long revision = engine().state().revision();
+    compact(revision);
+    while (engine().reclaimedRevision() < revision) {
+      if (!engine().maintain()) {
         LockSupport.parkNanos(POLL_NS);
       }
     }
-  }
-
-  /** Deletes the store. */
-  @TearDown(Level.Trial)
-  public void tearDown() {
-    fixture.closeAndDelete();
   }
 }

@@ -1,5 +1,6 @@
 package io.mooring.bench.engine;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineListener;
@@ -11,26 +12,42 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.ServiceLoader;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Level;
+import org.openjdk.jmh.annotations.Param;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Threads;
 
 /**
  * An engine in its own directory, written in the same way as by the apply thread: each put first
  * reads the newest version of the key, uses its own main revision, and counts as one log entry.
  *
  * <p>Keys have 20 bytes, payloads {@value #PAYLOAD_BYTES}: a value of 256 bytes plus the encoded
- * record around it. Payloads are random, so that no engine can compress them.
+ * record around it. Payloads are random, so that no engine can compress them. The JVM has the
+ * options that {@code ./mooring} gives a server.
  */
-final class EngineFixture {
+@State(Scope.Benchmark)
+@Threads(1)
+@Fork(
+    value = 1,
+    jvmArgsAppend = {
+      "-XX:+UseParallelGC",
+      "--add-opens=java.base/java.nio=ALL-UNNAMED",
+      "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED"
+    })
+@SuppressWarnings("NullAway.Init") // each benchmark's setup opens the engine first
+public abstract class EngineFixture {
 
   static final int PAYLOAD_BYTES = 300;
 
@@ -38,40 +55,34 @@ final class EngineFixture {
   private static final int KEY_BYTES = 20;
   private static final int POOL_BYTES = 1 << 20;
 
-  private final Path directory;
+  /** Name of the engine's provider. */
+  @Param({"memory", "lmdb", "rocksdb"})
+  public String engine = "";
+
   private final SplittableRandom random = new SplittableRandom(20);
   private final byte[] pool = new byte[POOL_BYTES];
   private final AtomicReference<@Nullable EngineException> fault = new AtomicReference<>();
-  private final MvccEngine engine;
-
-  private EngineFixture(String name, Path directory) {
-    this.directory = directory;
-    random.nextBytes(pool);
-    engine = openEngine(name);
-  }
+  private Path directory;
+  private MvccEngine store;
 
   /** Opens an engine in a new directory under {@code java.io.tmpdir}. */
-  static EngineFixture openTemporary(String name) {
-    try {
-      return new EngineFixture(name, Files.createTempDirectory("mooring-bench-" + name));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
+  void open() throws IOException {
+    random.nextBytes(pool);
+    directory = Files.createTempDirectory("mooring-bench-" + engine);
 
-  private MvccEngine openEngine(String name) {
     EngineListener listener = cause -> fault.compareAndSet(null, cause);
     EngineConfig config = EngineConfig.of(directory, listener, new PinRegistry());
-    return ServiceLoader.load(EngineProvider.class).stream()
-        .map(ServiceLoader.Provider::get)
-        .filter(provider -> provider.name().equals(name))
-        .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("no engine named " + name))
-        .open(config);
+    store =
+        ServiceLoader.load(EngineProvider.class).stream()
+            .map(ServiceLoader.Provider::get)
+            .filter(provider -> provider.name().equals(engine))
+            .findFirst()
+            .orElseThrow(() -> new IllegalArgumentException("no engine named " + engine))
+            .open(config);
   }
 
   MvccEngine engine() {
-    return engine;
+    return store;
   }
 
   /** A random number below a bound. */
@@ -92,25 +103,15 @@ final class EngineFixture {
 
   /** Puts the keys 0 to count - 1 in order. */
   void load(int count, int putsPerCommit) {
-    for (int next = 0; next < count; ) {
-      int end = Math.min(count, next + putsPerCommit);
-      WriteBatch batch = engine.begin();
-      long main = engine.state().revision();
-      while (next < end) {
-        put(batch, ++main, key(next++));
-      }
-      commit(batch, main);
+    for (int next = 0; next < count; next += putsPerCommit) {
+      int first = next;
+      commit(Math.min(putsPerCommit, count - first), i -> first + i);
     }
   }
 
   /** Commits one batch that puts random keys. */
   void putRandom(int puts, int keys) {
-    WriteBatch batch = engine.begin();
-    long main = engine.state().revision();
-    for (int i = 0; i < puts; i++) {
-      put(batch, ++main, key(random.nextInt(keys)));
-    }
-    commit(batch, main);
+    commit(puts, i -> random.nextInt(keys));
   }
 
   private void put(WriteBatch batch, long main, byte[] key) {
@@ -122,11 +123,15 @@ final class EngineFixture {
     batch.put(new Revision(main, 0), key, create, version, 0, payload);
   }
 
-  private void commit(WriteBatch batch, long main) {
-    EngineState before = engine.state();
-    long appliedIndex = before.appliedIndex() + main - before.revision();
-    batch.commit(appliedIndex, 1, main, before.compactRevision());
-    engine.maintain();
+  private void commit(int puts, IntUnaryOperator keys) {
+    WriteBatch batch = store.begin();
+    EngineState before = store.state();
+    long main = before.revision();
+    for (int i = 0; i < puts; i++) {
+      put(batch, ++main, key(keys.applyAsInt(i)));
+    }
+    batch.commit(before.appliedIndex() + puts, 1, main, before.compactRevision());
+    store.maintain();
     EngineException cause = fault.get();
     if (cause != null) {
       throw cause;
@@ -135,19 +140,14 @@ final class EngineFixture {
 
   /** Raises the compact revision with its own commit. */
   void compact(long revision) {
-    EngineState state = engine.state();
-    engine.begin().commit(state.appliedIndex() + 1, 1, state.revision(), revision);
+    EngineState state = store.state();
+    store.begin().commit(state.appliedIndex() + 1, 1, state.revision(), revision);
   }
 
   /** Closes the engine and deletes its directory. */
-  void closeAndDelete() {
-    engine.close();
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  @TearDown(Level.Trial)
+  public void closeAndDelete() throws IOException {
+    store.close();
+    FileOps.deleteTree(directory);
   }
 }

@@ -1,20 +1,16 @@
 package io.mooring.bench.engine;
 
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
@@ -22,35 +18,23 @@ import org.openjdk.jmh.annotations.Warmup;
  * a commit waits while the backlog is full. So the result includes the speed of the background
  * writer. The longest commit (p1.00 of {@link #commit}) includes such waits.
  */
-@State(Scope.Benchmark)
-@Threads(1)
-@Fork(
-    value = 1,
-    jvmArgsAppend = {ServerFlags.COLLECTOR, ServerFlags.NIO, ServerFlags.NIO_CHANNEL})
 @Warmup(iterations = 2, time = 10)
 @Measurement(iterations = 3, time = 20)
-public class PutBench {
+public class PutBench extends EngineFixture {
 
   private static final int PUTS_PER_COMMIT = 100;
   private static final int LOAD_PUTS_PER_COMMIT = 1_000;
-
-  /** Name of the engine's provider. */
-  @Param({"memory", "lmdb", "rocksdb"})
-  public String engine = "";
 
   /** Number of keys in the store. */
   @Param("1000000")
   public int keys;
 
-  @SuppressWarnings("NullAway.Init") // JMH calls setup first
-  private EngineFixture fixture;
-
   /** Loads the store. */
   @Setup(Level.Trial)
-  public void setup() {
-    fixture = EngineFixture.openTemporary(engine);
-    fixture.load(keys, LOAD_PUTS_PER_COMMIT);
-    fixture.engine().sync();
+  public void setup() throws IOException {
+    open();
+    load(keys, LOAD_PUTS_PER_COMMIT);
+    engine().sync();
   }
 
   /** Puts per second. */
@@ -59,7 +43,7 @@ public class PutBench {
   @OutputTimeUnit(TimeUnit.SECONDS)
   @OperationsPerInvocation(PUTS_PER_COMMIT)
   public void puts() {
-    fixture.putRandom(PUTS_PER_COMMIT, keys);
+    putRandom(PUTS_PER_COMMIT, keys);
   }
 
   /**
@@ -70,12 +54,6 @@ public class PutBench {
   @BenchmarkMode(Mode.SampleTime)
   @OutputTimeUnit(TimeUnit.MILLISECONDS)
   public void commit() {
-    fixture.putRandom(PUTS_PER_COMMIT, keys);
-  }
-
-  /** Deletes the store. */
-  @TearDown(Level.Trial)
-  public void tearDown() {
-    fixture.closeAndDelete();
+    putRandom(PUTS_PER_COMMIT, keys);
   }
 }

@@ -5,46 +5,33 @@ import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Reads as a reader thread does them: each opens its own snapshot and copies the payloads. The
  * store was written in random order and synced. No writes run during the measurement.
  */
-@State(Scope.Benchmark)
-@Threads(1)
-@Fork(
-    value = 1,
-    jvmArgsAppend = {ServerFlags.COLLECTOR, ServerFlags.NIO, ServerFlags.NIO_CHANNEL})
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 2, time = 5)
 @Measurement(iterations = 3, time = 5)
-public class ReadBench {
+public class ReadBench extends EngineFixture {
 
   private static final int LISTED = 1_000;
   private static final int PUTS_PER_COMMIT = 1_000;
-
-  /** Name of the engine's provider. */
-  @Param({"memory", "lmdb", "rocksdb"})
-  public String engine = "";
 
   /** Number of keys in the store. */
   @Param("100000")
@@ -57,29 +44,26 @@ public class ReadBench {
   private final byte[] wire = new byte[1 << 20];
   private long middleRevision;
 
-  @SuppressWarnings("NullAway.Init") // JMH calls setup first
-  private EngineFixture fixture;
-
   /** Loads the store. */
   @Setup(Level.Trial)
-  public void setup() {
-    fixture = EngineFixture.openTemporary(engine);
-    fixture.load(keys, PUTS_PER_COMMIT);
+  public void setup() throws IOException {
+    open();
+    load(keys, PUTS_PER_COMMIT);
     long puts = (long) keys * oldVersions;
     for (long done = 0; done < puts; done += PUTS_PER_COMMIT) {
       if (done <= puts / 2) {
-        middleRevision = fixture.engine().state().revision();
+        middleRevision = engine().state().revision();
       }
-      fixture.putRandom(PUTS_PER_COMMIT, keys);
+      putRandom(PUTS_PER_COMMIT, keys);
     }
-    middleRevision = Math.max(middleRevision, fixture.engine().state().revision() / 2);
-    fixture.engine().sync();
+    middleRevision = Math.max(middleRevision, engine().state().revision() / 2);
+    engine().sync();
   }
 
   /** Finishes the maintenance that the apply thread does between writes. */
   @Setup(Level.Iteration)
   public void settle() {
-    while (fixture.engine().maintain()) {}
+    while (engine().maintain()) {}
   }
 
   /** The newest versions of 1,000 keys, starting at a random key. */
@@ -95,10 +79,10 @@ public class ReadBench {
   }
 
   private int list(long atRevision) {
-    int from = fixture.nextInt(Math.max(1, keys - LISTED));
+    int from = nextInt(Math.max(1, keys - LISTED));
     int bytes = 0;
-    try (Snapshot snapshot = fixture.engine().snapshot();
-        VersionCursor cursor = snapshot.range(EngineFixture.key(from), null, atRevision)) {
+    try (Snapshot snapshot = engine().snapshot();
+        VersionCursor cursor = snapshot.range(key(from), null, atRevision)) {
       for (int i = 0; i < LISTED && cursor.next(); i++) {
         ByteBuffer payload = cursor.payload();
         int size = payload.remaining();
@@ -112,23 +96,23 @@ public class ReadBench {
   /** One key, read through a snapshot. */
   @Benchmark
   public @Nullable Version get() {
-    try (Snapshot snapshot = fixture.engine().snapshot()) {
-      return snapshot.get(EngineFixture.key(fixture.nextInt(keys)), Long.MAX_VALUE, true);
+    try (Snapshot snapshot = engine().snapshot()) {
+      return snapshot.get(key(nextInt(keys)), Long.MAX_VALUE, true);
     }
   }
 
   /** One key, read from the heap if the engine has it there. */
   @Benchmark
   public Peek peek() {
-    long revision = fixture.engine().state().revision();
-    return fixture.engine().peek(EngineFixture.key(fixture.nextInt(keys)), revision);
+    long revision = engine().state().revision();
+    return engine().peek(key(nextInt(keys)), revision);
   }
 
   /** One key at a revision in the middle of the history. */
   @Benchmark
   public @Nullable Version oldGet() {
-    try (Snapshot snapshot = fixture.engine().snapshot()) {
-      return snapshot.get(EngineFixture.key(fixture.nextInt(keys)), middleRevision, true);
+    try (Snapshot snapshot = engine().snapshot()) {
+      return snapshot.get(key(nextInt(keys)), middleRevision, true);
     }
   }
 
@@ -137,8 +121,8 @@ public class ReadBench {
   @OperationsPerInvocation(LISTED)
   public int changes() {
     int bytes = 0;
-    try (Snapshot snapshot = fixture.engine().snapshot()) {
-      long from = 2L + fixture.nextInt((int) snapshot.state().revision() - LISTED);
+    try (Snapshot snapshot = engine().snapshot()) {
+      long from = 2L + nextInt((int) snapshot.state().revision() - LISTED);
       try (ChangeCursor cursor = snapshot.changes(from, from + LISTED - 1)) {
         while (cursor.next()) {
           ByteBuffer payload = cursor.payload();
@@ -149,11 +133,5 @@ public class ReadBench {
       }
     }
     return bytes;
-  }
-
-  /** Deletes the store. */
-  @TearDown(Level.Trial)
-  public void tearDown() {
-    fixture.closeAndDelete();
   }
 }
