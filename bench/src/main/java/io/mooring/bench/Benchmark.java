@@ -2,7 +2,9 @@ package io.mooring.bench;
 
 import io.mooring.bench.Plan.Step;
 import io.mooring.bench.client.Connector;
-import io.mooring.bench.load.Ceiling;
+import io.mooring.bench.load.Load;
+import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.NullServer;
 import io.mooring.bench.options.Arguments;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.report.Report;
@@ -118,17 +120,18 @@ public final class Benchmark {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
+  /** Warms up the load generator, and measures the most that it can do on this machine. */
   private void measureCeiling(Connector connector) throws IOException {
     progress.part(CEILING_SECONDS, 1);
     progress.step("load generator alone");
     Setup setup = plan.steps().get(0).setup();
-    results.ceiling(
-        Ceiling.measure(
-            connector,
-            setup.space(),
-            setup.clients().count(),
-            plan.run().threads(),
-            CEILING_SECONDS));
+    Mix put = Mix.parse("put", setup.space());
+    double half = CEILING_SECONDS / 2;
+    try (NullServer server = new NullServer();
+        Load load = setup.connect(connector, List.of(server.endpoint()))) {
+      load.run(put, 0, half, Load.Progress.NONE);
+      results.ceiling(load.run(put, 0, half, Load.Progress.NONE).succeededCalls() / half);
+    }
   }
 
   private void measure(Step step, Connector connector) throws IOException {

@@ -10,10 +10,8 @@ import io.mooring.bench.load.OtherRegistry;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
-import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -55,7 +53,7 @@ final class ConsulBench extends DialectBench {
           "after a session with a lock for each instance has expired, all together");
 
   ConsulBench(Setup setup) {
-    super(CONSUL, setup);
+    super(CONSUL, EndingSessions.LIFE_SECONDS, setup);
   }
 
   @Override
@@ -64,18 +62,8 @@ final class ConsulBench extends DialectBench {
   }
 
   @Override
-  int extraWriteSeconds() {
-    return EndingSessions.LIFE_SECONDS;
-  }
-
-  @Override
   int progressSteps() {
     return super.progressSteps() + (has(Job.LISTS) ? WAKE_WARM_UPS + turns.rounds() : 0);
-  }
-
-  @Override
-  RegistryServer startPeer(Path program) throws IOException {
-    return RegistryServer.consul(program);
   }
 
   @Override

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a target takes of the machine under full load, and whether something else than the target
@@ -67,7 +66,7 @@ final class Cost {
     all.forEach(one -> ours.addAll(one.target.processes()));
     List<Long> members = subject.target.processes();
     ThreadTimes threadsBefore = ThreadTimes.of(members);
-    Machine.@Nullable Clock clockBefore = Machine.Clock.read();
+    Machine.Clock clockBefore = Machine.Clock.read();
     ProcessUsage oursBefore = ProcessUsage.of(ours);
     ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
     ProcessUsage before = ProcessUsage.of(members);
@@ -80,7 +79,7 @@ final class Cost {
     ProcessUsage after = subject.target.usage();
     double generatorMs = ProcessUsage.of(ours.subList(0, 1)).cpuMs() - generatorBefore.cpuMs();
     double oursMs = ProcessUsage.of(ours).cpuMs() - oursBefore.cpuMs();
-    Machine.@Nullable Clock clockAfter = Machine.Clock.read();
+    Machine.Clock clockAfter = Machine.Clock.read();
     if (!subject.target.processes().isEmpty()) {
       cpu.add(target, (after.cpuMs() - before.cpuMs()) * 1_000.0 / count);
       memory.add(target, after.residentKib() * 1_024.0);
@@ -94,7 +93,7 @@ final class Cost {
     }
     // The time of a member that was restarted meanwhile would count as that of another program.
     boolean sameMembers = members.equals(subject.target.processes());
-    if (sameMembers && clockBefore != null && clockAfter != null) {
+    if (sameMembers && clockAfter.total() > 0) {
       double total = clockAfter.total() - clockBefore.total();
       double busy = clockAfter.busy() - clockBefore.busy();
       int cores = Runtime.getRuntime().availableProcessors();

@@ -76,20 +76,21 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
 
   final Metric writeCpu = Metric.time("CPU time of a write", "in the warm server");
 
+  /** About how long a round of writes takes beyond {@code --seconds}. */
+  private final int extraWriteSeconds;
+
   private final OtherRegistry protocol;
   private List<Report.TargetFacts> peers = List.of();
   private final Metric heartbeats = Metric.rate("Heartbeats", "from 64 connections");
   private final Metric lists = Metric.rate("Lists", "from 64 connections, which accept gzip");
   private final Metric memory = Metric.bytes("Memory", "after each round, without files");
 
-  DialectBench(OtherRegistry protocol, Setup setup) {
+  DialectBench(OtherRegistry protocol, int extraWriteSeconds, Setup setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
     uses(turns, warmUp);
     this.protocol = protocol;
+    this.extraWriteSeconds = extraWriteSeconds;
   }
-
-  /** Starts the real server of the protocol. */
-  abstract RegistryServer startPeer(Path program) throws IOException;
 
   /** Waits until the lists of a server have all instances. */
   abstract void awaitLists(HttpCalls calls, int port) throws IOException;
@@ -102,9 +103,6 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   /** Measures one round of writes on a warm server. */
   abstract void measureWrites(HttpCalls calls, Server server) throws IOException;
 
-  /** Returns about how long a round of writes takes beyond {@code --seconds}. */
-  abstract int extraWriteSeconds();
-
   final boolean has(Job job) {
     return jobs.isEmpty() || jobs.contains(job);
   }
@@ -116,7 +114,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   @Override
   double expectedSeconds() {
     int perJob = warmUp.mostSeconds() + turns.rounds() * seconds;
-    int ofWrites = has(Job.WRITES) ? turns.rounds() * extraWriteSeconds() : 0;
+    int ofWrites = has(Job.WRITES) ? turns.rounds() * extraWriteSeconds : 0;
     return PREPARATION_SECONDS + 2.0 * (jobCount() * perJob + ofWrites);
   }
 
@@ -181,7 +179,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   }
 
   final @Nullable RegistryServer startPeerIfNamed() throws IOException {
-    return peerProgram == null ? null : startPeer(peerProgram);
+    return peerProgram == null ? null : protocol.startServer(peerProgram);
   }
 
   final Server serverOf(RegistryServer peer) {

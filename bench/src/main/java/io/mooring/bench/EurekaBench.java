@@ -8,7 +8,6 @@ import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.RegistryServer;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -35,7 +34,7 @@ final class EurekaBench extends DialectBench {
       Metric.rate("Registrations", "of new instances on a warm server");
 
   EurekaBench(Setup setup) {
-    super(EUREKA, setup);
+    super(EUREKA, NEW_SERVER_SECONDS, setup);
   }
 
   private int batchSize() {
@@ -43,18 +42,8 @@ final class EurekaBench extends DialectBench {
   }
 
   @Override
-  int extraWriteSeconds() {
-    return NEW_SERVER_SECONDS;
-  }
-
-  @Override
   int progressSteps() {
     return super.progressSteps() + (has(Job.WRITES) ? turns.rounds() : 0);
-  }
-
-  @Override
-  RegistryServer startPeer(Path program) throws IOException {
-    return RegistryServer.eureka(program);
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +15,6 @@ import org.jspecify.annotations.Nullable;
  * says what that was, and writes the results so far. Only {@code kill -9} gives no chance to do so.
  */
 final class Interruption implements AutoCloseable {
-
-  /** Stops one thing, in a shutdown hook. */
-  @FunctionalInterface
-  interface Stop {
-    /** Returns what was done, in a few words for the user. */
-    String run();
-  }
 
   /** Writes files, which must be complete or not be there. */
   @FunctionalInterface
@@ -30,7 +24,7 @@ final class Interruption implements AutoCloseable {
 
   private final PrintStream out;
   private final Progress progress;
-  private final List<Stop> stops = new ArrayList<>();
+  private final List<Supplier<String>> stops = new ArrayList<>();
   private final Thread hook = new Thread(this::interrupted, "interruption");
   private @Nullable Writing partialReport;
   private boolean reported;
@@ -51,8 +45,10 @@ final class Interruption implements AutoCloseable {
   /**
    * Adds something before it is started; it may be stopped already when its turn comes. Once an
    * interruption is under way this does not return, so that nothing more is started.
+   *
+   * @param stop returns what it has done, in a few words for the user
    */
-  void add(Stop stop) {
+  void add(Supplier<String> stop) {
     synchronized (this) {
       if (!ending) {
         stops.add(stop);
@@ -85,8 +81,8 @@ final class Interruption implements AutoCloseable {
     progress.end();
     out.println("Interrupted.");
     List<CompletableFuture<Void>> running = new ArrayList<>();
-    for (Stop stop : stops) {
-      running.add(CompletableFuture.runAsync(() -> out.println("  " + stop.run())));
+    for (Supplier<String> stop : stops) {
+      running.add(CompletableFuture.runAsync(() -> out.println("  " + stop.get())));
     }
     Waits.all(running).join();
     if (reported) {

@@ -130,7 +130,7 @@ final class MixBench extends RoundsWorkload {
   }
 
   private int watchers() {
-    return store.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
+    return setup.isRegistry() ? Math.min(WATCHERS, store.data().count()) : 0;
   }
 
   private KeyWatchers watch(Subject subject) throws IOException {
@@ -218,7 +218,7 @@ final class MixBench extends RoundsWorkload {
                 + " taken at %s for all.%s")
             .formatted(
                 mix.describe(),
-                store.data().describe() + (store.isRegistry() ? registry : ""),
+                store.data().describe() + (setup.isRegistry() ? registry : ""),
                 clients.describe(),
                 Unit.PER_SECOND.format(fixedRate()),
                 cluster.describe());

@@ -76,11 +76,7 @@ final class Plan {
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Backups backups = new Backups(program, run);
     for (Arguments ofStep : complete.steps()) {
-      Setup setup = Setup.of(run, backups, progress);
-      if (isRegistry) {
-        setup.store().makeRegistry();
-      }
-      steps.add(step(ofStep, setup));
+      steps.add(step(ofStep, Setup.of(run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
     // Only now, since a mistyped load takes none of the options that were meant for it.

@@ -69,7 +69,7 @@ sealed class QuietBench extends RoundsWorkload {
   private static final int INSTANCES_PER_SECOND = 500;
 
   @Option(names = "--clients", description = "which share the instances and watchers [500]")
-  private int clients = 500;
+  private int clientCount = 500;
 
   @Option(
       names = "--library",
@@ -172,7 +172,7 @@ sealed class QuietBench extends RoundsWorkload {
     return RegistryShape.quiet(
         instances,
         watchers,
-        clients,
+        clientCount,
         library == Library.GO ? RegistryShape.Style.GO : RegistryShape.Style.JAVA);
   }
 

@@ -72,7 +72,8 @@ final class RegistryBench extends RoundsWorkload {
 
   @Override
   double expectedSeconds() {
-    return turns.rounds() * daySeconds();
+    int timedSeconds = 2 * PART_SECONDS + ttlSeconds() + lastPartSeconds();
+    return turns.rounds() * (timedSeconds + (double) instances / INSTANCES_PER_SECOND);
   }
 
   @Override
@@ -96,14 +97,6 @@ final class RegistryBench extends RoundsWorkload {
     return section(description, metrics)
         .withDetails(List.of(missed, expired))
         .withLatencies(latencies);
-  }
-
-  /** Returns about how long one day lasts. */
-  private double daySeconds() {
-    return 2 * PART_SECONDS
-        + ttlSeconds()
-        + lastPartSeconds()
-        + (double) instances / INSTANCES_PER_SECOND;
   }
 
   /** A lease that the release or the new leader has harmed ends only after its TTL. */

@@ -2,7 +2,6 @@ package io.mooring.bench;
 
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.bench.Plan.Step;
-import io.mooring.bench.load.Ceiling;
 import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.report.Growth;
@@ -72,8 +71,8 @@ final class Results {
     }
   }
 
-  void ceiling(Ceiling ceiling) {
-    ceilingPerSecond = ceiling.callsPerSecond();
+  void ceiling(double callsPerSecond) {
+    ceilingPerSecond = callsPerSecond;
   }
 
   void started(Report.TargetFacts target) {

@@ -53,7 +53,7 @@ final class Subject implements AutoCloseable {
   private boolean filled;
   private @Nullable DiskUse loadedFiles;
   private UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
-  private @Nullable IOException failure;
+  private boolean lost;
 
   /**
    * Waits until a target serves, and connects the clients.
@@ -74,7 +74,7 @@ final class Subject implements AutoCloseable {
     this.version = Recipients.status(endpoint(), admin).getVersion();
     this.compaction = newCompaction();
     this.recipients = recipients();
-    this.load = connect();
+    this.load = setup.connect(connector, recipients);
   }
 
   private @Nullable Production production() {
@@ -137,9 +137,9 @@ final class Subject implements AutoCloseable {
     return filled;
   }
 
-  /** Returns why the target takes no further part in the benchmark, or null. */
-  @Nullable IOException failure() {
-    return failure;
+  /** Whether the target takes no further part in the benchmark. */
+  boolean isLost() {
+    return lost;
   }
 
   /** Sets who is told of a failure, and puts it into words for the user. */
@@ -149,8 +149,8 @@ final class Subject implements AutoCloseable {
 
   /** Ends the target's part in the benchmark, and returns the reason for the user. */
   IOException failed(IOException cause) {
-    failure = diagnosis.apply(cause);
-    return failure;
+    lost = true;
+    return diagnosis.apply(cause);
   }
 
   /** Throws if a member that the benchmark has started has ended by itself. */
@@ -235,11 +235,6 @@ final class Subject implements AutoCloseable {
     reconnect(setup.cluster().recipients().among(members, admin));
   }
 
-  private Load connect() throws IOException {
-    return Load.connect(
-        connector, recipients, space, setup.clients().count(), setup.run().threads());
-  }
-
   /** Returns the clients that send requests. */
   Load load() {
     return load;
@@ -280,7 +275,7 @@ final class Subject implements AutoCloseable {
   private void reconnect(List<Endpoint> members) throws IOException {
     load.close();
     recipients = members;
-    load = connect();
+    load = setup.connect(connector, recipients);
   }
 
   /** Waits until all members serve. */

@@ -44,12 +44,13 @@ final class Turns {
    */
   void take(String name, List<Subject> subjects, Turn<Subject> turn) throws IOException {
     for (int round = 0; round < rounds; round++) {
-      for (Subject subject : order(round, subjects)) {
-        if (subject.failure() == null) {
-          announce(name, round, subject.name());
-          run(subject, subjects, turn);
-        }
-      }
+      int number = round;
+      once(
+          order(round, subjects),
+          subject -> {
+            announce(name, number, subject.name());
+            turn.run(subject);
+          });
     }
   }
 
@@ -70,22 +71,15 @@ final class Turns {
    * @throws IOException when no target is left
    */
   static void once(List<Subject> subjects, Turn<Subject> turn) throws IOException {
-    for (Subject subject : subjects) {
-      if (subject.failure() == null) {
-        run(subject, subjects, turn);
-      }
-    }
-  }
-
-  private static void run(Subject subject, List<Subject> all, Turn<Subject> turn)
-      throws IOException {
-    try {
-      turn.run(subject);
-      subject.checkAlive();
-    } catch (IOException e) {
-      IOException explained = subject.failed(e);
-      if (all.stream().allMatch(one -> one.failure() != null)) {
-        throw explained;
+    for (Subject subject : subjects.stream().filter(it -> !it.isLost()).toList()) {
+      try {
+        turn.run(subject);
+        subject.checkAlive();
+      } catch (IOException e) {
+        IOException explained = subject.failed(e);
+        if (subjects.stream().allMatch(Subject::isLost)) {
+          throw explained;
+        }
       }
     }
   }

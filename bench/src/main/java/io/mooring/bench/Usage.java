@@ -39,7 +39,7 @@ public final class Usage {
         new Progress(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
     RunOptions run = new RunOptions();
-    Setup defaults = Setup.of(run, new Backups(program, run), silent);
+    Setup defaults = Setup.of(run, new Backups(program, run), false, silent);
     this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
     this.others = Workloads.all(defaults);
   }
@@ -77,13 +77,11 @@ public final class Usage {
         takers.computeIfAbsent(option.longestName(), name -> new ArrayList<>()).add(load.name());
       }
     }
-    takers.forEach(
-        (name, loads) -> {
-          @Nullable OptionSpec option = options.get(name);
-          if (option != null && command.findOption(name) == null) {
-            command.addOption(asText(option).description("of " + String.join(", ", loads)).build());
-          }
-        });
+    options.keySet().removeIf(name -> command.findOption(name) != null);
+    for (OptionSpec option : options.values()) {
+      String loads = String.join(", ", takers.getOrDefault(option.longestName(), List.of()));
+      command.addOption(asText(option).description("of " + loads).build());
+    }
   }
 
   /** Returns a model for the help of the first load that the words name; null if there is none. */

@@ -6,6 +6,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.util.collection.IntObjectHashMap;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -27,20 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class Connection extends ByteToMessageDecoder {
 
   private static final long GO_PING = 0x02041010_090e0707L;
-  private static final int DATA = 0;
-  private static final int HEADERS = 1;
-  private static final int RST_STREAM = 3;
-  private static final int SETTINGS = 4;
-  private static final int PING = 6;
-  private static final int GOAWAY = 7;
-  private static final int WINDOW_UPDATE = 8;
-  private static final int CONTINUATION = 9;
-
-  private static final int END_STREAM = 0x1;
-  private static final int ACK = 0x1;
-  private static final int END_HEADERS = 0x4;
-  private static final int PADDED = 0x8;
-  private static final int PRIORITY = 0x20;
 
   private static final int SETTING_TABLE_SIZE = 1;
   private static final int SETTING_INITIAL_WINDOW = 4;
@@ -120,7 +108,7 @@ public final class Connection extends ByteToMessageDecoder {
     /** Ends the call at once, as a client that has all it wants. No callback follows. */
     public void cancel() {
       if (calls.remove(stream) != null && lost == null) {
-        frame(4, RST_STREAM, 0, stream);
+        frame(4, Http2FrameTypes.RST_STREAM, 0, stream);
         out.writeInt(CANCEL);
         release();
       }
@@ -182,7 +170,7 @@ public final class Connection extends ByteToMessageDecoder {
     }
     calls.put(call.stream, call);
     int start = out.writerIndex();
-    frame(0, HEADERS, END_HEADERS, call.stream);
+    frame(0, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, call.stream);
     headers.write(out, path, authority, tls, token);
     out.setMedium(start, out.writerIndex() - start - FRAME_HEADER_BYTES);
     return call;
@@ -219,7 +207,7 @@ public final class Connection extends ByteToMessageDecoder {
         && bytes <= MAX_FRAME_BYTES
         && bytes <= sendWindow
         && bytes <= call.sendWindow) {
-      frame(bytes, DATA, last ? END_STREAM : 0, call.stream);
+      frame(bytes, Http2FrameTypes.DATA, last ? Http2Flags.END_STREAM : 0, call.stream);
       out.writeByte(0).writeInt(length).writeBytes(message, message.readerIndex(), length);
       sendWindow -= bytes;
       call.sendWindow -= bytes;
@@ -244,7 +232,11 @@ public final class Connection extends ByteToMessageDecoder {
         return;
       }
       boolean complete = bytes == next.body().readableBytes();
-      frame(bytes, DATA, complete && next.last() ? END_STREAM : 0, call.stream);
+      frame(
+          bytes,
+          Http2FrameTypes.DATA,
+          complete && next.last() ? Http2Flags.END_STREAM : 0,
+          call.stream);
       out.writeBytes(next.body(), bytes);
       sendWindow -= bytes;
       call.sendWindow -= bytes;
@@ -281,10 +273,10 @@ public final class Connection extends ByteToMessageDecoder {
     }
     out = ctx.alloc().directBuffer(SMALL_OUT_BYTES);
     out.writeBytes(PREFACE);
-    frame(12, SETTINGS, 0, 0);
+    frame(12, Http2FrameTypes.SETTINGS, 0, 0);
     out.writeShort(SETTING_TABLE_SIZE).writeInt(0);
     out.writeShort(SETTING_INITIAL_WINDOW).writeInt(RECEIVE_WINDOW_BYTES);
-    frame(4, WINDOW_UPDATE, 0, 0);
+    frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
     out.writeInt(RECEIVE_WINDOW_BYTES - FIRST_WINDOW_BYTES);
     opened.run();
     flush();
@@ -305,7 +297,7 @@ public final class Connection extends ByteToMessageDecoder {
       int flags = in.getUnsignedByte(start + 4);
       int stream = in.getInt(start + 5) & Integer.MAX_VALUE;
       if (end > in.writerIndex()) {
-        if (type == DATA && (flags & PADDED) == 0) {
+        if (type == Http2FrameTypes.DATA && (flags & Http2Flags.PADDED) == 0) {
           missingDataBytes = length;
           dataFlags = flags;
           dataStream = stream;
@@ -314,7 +306,7 @@ public final class Connection extends ByteToMessageDecoder {
         return;
       }
       in.readerIndex(start + FRAME_HEADER_BYTES);
-      if (type == HEADERS && (flags & END_HEADERS) == 0) {
+      if (type == Http2FrameTypes.HEADERS && (flags & Http2Flags.END_HEADERS) == 0) {
         end = headersInParts(in, start, end, stream, flags);
         if (end < 0) {
           in.readerIndex(start);
@@ -351,8 +343,8 @@ public final class Connection extends ByteToMessageDecoder {
     int end = firstEnd;
     while (true) {
       whole.writeBytes(in, from + FRAME_HEADER_BYTES, end - from - FRAME_HEADER_BYTES);
-      if (from != start && (in.getByte(from + 4) & END_HEADERS) != 0) {
-        received(HEADERS, flags, stream, whole, whole.readableBytes());
+      if (from != start && (in.getByte(from + 4) & Http2Flags.END_HEADERS) != 0) {
+        received(Http2FrameTypes.HEADERS, flags, stream, whole, whole.readableBytes());
         return end;
       }
       from = end;
@@ -360,7 +352,7 @@ public final class Connection extends ByteToMessageDecoder {
           || in.writerIndex() < from + FRAME_HEADER_BYTES + in.getUnsignedMedium(from)) {
         return -1;
       }
-      if (in.getUnsignedByte(from + 3) != CONTINUATION) {
+      if (in.getUnsignedByte(from + 3) != Http2FrameTypes.CONTINUATION) {
         throw new IllegalStateException("the server broke off a header block");
       }
       end = from + FRAME_HEADER_BYTES + in.getUnsignedMedium(from);
@@ -370,29 +362,29 @@ public final class Connection extends ByteToMessageDecoder {
   private void received(int type, int flags, int stream, ByteBuf in, int length)
       throws Http2Exception {
     switch (type) {
-      case DATA -> data(flags, stream, in, length);
-      case HEADERS -> headers(flags, stream, in, length);
-      case RST_STREAM -> {
+      case Http2FrameTypes.DATA -> data(flags, stream, in, length);
+      case Http2FrameTypes.HEADERS -> headers(flags, stream, in, length);
+      case Http2FrameTypes.RST_STREAM -> {
         @Nullable Call call = calls.remove(stream);
         if (call != null) {
           end(call, Replies.UNAVAILABLE, "the server reset the call, code " + in.readInt());
         }
       }
-      case SETTINGS -> {
-        if ((flags & ACK) == 0) {
+      case Http2FrameTypes.SETTINGS -> {
+        if ((flags & Http2Flags.ACK) == 0) {
           settings(in, length);
         }
       }
-      case PING -> {
-        if ((flags & ACK) == 0) {
-          frame(length, PING, ACK, 0);
+      case Http2FrameTypes.PING -> {
+        if ((flags & Http2Flags.ACK) == 0) {
+          frame(length, Http2FrameTypes.PING, Http2Flags.ACK, 0);
           out.writeBytes(in, in.readerIndex(), length);
         } else {
           pinging = false;
         }
       }
-      case GOAWAY -> lose("the server closes the connection");
-      case WINDOW_UPDATE -> {
+      case Http2FrameTypes.GO_AWAY -> lose("the server closes the connection");
+      case Http2FrameTypes.WINDOW_UPDATE -> {
         int more = in.readInt() & Integer.MAX_VALUE;
         if (stream == 0) {
           sendWindow += more;
@@ -420,16 +412,16 @@ public final class Connection extends ByteToMessageDecoder {
         calls.values().forEach(call -> call.sendWindow += more);
       }
     }
-    frame(0, SETTINGS, ACK, 0);
+    frame(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
     sendWaiting();
   }
 
   private void headers(int flags, int stream, ByteBuf in, int length) throws Http2Exception {
     int blockLength = length;
-    if ((flags & PADDED) != 0) {
+    if ((flags & Http2Flags.PADDED) != 0) {
       blockLength -= 1 + in.readUnsignedByte();
     }
-    if ((flags & PRIORITY) != 0) {
+    if ((flags & Http2Flags.PRIORITY) != 0) {
       in.skipBytes(5);
       blockLength -= 5;
     }
@@ -445,26 +437,26 @@ public final class Connection extends ByteToMessageDecoder {
       call.grpcStatus = outcome.grpcStatus();
       call.reason = outcome.reason();
     }
-    if ((flags & END_STREAM) != 0) {
+    if ((flags & Http2Flags.END_STREAM) != 0) {
       ended(call);
     }
   }
 
   private void data(int flags, int stream, ByteBuf in, int length) {
     int bodyLength = length;
-    if ((flags & PADDED) != 0) {
+    if ((flags & Http2Flags.PADDED) != 0) {
       bodyLength -= 1 + in.readUnsignedByte();
     }
     unacknowledgedBytes += length;
     boolean ping = pingsAfterData && !pinging && length > 0;
     if (ping || unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
-      frame(4, WINDOW_UPDATE, 0, 0);
+      frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
       out.writeInt((int) unacknowledgedBytes);
       unacknowledgedBytes = 0;
     }
     if (ping) {
       pinging = true;
-      frame(Long.BYTES, PING, 0, 0);
+      frame(Long.BYTES, Http2FrameTypes.PING, 0, 0);
       out.writeLong(GO_PING);
     }
     @Nullable Call call = calls.get(stream);
@@ -473,12 +465,12 @@ public final class Connection extends ByteToMessageDecoder {
     }
     call.unacknowledgedBytes += length;
     if (call.unacknowledgedBytes > RECEIVE_WINDOW_BYTES / 4) {
-      frame(4, WINDOW_UPDATE, 0, stream);
+      frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, stream);
       out.writeInt((int) call.unacknowledgedBytes);
       call.unacknowledgedBytes = 0;
     }
     messages(call, in, bodyLength);
-    if ((flags & END_STREAM) != 0 && calls.get(stream) == call) {
+    if ((flags & Http2Flags.END_STREAM) != 0 && calls.get(stream) == call) {
       ended(call);
     }
   }

@@ -11,8 +11,6 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -29,7 +27,6 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -157,13 +154,7 @@ public final class Connector implements AutoCloseable {
               @Override
               protected void initChannel(Channel channel) {
                 if (server.tls()) {
-                  channel
-                      .pipeline()
-                      .addLast(
-                          IrregularName.prepare(
-                              tls.newHandler(channel.alloc(), server.host(), server.port()),
-                              server.host()))
-                      .addLast(new AfterHandshake(server.host(), connection, result));
+                  secure(channel, server, connection, result);
                 }
                 channel.pipeline().addLast(connection);
               }
@@ -179,33 +170,26 @@ public final class Connector implements AutoCloseable {
     return result;
   }
 
-  /** Starts the connection once the server's certificate has been checked. */
-  private static final class AfterHandshake extends ChannelInboundHandlerAdapter {
-    private final String host;
-    private final Connection connection;
-    private final CompletableFuture<Connection> result;
-
-    AfterHandshake(String host, Connection connection, CompletableFuture<Connection> result) {
-      this.host = host;
-      this.connection = connection;
-      this.result = result;
-    }
-
-    @Override
-    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (event instanceof SslHandshakeCompletionEvent handshake) {
-        if (!handshake.isSuccess()) {
-          result.completeExceptionally(
-              new IOException("TLS: " + handshake.cause().getMessage(), handshake.cause()));
-        } else if (IrregularName.matches(ctx.pipeline().get(SslHandler.class), host)) {
-          connection.start(ctx.pipeline().context(connection));
-        } else {
-          result.completeExceptionally(new IOException("TLS: the certificate is not for " + host));
-          var unused = ctx.close();
-        }
-      }
-      ctx.fireUserEventTriggered(event);
-    }
+  /** Adds TLS, and starts the connection once the server's certificate has been checked. */
+  private void secure(
+      Channel channel, Endpoint server, Connection connection, CompletableFuture<?> result) {
+    String host = server.host();
+    SslHandler handler = tls.newHandler(channel.alloc(), host, server.port());
+    channel.pipeline().addLast(IrregularName.prepare(handler, host));
+    var handshake = handler.handshakeFuture();
+    handshake.addListener(
+        ended -> {
+          if (!ended.isSuccess()) {
+            result.completeExceptionally(
+                new IOException("TLS: " + ended.cause().getMessage(), ended.cause()));
+          } else if (IrregularName.matches(handler, host)) {
+            connection.start(channel.pipeline().context(connection));
+          } else {
+            result.completeExceptionally(
+                new IOException("TLS: the certificate is not for " + host));
+            channel.close();
+          }
+        });
   }
 
   /**

@@ -21,7 +21,9 @@ public sealed interface Dataset permits GeneratedData, BackupData {
   String describe();
 
   /** Returns a message of a server without what it may quote of confidential data. */
-  String conceal(String message);
+  default String conceal(String message) {
+    return message;
+  }
 
   /** Returns the size of a key. The index {@link #count} is the end of the range of all keys. */
   int keyBytes(int index);

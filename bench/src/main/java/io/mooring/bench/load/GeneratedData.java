@@ -93,11 +93,6 @@ public final class GeneratedData implements Dataset {
   }
 
   @Override
-  public String conceal(String message) {
-    return message;
-  }
-
-  @Override
   public int keyBytes(int index) {
     return KEY_BYTES;
   }

@@ -61,11 +61,11 @@ public final class Load implements AutoCloseable {
     List<CompletableFuture<Void>> opened = new ArrayList<>();
     int used = Math.min(loops, clients);
     for (int i = 0; i < used; i++) {
-      Worker worker = new Worker(connector, connector.nextLoop(), endpoints, i);
+      Worker worker = new Worker(connector.nextLoop(), i);
       int first = clients * i / used;
       int count = clients * (i + 1) / used - first;
       int connections = Math.max(1, Math.min(count, MOST_CONNECTIONS / used));
-      opened.add(worker.connect(connections, first, count));
+      opened.add(worker.connect(connector, endpoints, connections, first, count));
       load.workers.add(worker);
     }
     await(Waits.all(opened), WAIT_SECONDS);

@@ -2,7 +2,6 @@ package io.mooring.bench.load;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * Operations and how often each is chosen, written {@code put=1,get=9}. A single name stands for
@@ -66,7 +65,7 @@ public final class Mix {
       int share = bounds.get(i) - (i == 0 ? 0 : bounds.get(i - 1));
       parts.add(Math.round(100.0 * share / total) + " % " + names.get(i));
     }
-    return parts.stream().collect(Collectors.joining(", "));
+    return String.join(", ", parts);
   }
 
   int choose(long random) {

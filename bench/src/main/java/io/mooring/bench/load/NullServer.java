@@ -13,6 +13,8 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,15 +25,10 @@ import java.util.concurrent.TimeUnit;
  * warm here, so that the first seconds of a real server are not its own.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // timers and callbacks, which nobody awaits
-final class NullServer implements AutoCloseable {
+public final class NullServer implements AutoCloseable {
 
   private static final int PREFACE_BYTES = 24;
   private static final int FRAME_HEADER_BYTES = 9;
-  private static final int DATA = 0;
-  private static final int HEADERS = 1;
-  private static final int SETTINGS = 4;
-  private static final int WINDOW_UPDATE = 8;
-  private static final int END_STREAM = 1;
   private static final int WINDOW_BYTES = 1 << 30;
 
   /** Behind ":status: 200": one gRPC message that holds a response header with revision 1. */
@@ -47,7 +44,7 @@ final class NullServer implements AutoCloseable {
           1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   private final Channel listener;
 
-  NullServer() {
+  public NullServer() {
     listener =
         new ServerBootstrap()
             .group(loop)
@@ -65,7 +62,7 @@ final class NullServer implements AutoCloseable {
             .channel();
   }
 
-  Endpoint endpoint() {
+  public Endpoint endpoint() {
     return new Endpoint(
         "127.0.0.1", ((InetSocketAddress) listener.localAddress()).getPort(), false);
   }
@@ -86,8 +83,8 @@ final class NullServer implements AutoCloseable {
       if (!greeted && in.readableBytes() >= PREFACE_BYTES) {
         in.skipBytes(PREFACE_BYTES);
         greeted = true;
-        frame(out, 6, SETTINGS, 0, 0).writeShort(4).writeInt(WINDOW_BYTES);
-        frame(out, 4, WINDOW_UPDATE, 0, 0).writeInt(WINDOW_BYTES);
+        frame(out, 6, Http2FrameTypes.SETTINGS, 0, 0).writeShort(4).writeInt(WINDOW_BYTES);
+        frame(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(WINDOW_BYTES);
       }
       while (greeted && in.readableBytes() >= FRAME_HEADER_BYTES) {
         int length = in.getUnsignedMedium(in.readerIndex());
@@ -98,9 +95,9 @@ final class NullServer implements AutoCloseable {
         int flags = in.getByte(in.readerIndex() + 4);
         int stream = in.getInt(in.readerIndex() + 5);
         in.skipBytes(FRAME_HEADER_BYTES + length);
-        if (type == SETTINGS && flags == 0) {
-          frame(out, 0, SETTINGS, 1, 0);
-        } else if (type == DATA) {
+        if (type == Http2FrameTypes.SETTINGS && flags == 0) {
+          frame(out, 0, Http2FrameTypes.SETTINGS, 1, 0);
+        } else if (type == Http2FrameTypes.DATA) {
           data(out, length, flags, stream);
         }
       }
@@ -114,13 +111,14 @@ final class NullServer implements AutoCloseable {
     private void data(ByteBuf out, int length, int flags, int stream) {
       unacknowledgedBytes += length;
       if (unacknowledgedBytes > WINDOW_BYTES / 4) {
-        frame(out, 4, WINDOW_UPDATE, 0, 0).writeInt(unacknowledgedBytes);
+        frame(out, 4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).writeInt(unacknowledgedBytes);
         unacknowledgedBytes = 0;
       }
-      if ((flags & END_STREAM) != 0) {
-        frame(out, 1, HEADERS, 4, stream).writeByte(0x88);
-        frame(out, REPLY.length, DATA, 0, stream).writeBytes(REPLY);
-        frame(out, TRAILERS.length, HEADERS, 4 | END_STREAM, stream).writeBytes(TRAILERS);
+      if ((flags & Http2Flags.END_STREAM) != 0) {
+        frame(out, 1, Http2FrameTypes.HEADERS, 4, stream).writeByte(0x88);
+        frame(out, REPLY.length, Http2FrameTypes.DATA, 0, stream).writeBytes(REPLY);
+        frame(out, TRAILERS.length, Http2FrameTypes.HEADERS, 4 | Http2Flags.END_STREAM, stream)
+            .writeBytes(TRAILERS);
       }
     }
 

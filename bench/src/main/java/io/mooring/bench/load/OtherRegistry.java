@@ -1,9 +1,12 @@
 package io.mooring.bench.load;
 
 import io.mooring.bench.load.HttpCalls.Call;
+import io.mooring.bench.target.RegistryServer;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -129,4 +132,9 @@ public enum OtherRegistry {
 
   /** Returns the healthy instances in the reply to {@link #list}. */
   public abstract int count(Buffer list);
+
+  /** Starts the real server of the protocol. */
+  public RegistryServer startServer(Path program) throws IOException {
+    return this == EUREKA ? RegistryServer.eureka(program) : RegistryServer.consul(program);
+  }
 }

@@ -34,9 +34,7 @@ final class Worker {
   private static final long RETRY_MS = 20;
   private static final long SHORTEST_SLEEP_NS = 50_000;
 
-  private final Connector connector;
   private final EventLoop loop;
-  private final List<Endpoint> endpoints;
   private final List<Link> links = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final ArrayDeque<Client> idle = new ArrayDeque<>();
@@ -73,34 +71,28 @@ final class Worker {
     }
   }
 
-  Worker(Connector connector, EventLoop loop, List<Endpoint> endpoints, int seed) {
-    this.connector = connector;
+  Worker(EventLoop loop, int seed) {
     this.loop = loop;
-    this.endpoints = endpoints;
     this.random = new SplittableRandom(seed);
   }
 
   /** Opens connections and creates clients that share them evenly. */
-  CompletableFuture<Void> connect(int connections, int firstClient, int clientCount) {
-    List<CompletableFuture<?>> opened = new ArrayList<>();
+  CompletableFuture<Void> connect(
+      Connector connector, List<Endpoint> endpoints, int connections, int firstClient, int count) {
     for (int i = 0; i < connections; i++) {
-      Link link = new Link(connector, loop, endpoints, i);
-      links.add(link);
-      opened.add(link.connect());
+      links.add(new Link(connector, loop, endpoints, i));
     }
-    for (int i = 0; i < clientCount; i++) {
+    for (int i = 0; i < count; i++) {
       clients.add(new Client(links.get(i % connections), firstClient + i));
     }
-    return Waits.all(opened);
+    return Waits.all(links.stream().map(Link::connect).toList());
   }
 
   /** Runs one phase. The future completes when every reply has arrived or is given up. */
   CompletableFuture<Recorder> run(Mix mix, double ratePerSecond, long startNs, long endNs) {
-    CompletableFuture<Recorder> result = new CompletableFuture<>();
+    Phase next = new Phase(mix, ratePerSecond, startNs, endNs);
     loop.execute(
         () -> {
-          Phase next = new Phase(mix, ratePerSecond, startNs, endNs);
-          next.done.whenComplete((recorder, failure) -> result.complete(recorder));
           phase = next;
           progress.set(0);
           idle.clear();
@@ -115,7 +107,7 @@ final class Worker {
           }
           links.forEach(Link::flush);
         });
-    return result;
+    return next.done;
   }
 
   void spread() {

@@ -30,8 +30,6 @@ public final class StoreOptions {
           "in the store, of which renew picks any [one for each client; without a load 10000]")
   private @Nullable Integer leases;
 
-  private boolean registry;
-
   /**
    * Creates the defaults.
    *
@@ -39,15 +37,6 @@ public final class StoreOptions {
    */
   public StoreOptions(Function<Path, Dataset> backups) {
     this.keys = new KeyOptions(backups);
-  }
-
-  /** Puts the keys under leases, and gives them watchers. */
-  public void makeRegistry() {
-    registry = true;
-  }
-
-  public boolean isRegistry() {
-    return registry;
   }
 
   public KeyOptions keys() {

@@ -32,7 +32,7 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
       for (Metric metric : sections.get(i).metrics()) {
         curves
             .computeIfAbsent(metric.title(), title -> new ArrayList<>())
-            .add(metric.withTitle(label(i)));
+            .add(metric.withTitle(Text.format("%,d", steps.get(i))));
       }
     }
     return curves;
@@ -47,9 +47,5 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
       }
     }
     return all;
-  }
-
-  private String label(int step) {
-    return Text.format("%,d", steps.get(step));
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.bench.report;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The report as JSON, for programs that compare results. */
@@ -57,22 +58,23 @@ public final class JsonReport {
   }
 
   private static JsonObject latencies(Latencies latencies) {
-    JsonObject counts = new JsonObject();
     List<Metric> buckets = latencies.buckets();
-    for (String target : latencies.samples().targets()) {
-      counts.put(
-          target, new JsonArray(buckets.stream().map(it -> (long) it.median(target)).toList()));
-    }
+    Function<String, List<Long>> counts =
+        target -> buckets.stream().map(it -> (long) it.median(target)).toList();
     return new JsonObject()
         .put("samples", wholeNumbers(latencies.samples()))
         .put("upperBoundsUs", new JsonArray(latencies.boundsUs()))
-        .put("counts", counts);
+        .put("counts", byTarget(latencies.samples(), counts));
   }
 
   private static JsonObject wholeNumbers(Metric metric) {
-    JsonObject byTarget = new JsonObject();
-    metric.targets().forEach(target -> byTarget.put(target, (long) metric.median(target)));
-    return byTarget;
+    return byTarget(metric, target -> (long) metric.median(target));
+  }
+
+  private static JsonObject byTarget(Metric metric, Function<String, ?> value) {
+    JsonObject all = new JsonObject();
+    metric.targets().forEach(target -> all.put(target, value.apply(target)));
+    return all;
   }
 
   private static JsonObject growth(Growth growth) {
@@ -104,14 +106,12 @@ public final class JsonReport {
   private static JsonArray metrics(List<Metric> metrics, String valuesAre) {
     JsonArray all = new JsonArray();
     for (Metric metric : metrics) {
-      JsonObject rounds = new JsonObject();
-      metric.targets().forEach(name -> rounds.put(name, new JsonArray(metric.values(name))));
       all.add(
           new JsonObject()
               .put("title", metric.title())
               .put("unit", metric.unit().name())
               .put("moreIsBetter", metric.moreIsBetter())
-              .put(valuesAre, rounds));
+              .put(valuesAre, byTarget(metric, metric::values)));
     }
     return all;
   }

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleBiFunction;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,12 +213,11 @@ public record Recommendation(
     }
 
     private String method() {
-      List<String> missing = new ArrayList<>();
-      for (Aspect aspect : Aspect.values()) {
-        if (!metrics.containsKey(aspect)) {
-          missing.add(aspect.word());
-        }
-      }
+      List<String> missing =
+          Stream.of(Aspect.values())
+              .filter(it -> !metrics.containsKey(it))
+              .map(Aspect::word)
+              .toList();
       String method =
           ("Medians, in percent of the best engine. Speed counts twice. Latencies below %s count"
                   + " as equal, and so do sizes below %s.")

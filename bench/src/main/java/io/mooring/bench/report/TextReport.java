@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 /** The report for a terminal: the main figures, and at the end what to do. */
 public final class TextReport {
 
-  private static final int TITLE_WIDTH = 36;
   private static final int COLUMN_WIDTH = 13;
 
   private final StringBuilder out = new StringBuilder();
@@ -54,21 +53,17 @@ public final class TextReport {
 
   private void table(String title, List<Metric> metrics) {
     List<String> targets = report.targetsIn(metrics);
-    out.append(padRight(title.substring(0, Math.min(title.length(), TITLE_WIDTH))));
+    out.append("%-36.36s".formatted(title));
     targets.forEach(target -> cell(target, target));
     line("");
     for (Metric metric : metrics) {
-      out.append(padRight("  " + metric.title()));
+      out.append("  %-34s".formatted(metric.title()));
       for (String target : targets) {
         cell(target, metric.values(target).isEmpty() ? "" : metric.text(target));
       }
       line("");
     }
     line("");
-  }
-
-  private static String padRight(String text) {
-    return text + " ".repeat(Math.max(0, TITLE_WIDTH - text.length()));
   }
 
   private void cell(String target, String text) {

@@ -14,7 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -33,28 +34,12 @@ public final class LocalServers implements Target {
   private final List<String> program;
   private final Path directory;
   private final List<Member> members = new ArrayList<>();
+  private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member
   private final List<LocalServers> variants = new ArrayList<>();
   private @Nullable Production production;
   private boolean closed;
 
-  private static final class Member {
-    final List<String> command;
-    final Endpoint client;
-    final Path data;
-    final Path log;
-    volatile @Nullable Process process;
-
-    Member(List<String> command, Endpoint client, Path data, Path log) {
-      this.command = command;
-      this.client = client;
-      this.data = data;
-      this.log = log;
-    }
-
-    Optional<Process> running() {
-      return Optional.ofNullable(process).filter(Process::isAlive);
-    }
-  }
+  private record Member(List<String> command, Endpoint client, Path data, Path log) {}
 
   /**
    * Creates servers that do not run yet.
@@ -209,7 +194,7 @@ public final class LocalServers implements Target {
         .environment()
         .keySet()
         .removeIf(key -> key.matches("(ETCD|MOORING)_(?!CLASSPATH$|PLUGIN_DIR$).*"));
-    member.process = builder.start();
+    processes.put(index, builder.start());
   }
 
   /** Ends all members, deletes their data, and starts them as a new cluster. */
@@ -229,14 +214,12 @@ public final class LocalServers implements Target {
 
   /** Ends all members at once. */
   public void killAll() {
-    for (int i = 0; i < members.size(); i++) {
-      kill(i);
-    }
+    processes.keySet().forEach(this::kill);
   }
 
   /** Stops one member as a supervisor would, and waits until it is gone. */
   public void stop(int index) {
-    @Nullable Process process = members.get(index).process;
+    @Nullable Process process = processes.get(index);
     if (process != null) {
       process.destroy();
       process.onExit().completeOnTimeout(process, STOP_SECONDS, TimeUnit.SECONDS).join();
@@ -246,16 +229,18 @@ public final class LocalServers implements Target {
 
   /** Ends one member at once, as a power cut would, and waits until it is gone. */
   public void kill(int index) {
-    members.get(index).running().ifPresent(process -> process.destroyForcibly().onExit().join());
+    @Nullable Process process = processes.get(index);
+    if (process != null) {
+      process.destroyForcibly().onExit().join();
+    }
   }
 
   /** Returns the last lines of a member's log if it has ended by itself; null while it runs. */
   public @Nullable String failure() {
-    for (Member member : members) {
-      @Nullable Process process = member.process;
-      if (process != null && !process.isAlive()) {
+    for (Map.Entry<Integer, Process> started : processes.entrySet()) {
+      if (!started.getValue().isAlive()) {
         try {
-          List<String> lines = Files.readAllLines(member.log);
+          List<String> lines = Files.readAllLines(members.get(started.getKey()).log);
           return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
         } catch (IOException e) {
           return "it has ended, and its log cannot be read";
@@ -277,7 +262,7 @@ public final class LocalServers implements Target {
 
   @Override
   public List<Long> processes() {
-    return members.stream().flatMap(member -> member.running().stream()).map(Process::pid).toList();
+    return processes.values().stream().filter(Process::isAlive).map(Process::pid).toList();
   }
 
   @Override

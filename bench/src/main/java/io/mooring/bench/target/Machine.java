@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The machine that runs the benchmark.
@@ -70,8 +69,8 @@ public record Machine(
    */
   public record Clock(long busy, long total) {
 
-    /** Reads the clock; null where there is no {@code /proc}. */
-    public static @Nullable Clock read() {
+    /** Reads the clock; it stands at 0 where there is no {@code /proc}. */
+    public static Clock read() {
       for (String line : ProcFs.lines("stat")) {
         if (line.startsWith("cpu ")) {
           String[] ticks = line.substring(4).strip().split(" ");
@@ -84,7 +83,7 @@ public record Machine(
           return new Clock(total - idle, total);
         }
       }
-      return null;
+      return new Clock(0, 0);
     }
   }
 }

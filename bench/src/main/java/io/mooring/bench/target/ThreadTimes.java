@@ -6,15 +6,12 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.OptionalDouble;
 
-/** The CPU time of each thread of some processes at one moment, without the compilers of a JVM. */
-public final class ThreadTimes {
-
-  /** By the ids of the process and of the thread. */
-  private final Map<Long, Map<Long, Long>> cpuMs;
-
-  ThreadTimes(Map<Long, Map<Long, Long>> cpuMs) {
-    this.cpuMs = cpuMs;
-  }
+/**
+ * The CPU time of each thread of some processes at one moment, without the compilers of a JVM.
+ *
+ * @param cpuMs by the ids of the process and of the thread
+ */
+public record ThreadTimes(Map<Long, Map<Long, Long>> cpuMs) {
 
   /** Reads the times now. */
   public static ThreadTimes of(List<Long> pids) {
