@@ -127,6 +127,47 @@ class PlanTest {
     assertThat(engines("catalogue eureka")).containsExactly("lmdb");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'', 300000, records, 10000, true, 1, 4",
+    "--keys 50, 50, records, 10000, true, 1, 4",
+    "--production, 100000, records, 10000, true, 3, 4",
+    "--production put, 100000, random, 200, false, 3, 4",
+    "put, 10000, random, 200, false, 1, 4",
+    "put --versions 2, 10000, random, 200, false, 1, 0",
+    "--endpoints a, 10000, random, 200, false, 1, 0",
+    "--endpoints a --engines lmdb, 10000, random, 200, false, 1, 0"
+  })
+  void theDefaultsFollowTheKindOfRun(
+      String line, int keys, String values, int leases, boolean leased, int members, int period) {
+    Setup setup = setup(line);
+    assertThat(setup.space().count()).isEqualTo(keys);
+    assertThat(setup.space().data().describe()).contains(values);
+    assertThat(setup.space().leases()).isEqualTo(leases);
+    assertThat(setup.space().leased()).isEqualTo(leased);
+    assertThat(setup.cluster().size()).isEqualTo(members);
+    assertThat(setup.compaction().seconds()).isEqualTo(period);
+    assertThat(ignored(line)).isEmpty();
+  }
+
+  @Test
+  void aSectionNamesItsCompactionAndProduction() {
+    assertThat(
+            sections(parse("put watch cold failover rolling overload --production --compaction 7")))
+        .extracting(Section::description)
+        .allSatisfy(text -> assertThat(text).contains("about every 7 s", "With --production"));
+    List<Section> plain = sections(parse("put size --compaction off"));
+    assertThat(plain.get(0).description()).endsWith("Compaction is off.");
+    assertThat(plain.get(1).description()).doesNotContain("Compaction", "production");
+  }
+
+  @Test
+  void everyOptionWithAValueHasAType() {
+    assertThat(COMMAND.getCommandSpec().options())
+        .filteredOn(option -> !option.typeInfo().isBoolean())
+        .noneMatch(option -> option.paramLabel().startsWith("<"));
+  }
+
   @Test
   void startsNoEngineWhenARunningServerIsNamed() {
     Plan plan = parse("put --endpoints https://db:2379,other");
@@ -172,7 +213,7 @@ class PlanTest {
 
   @Test
   void choosesTheData() {
-    assertThat(setup("").space().data().describe()).endsWith("random values of 256 bytes");
+    assertThat(setup("put").space().data().describe()).endsWith("random values of 256 bytes");
     assertThat(setup("--values records").space().data().describe())
         .endsWith("records of 850 bytes");
     assertThat(setup("--from pom.xml").space().count()).isEqualTo(20);
@@ -225,6 +266,9 @@ class PlanTest {
         "quiet --endpoints a    | quiet needs servers that the benchmark starts",
         "--leases 5 --endpoints a | --leases needs servers that the benchmark starts",
         "--members 3 --endpoints a | --members needs servers that the benchmark starts",
+        "--production --endpoints a | --production needs servers that the benchmark starts",
+        "--compaction 2s --endpoints a | --compaction needs servers that the benchmark starts",
+        "restart --production   | restart cannot run with --production",
         "checks --members 3     | checks starts its own members of Mooring",
         "--engines rocksdb:zstd | --engines: write settings as in rocksdb:compression=zstd",
         "--seconds 1.5s         | --seconds: 1.5s is not a time of whole seconds",
@@ -275,6 +319,10 @@ class PlanTest {
           put watch --watchers 5              | ''
           registry --members 3 --to leader    | --to
           quiet --keys 100 --warm-up 1        | --keys, --warm-up
+          overload --retry-refused            | ''
+          --retry-refused put                 | --retry-refused
+          rolling --production --warm-up 2    | ''
+          purge --compaction off              | --compaction
           size --rounds 2                     | --rounds
           consul --watchers 5                 | ''
           consul --watchers 5 --jobs writes   | --watchers

@@ -1,6 +1,8 @@
 package io.mooring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.AuthEnableRequest;
@@ -13,16 +15,20 @@ import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.backup.BackupKeys;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.BackupData;
+import io.mooring.bench.load.Compaction;
 import io.mooring.bench.load.Distribution;
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.KeySpace;
+import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
@@ -35,7 +41,11 @@ import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,6 +99,7 @@ class BenchLoadTest {
         "range-1200-streamed",
         "range-10-counted",
         "txn",
+        "compare-and-put",
         "delete",
         "lease",
         "renew",
@@ -304,5 +315,107 @@ class BenchLoadTest {
     Recorder recorder = load.run(other, 100, 0.1, Load.Progress.NONE);
     assertThat(recorder.succeededCalls()).isZero();
     assertThat(recorder.failures()).containsKey("wrong answer: a key has the value of another");
+  }
+
+  @Test
+  void eachPutOfALeasedKeyReachesOneWatcher(@TempDir Path own) throws IOException {
+    KeySpace space = new KeySpace(SPACE.data(), 8, Distribution.UNIFORM, true);
+    try (TestNode node = TestNode.start(own.resolve("data"), "memory")) {
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
+      try (Load clients = Load.connect(connector, List.of(endpoint), space, 4, 1);
+          KeyWatchers watchers = new KeyWatchers(connector, List.of(endpoint), space, 17, 0)) {
+        clients.prepare(1);
+        long filled = countAll(endpoint).getHeader().getRevision();
+        Recorder puts =
+            clients.run(Mix.parse("put,compare-and-put", space), 0, 0.2, Load.Progress.NONE);
+        long changes = countAll(endpoint).getHeader().getRevision() - filled;
+
+        assertThat(puts.failures()).isEmpty();
+        assertThat(changes).isPositive().isEqualTo(puts.allLatencies().getTotalCount());
+        await().until(watchers::events, events -> events == space.count() + changes);
+        assertThat(keysAt(endpoint, 0).stream().map(KeyValue::getLease).distinct())
+            .hasSize(8)
+            .doesNotContain(0L);
+      }
+    }
+  }
+
+  @Test
+  void compactionKeepsTheHistoryOfOnePeriod() throws IOException {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    Compaction compaction = new Compaction(connector, 100);
+    Load.Progress phase = compaction.during(200, List.of(endpoint), Load.Progress.NONE);
+    long first = countAll(endpoint).getHeader().getRevision();
+    phase.mayStop(0, 0);
+    assertThat(compaction.takeProblems()).isEmpty();
+    load.prepare(1);
+    phase.mayStop(99, 0);
+    assertThat(compaction.takeProblems()).isEmpty();
+    assertThat(keysAt(endpoint, first - 1)).isNotEmpty();
+
+    phase.mayStop(100, 0);
+    assertThat(compaction.takeProblems()).isEmpty();
+    assertThatThrownBy(() -> keysAt(endpoint, first - 1)).hasMessageContaining("compacted");
+    assertThat(keysAt(endpoint, first)).isNotEmpty();
+  }
+
+  @Test
+  void aRunningServerIsNeverCompacted(@TempDir Path own) throws IOException {
+    try (TestNode node = TestNode.start(own.resolve("data"), "memory")) {
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
+      String output =
+          new Terminal()
+              .output(
+                  "bench put --keys=100 --clients=4 --rounds=1 --seconds=1 --warm-up=1",
+                  "--endpoints=" + endpoint,
+                  "--output=" + own.resolve("a.html"));
+
+      assertThat(output).containsPattern("Throughput +[1-9]");
+      assertThat(keysAt(endpoint, 2)).hasSize(100);
+    }
+  }
+
+  private static List<KeyValue> keysAt(Endpoint server, long revision) throws IOException {
+    ByteString zero = ByteString.copyFrom(new byte[1]);
+    RangeRequest all =
+        RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero).setRevision(revision).build();
+    return connector
+        .call(server, "/etcdserverpb.KV/Range", all, RangeResponse.parser())
+        .getKvsList();
+  }
+
+  @Test
+  void aBackupReadInPartsHasTheSameKeys(@TempDir Path own) throws IOException {
+    Path backup = own.resolve("backup.db");
+    Map<String, String> expected = new TreeMap<>();
+    SplittableRandom random = new SplittableRandom(1);
+    try (TestNode node = TestNode.start(own.resolve("data"), "memory")) {
+      Endpoint endpoint = new Endpoint("127.0.0.1", node.clientPort(), false);
+      for (int i = 0; i < 150; i++) {
+        String name = "key" + random.nextInt(30);
+        ByteString key = ByteString.copyFromUtf8(name);
+        if (random.nextInt(3) == 0) {
+          expected.remove(name);
+          var delete = DeleteRangeRequest.newBuilder().setKey(key).build();
+          connector.send(endpoint, "/etcdserverpb.KV/DeleteRange", delete).join();
+        } else {
+          String value = i + "v".repeat(random.nextInt(500));
+          expected.put(name, value);
+          var put = PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value));
+          connector.send(endpoint, "/etcdserverpb.KV/Put", put.build()).join();
+        }
+      }
+      new Terminal().output("snapshot save", backup.toString(), "--endpoints=" + endpoint);
+    }
+
+    Collection<KeyValue> whole = BackupKeys.read(backup, key -> true);
+    assertThat(whole)
+        .map(entry -> entry.getValue().toStringUtf8())
+        .containsExactlyElementsOf(expected.values());
+    for (long heapBytes : List.of(1L, 1_000L, 4_000L, Long.MAX_VALUE)) {
+      List<KeyValue> parts = new ArrayList<>();
+      BackupKeys.forEach(backup, heapBytes, parts::add);
+      assertThat(parts).as("in %s bytes", heapBytes).containsExactlyElementsOf(whole);
+    }
   }
 }

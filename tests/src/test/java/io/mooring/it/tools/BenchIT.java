@@ -369,4 +369,32 @@ class BenchIT {
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
   }
+
+  @Test
+  void restartsOneMemberAfterTheOtherWithTheSettingsOfProduction() {
+    try (ServerProcess bench =
+        bench(
+            "put",
+            "rolling",
+            "--production",
+            "--keys=100",
+            "--clients=4",
+            "--rounds=1",
+            "--seconds=1",
+            "--warm-up=2")) {
+      for (String step : List.of("round 1 of 1", "rolling 1 of 1", "Report: ")) {
+        bench.awaitOutput(step);
+      }
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Throughput +[1-9]")
+          .containsPattern("All restarts +[1-9]")
+          .doesNotContain("failed");
+    }
+    assertThat(pages.resolve("a.json"))
+        .content(StandardCharsets.UTF_8)
+        .contains("With --production", "Compaction runs", "--preset=registry", "--peer-cert-file");
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
 }
