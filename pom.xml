@@ -80,7 +80,7 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <rocksdb.version>9.8.4</rocksdb.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The release that LMDB's binding brings. -->
     <asm.version>9.7.1</asm.version>

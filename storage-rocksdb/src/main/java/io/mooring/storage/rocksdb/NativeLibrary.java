@@ -11,7 +11,7 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native code. The Java binding would unpack 14 MB into the temporary directory and
+ * Loads RocksDB's native code. The Java binding would unpack 17 MB into the temporary directory and
  * leave them there whenever the process is killed. Instead, this class unpacks the library into the
  * directory of the store, loads it, and deletes the file at once: a mapped file needs no name.
  * Where the file has to stay, it would keep the store from being removed, and so goes into a {@link

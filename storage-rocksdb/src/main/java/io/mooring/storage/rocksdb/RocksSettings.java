@@ -48,6 +48,8 @@ final class RocksSettings implements AutoCloseable {
   private static final double MEMTABLE_BLOOM_SHARE = 0.005;
 
   private static final double BLOOM_BITS_PER_KEY = 10;
+
+  /** Fixed, so that a release with RocksDB 9.8 opens the files. */
   private static final int BLOCK_FORMAT_VERSION = 5;
 
   /**
