@@ -70,7 +70,7 @@ final class MixBench extends RoundsWorkload {
   private final Metric slowest = latency("99th percentile").weighedAs(Aspect.LATENCY);
   private final Metric tail = latency("99.9th percentile");
   private final Metric engineFiles =
-      Metric.bytes("Engine's files", "without the log, when the keys were loaded")
+      Metric.bytes("Engine's files", "without the log, after loading; memory: 3 × the data or more")
           .weighedAs(Aspect.DISK);
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");

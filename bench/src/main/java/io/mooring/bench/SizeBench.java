@@ -33,7 +33,8 @@ final class SizeBench extends Workload {
   private final Metric disk = Metric.bytes("Disk", "all files, the log included");
   private final Metric perKey = Metric.bytes("Disk for a key", "all files by the number of keys");
   private final Metric engine =
-      Metric.bytes("Engine's files", "the store without the log").weighedAs(Aspect.DISK);
+      Metric.bytes("Engine's files", "the store without the log; memory: 3 × the data or more")
+          .weighedAs(Aspect.DISK);
   private final Metric log =
       Metric.bytes("Log", "of Raft, which is cut from time to time").unranked();
 
@@ -69,7 +70,7 @@ final class SizeBench extends Workload {
     if (subject.target instanceof LocalServers servers) {
       String name = servers.name();
       ProcessUsage usage = servers.usage();
-      DiskUse files = servers.diskUse();
+      DiskUse files = servers.diskUse(store.totalBytes());
       resident.add(name, usage.residentKib() * 1_024.0);
       own.add(name, usage.privateKib() * 1_024.0);
       disk.add(name, files.totalBytes());

@@ -120,7 +120,7 @@ final class Subject implements AutoCloseable {
 
     if (loadedFiles == null && target instanceof LocalServers servers) {
       awaitRest(List.of(this));
-      loadedFiles = servers.diskUse();
+      loadedFiles = servers.diskUse(setup.store().totalBytes());
     }
     return tookNs;
   }

@@ -47,7 +47,7 @@ final class WarmUp {
   private final List<String> stillRising = new ArrayList<>();
 
   WarmUp(Progress progress) {
-    this(15, progress);
+    this(24, progress);
   }
 
   WarmUp(int mostSeconds, Progress progress) {

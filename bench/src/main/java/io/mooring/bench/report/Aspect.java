@@ -5,7 +5,7 @@ import java.util.Locale;
 /** What a {@link Recommendation} weighs. */
 public enum Aspect {
   SPEED(0.4, 0),
-  LATENCY(0.2, 2_000),
+  LATENCY(0.2, 25_000),
   MEMORY(0.2, 256 << 20),
   DISK(0.2, 256 << 20);
 
@@ -14,7 +14,8 @@ public enum Aspect {
 
   /**
    * Smaller values count as this one, in the unit of the metric. A few megabytes are no reason to
-   * choose an engine, and a small store is mostly its buffers.
+   * choose an engine, and a small store is mostly its buffers. A lower 99th percentile shows mostly
+   * how the members share the cores with the load generator.
    */
   final double floor;
 

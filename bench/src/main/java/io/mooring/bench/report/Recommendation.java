@@ -120,9 +120,13 @@ public record Recommendation(
       long won =
           IntStream.range(0, rounds)
               .mapToObj(i -> new Comparison(candidates, metrics, (it, name) -> it.round(name, i)))
-              .filter(round -> round.overall(one) > round.overall(other))
+              .filter(round -> round.leads(one, other))
               .count();
-      return overall(one) >= CLEAR_LEAD * overall(other) && 3 * won >= 2L * rounds;
+      return leads(one, other) && 3 * won >= 2L * rounds;
+    }
+
+    private boolean leads(Candidate one, Candidate other) {
+      return overall(one) > CLEAR_LEAD * overall(other);
     }
 
     private double overall(Candidate candidate) {
@@ -173,10 +177,10 @@ public record Recommendation(
       if (candidates.size() == 1) {
         sentences.add("The other engines have failed.");
       } else if (tied.size() == 1) {
-        sentences.add("It is clearly ahead in all together.");
+        sentences.add("Overall it is clearly ahead.");
       } else {
         sentences.add(
-            "In all together, %s are within a tenth, or their rounds disagree.%s"
+            "Overall, %s are within a tenth, or their rounds disagree.%s"
                 .formatted(
                     Headline.join(tied.stream().map(Candidate::name).toList(), "and"),
                     choice.isDefault ? " That is no reason to leave the default." : ""));
@@ -203,7 +207,7 @@ public record Recommendation(
               .min(
                   Comparator.comparing(it -> score(aspect, it, choice) - score(aspect, it, leader)))
               .orElseThrow();
-      return "In %s alone, %s leads (%s: %s against %s)."
+      return "For %s, the engine %s is better (%s: %s against %s)."
           .formatted(
               aspect.word(),
               leader.name,

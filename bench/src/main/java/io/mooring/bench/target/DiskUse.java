@@ -41,10 +41,11 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
 
   /**
    * Counts the log among the engine's files, for an engine that writes its store only now and then.
-   * The log has all the rest, and is cut only afterwards.
+   * Such an engine soon has two checkpoints and the log between them, each as large as the data.
    */
-  DiskUse withLogAsStore() {
-    return Double.isNaN(logBytes) ? this : new DiskUse(totalBytes, engineBytes + logBytes, 0);
+  DiskUse withLogAsStore(long dataBytes) {
+    double storeBytes = Math.max(engineBytes + logBytes, 3.0 * dataBytes);
+    return Double.isNaN(logBytes) ? this : new DiskUse(totalBytes, storeBytes, 0);
   }
 
   private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {

@@ -270,12 +270,12 @@ public final class LocalServers implements Target {
     return String.join(" ", members.get(0).command);
   }
 
-  /** Measures the files of the members. */
-  public DiskUse diskUse() throws IOException {
+  /** Measures the files of the members, each of which has so many bytes of keys and values. */
+  public DiskUse diskUse(long dataBytes) throws IOException {
     DiskUse files = DiskUse.of(directory, members.stream().map(member -> member.data).toList());
     boolean isOnHeap =
         Collections.indexOfSubList(program, List.of("--storage-engine", "memory")) >= 0;
-    return isOnHeap ? files.withLogAsStore() : files;
+    return isOnHeap ? files.withLogAsStore(members.size() * dataBytes) : files;
   }
 
   @Override

@@ -45,7 +45,7 @@ class RecommendationTest {
     assertThat(verdict.headline()).isEqualTo("Take the engine rocksdb:compression=zstd.");
     assertThat(verdict.reasons())
         .isEqualTo(
-            "It is clearly ahead in all together. In speed alone, lmdb leads (throughput:"
+            "Overall it is clearly ahead. For speed, the engine lmdb is better (throughput:"
                 + " 100/s against 75/s).");
     assertThat(verdict.setting())
         .isEqualTo("storage-engine: rocksdb\nengine-option:\n  rocksdb.compression: zstd\n");

@@ -46,7 +46,7 @@ public final class ValueLayout {
   private final long minKeys;
   private final int minPayloadBytes;
 
-  private ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
+  ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
     this.pruningKeys = pruningKeys;
     this.minKeys = minKeys;
     this.minPayloadBytes = minPayloadBytes;

@@ -107,6 +107,33 @@ class ValueLayoutTest {
   }
 
   @Test
+  void aStoreOfMediumSizePrunesAndSeparatesOnlyLargeValues() {
+    restart(new ValueLayout(10, 1_000, 0));
+    putKeys(50);
+    data.put("large", VALUE.repeat(5)).commit();
+    reclaim(compactAll());
+    putKeys(50);
+
+    assertThat(storedFormat()).isEqualTo(3);
+    assertThat(store.size(Space.BASE)).as("copies of replaced versions").isZero();
+    assertThat(store.view().get(Space.LATEST, bytes("key7")).remaining()).isGreaterThan(500);
+    assertThat(store.view().get(Space.LATEST, bytes("large")).remaining()).isLessThan(30);
+    assertEqualsModel(engine, data.model());
+  }
+
+  @Test
+  void aStoreOfMediumSizeKeepsItsFormatUntilItGrowsLarge() {
+    restart(ValueLayout.INLINE);
+    putKeys(20);
+    restart(new ValueLayout(10, 30, 0));
+    putKeys(29);
+    assertThat(storedFormat()).isEqualTo(2);
+
+    putKeys(30);
+    assertThat(storedFormat()).isEqualTo(3);
+  }
+
+  @Test
   void aMissingValueIsReportedAsDamage() {
     restart(SEPARATE);
     putKeys(5);
