@@ -244,7 +244,7 @@
                     <exclude>librocksdbjni-linux32*.so</exclude>
                     <exclude>librocksdbjni-linux-ppc64le*.so</exclude>
                     <exclude>librocksdbjni-linux-s390x*.so</exclude>
-                    <exclude>librocksdbjni-linux-riscv64.so</exclude>
+                    <exclude>librocksdbjni-linux-riscv64*.so</exclude>
                   </excludes>
                 </filter>
                 <filter>
