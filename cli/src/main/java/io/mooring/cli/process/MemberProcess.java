@@ -105,7 +105,9 @@ public final class MemberProcess {
         Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
   }
 
-  /** A member that restarts warms up only while others serve its clients. */
+  /**
+   * A member that restarts warms up only while others serve its clients, and its store leaves heap.
+   */
   private Hooks hooks(NodeConfig config) {
     if (!Boolean.getBoolean(WARM_UP)) {
       return Hooks.NONE;
@@ -119,7 +121,12 @@ public final class MemberProcess {
             MemberFolder.engine(config),
             secure,
             isNew ? RequestWarmUp.Length.SHORT : RequestWarmUp.Length.FULL,
-            () -> !stopping.get() && (isNew || othersServe.getAsBoolean()));
+            () ->
+                !stopping.get()
+                    && (isNew || (othersServe.getAsBoolean() && RequestWarmUp.fitsHeap())));
+        if (stopping.get()) {
+          throw new StartException("stopped during the warm-up");
+        }
       }
     };
   }

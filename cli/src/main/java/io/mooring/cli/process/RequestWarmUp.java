@@ -109,6 +109,12 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     }
   }
 
+  /** The temporary member is in no ledger, so twice its budget must be free. */
+  static boolean fitsHeap() {
+    Runtime jvm = Runtime.getRuntime();
+    return jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory() > 2 * MEMORY_BYTES;
+  }
+
   private static Map<String, String> flags(String engine, @Nullable Production security) {
     Map<String, String> flags = new HashMap<>();
     flags.put("name", MEMBER);

@@ -79,6 +79,7 @@ class HeapGrowthTest {
 
     liveMib = 20;
     garbageMib = 0;
-    run(50, 1); assertThat(collections).isEqualTo(2);
+    run(50, 1);
+    assertThat(collections).isEqualTo(2);
   }
 }

@@ -3,6 +3,8 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.it.ServerProcess;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.ServerCluster;
 import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.net.URI;
@@ -22,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class WarmUpIT {
 
+  private static final String WARMED_UP =
+      "the warm-up had [1-9][0-9]* answers, and the failures \\{}";
   private static final String LOAD_GENERATOR = "io.mooring.bench.load.Recorder ";
 
   @TempDir Path directory;
@@ -30,7 +34,7 @@ class WarmUpIT {
   private final int peerPort = Tools.freePort();
 
   @Test
-  void aNewMemberWarmsUpWithoutATraceAndARestartedOneServesAtOnce() throws Exception {
+  void aNewMemberWarmsUpWithoutATraceAndARestartedSingleOneServesAtOnce() throws Exception {
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     try (ServerProcess member = start(temporary, "first")) {
       assertThat(loadedClasses("first")).contains(LOAD_GENERATOR);
@@ -60,7 +64,44 @@ class WarmUpIT {
     }
   }
 
-  private ServerProcess start(Path temporary, String run) {
+  @Test
+  void aRestartedMemberWarmsUpOnlyWhileTheOthersServe() {
+    Program warming =
+        Program.mooring("lmdb", "--log-level=debug").withJvmFlags("-Dmooring.warmUp=true");
+    try (ServerCluster cluster = ServerCluster.start(directory, Program.mooring("lmdb"), 3)) {
+      cluster.sigterm(0);
+      cluster.awaitLeaderAmong(1, 2);
+      cluster.becomes(0, warming);
+      cluster.restart(0);
+      cluster.process(0).awaitOutput("ready to serve");
+      assertThat(cluster.process(0).output()).containsPattern(WARMED_UP);
+
+      cluster.kill9(1);
+      cluster.kill9(2);
+      cluster.becomes(1, warming);
+      cluster.restart(1);
+      cluster.process(1).awaitOutput("ready to serve");
+      assertThat(cluster.process(1).output()).doesNotContain("the warm-up had");
+    }
+  }
+
+  @Test
+  void aMemberWithTlsWarmsUpWithTlsAndALogin() throws IOException {
+    String url = "https://127.0.0.1:" + clientPort;
+    try (ServerProcess member =
+        start(
+            directory,
+            "first",
+            "--auto-tls",
+            "--log-level=debug",
+            "--listen-client-urls=" + url,
+            "--advertise-client-urls=" + url)) {
+      assertThat(member.output()).containsPattern(WARMED_UP);
+      assertThat(loadedClasses("first")).contains("Production$Auth ", "sun.security.ssl.Finished ");
+    }
+  }
+
+  private ServerProcess start(Path temporary, String run, String... flags) {
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.addAll(
         command.indexOf("-jar"),
@@ -75,6 +116,7 @@ class WarmUpIT {
             "--listen-client-urls=" + ServerProcess.url(clientPort),
             "--advertise-client-urls=" + ServerProcess.url(clientPort),
             "--listen-peer-urls=" + ServerProcess.url(peerPort)));
+    command.addAll(List.of(flags));
     return ServerProcess.run(command, Map.of(), clientPort).whenReady("ready to serve");
   }
 
