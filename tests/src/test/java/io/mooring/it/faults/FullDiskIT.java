@@ -94,7 +94,7 @@ class FullDiskIT {
 
   /** {@link TightDiskIT} has the other engines, on a larger disk. */
   @ParameterizedTest
-  @CsvSource({"inline", "separate"})
+  @CsvSource({"inline", "separate", "auto"})
   @Covers({"S20", "F13"})
   void theAlarmEndsThoughTheFileOfLmdbNeverShrinks(String layout) throws Exception {
     new ScatteredKeys(temp, "lmdb", layout, "150m").fillAndFollowTheAdvice();

@@ -80,7 +80,15 @@ class TightDiskIT {
 
   /** The keys of a range are scattered over the history, so that small deletes free no pages. */
   @ParameterizedTest
-  @CsvSource({"lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate", "memory,"})
+  @CsvSource({
+    "lmdb, inline",
+    "lmdb, separate",
+    "rocksdb, inline",
+    "rocksdb, separate",
+    "lmdb, auto",
+    "rocksdb, auto",
+    "memory,"
+  })
   @Covers({"S20", "F13"})
   void scatteredKeysAreGoneAfterAFewRounds(String engine, String layout) throws Exception {
     new ScatteredKeys(temp, engine, layout, "260m").fillAndFollowTheAdvice();

@@ -197,7 +197,7 @@ final class Merger {
   }
 
   /**
-   * * Merges the next rows in key order. It stops at the end of the pass or when the transaction is
+   * Merges the next rows in key order. It stops at the end of the pass or when the transaction is
    * full.
    */
   void merge(StoreTxn txn, int rows) {
