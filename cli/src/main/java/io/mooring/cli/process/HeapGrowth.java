@@ -26,7 +26,7 @@ final class HeapGrowth {
   private static final long MAX_USED_BYTES = 384 << 20;
 
   /** Growth of the old generation that is worth a collection. */
-  private static final long GROWTH_BYTES = 32 << 20;
+  private static final long GROWTH_BYTES = 64 << 20;
 
   /** These collections take at most 1/200 of the time. */
   private static final int TIME_PART = 200;

@@ -39,7 +39,7 @@ class HeapGrowthTest {
     run(1_000, 0);
     assertThat(collections).isZero();
     run(1_000, 1);
-    assertThat(garbageMib).isLessThan(32);
+    assertThat(garbageMib).isLessThan(64);
   }
 
   @Test
@@ -79,7 +79,7 @@ class HeapGrowthTest {
 
     liveMib = 20;
     garbageMib = 0;
-    run(50, 1);
+    run(100, 1);
     assertThat(collections).isEqualTo(2);
   }
 }
