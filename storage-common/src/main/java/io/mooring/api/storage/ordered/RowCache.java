@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A row gets in only when its key is missed twice in a row in its slot. Reads scattered over a
  * large store would otherwise replace entries all the time, and the collector would copy each of
- * them, for hardly a hit.
+ * them, for hardly a hit. With few keys in a slot that happens all the time, so a full cache takes
+ * only some of these rows; a hot key is soon among them.
  */
 final class RowCache {
 
@@ -31,6 +32,9 @@ final class RowCache {
   /** Larger rows are not cached: they would evict too many others. */
   private static final int LARGEST_ROW_BYTES = 16 << 10;
 
+  /** A full cache admits one in so many of the keys that were missed twice. */
+  private static final int FULL_ADMISSION_PART = 64;
+
   private static final int ENTRY_OVERHEAD_BYTES = 40;
 
   private record Entry(Row row, long asOfMain) {}
@@ -40,6 +44,8 @@ final class RowCache {
 
   /** Hash of the key that was missed last in each slot. A race only changes what is admitted. */
   private final int[] missedHash;
+
+  private int repeatedMisses; // as harmless a race
 
   private final AtomicLong usedBytes = new AtomicLong();
   private final long maxBytes;
@@ -73,8 +79,12 @@ final class RowCache {
     int slot = hash & mask;
     int before = missedHash[slot];
     missedHash[slot] = hash;
-    // A cache that is nearly empty has nothing to lose.
-    return before == hash || (before == 0 && usedBytes.get() < maxBytes / 4);
+    long used = usedBytes.get();
+    if (before != hash) {
+      return before == 0 && used < maxBytes / 4; // a cache that is nearly empty has nothing to lose
+    }
+    boolean full = used > maxBytes - maxBytes / 8;
+    return !full || ++repeatedMisses % FULL_ADMISSION_PART == 0;
   }
 
   /**

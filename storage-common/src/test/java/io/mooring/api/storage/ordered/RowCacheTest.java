@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.storage.Version;
 import java.nio.charset.StandardCharsets;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,24 @@ class RowCacheTest {
       assertThat(cache.newest(key(i))).isSameAs(row);
       assertThat(cache.usedBytes()).isLessThanOrEqualTo(32 << 10);
     }
+  }
+
+  @Test
+  void evenReadsOfAStoreWithFewKeysInASlotReplaceFewRowsAndAHotKeyGetsIn() {
+    RowCache cache = new RowCache(1 << 20);
+    Random random = new Random(1);
+    int admitted = 0;
+    for (int i = 0; i < 200_000; i++) {
+      byte[] key = key(random.nextInt(10_000));
+      if (cache.newest(key) == null && cache.admits(key)) {
+        cache.offer(
+            new Row(new Version(key, 2, 2, 0, 1, 0, new byte[850]), 850, Links.NONE, false), 2);
+        admitted++;
+      }
+    }
+
+    assertThat(admitted).isLessThan(4_000);
+    assertThat(IntStream.range(0, 65).anyMatch(i -> cache.admits(key(-1)))).isTrue();
   }
 
   private static byte[] key(int number) {
