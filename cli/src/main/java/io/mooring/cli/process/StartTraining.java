@@ -77,6 +77,13 @@ public final class StartTraining {
         CompletableFuture.runAsync(
             () -> Runtime.getRuntime().halt(1),
             CompletableFuture.delayedExecutor(LIMIT_MS, TimeUnit.MILLISECONDS));
+    // The threads of the members would keep a failed training alive until that limit.
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, failure) -> {
+              failure.printStackTrace(terminal);
+              Runtime.getRuntime().halt(1);
+            });
     Engines engines = Engines.find();
     // First of all, or Log4j would configure itself to log nothing. This member idles to the end.
     NodeConfig first = config(engines, "--data-dir=" + directory.resolve("process"));
@@ -119,7 +126,9 @@ public final class StartTraining {
 
   /** Puts three members under load, and starts them again on the data that they have then. */
   private static void loadCluster(Engines engines, Path directory, int seconds) {
-    List<String> urls = freeLocalUrls(3 * MEMBERS);
+    // Also for clients: a listener on port 0 could get a port that another is about to take.
+    List<String> urls = freeLocalUrls(4 * MEMBERS);
+    List<String> clients = urls.subList(3 * MEMBERS, 4 * MEMBERS);
     List<String> peers = urls.subList(0, MEMBERS);
     List<String> eureka = urls.subList(MEMBERS, 2 * MEMBERS);
     List<String> consul = urls.subList(2 * MEMBERS, 3 * MEMBERS);
@@ -138,6 +147,7 @@ public final class StartTraining {
                         "--engine-option=value-layout=" + (i < 2 ? "separate" : "auto"),
                         "--auto-compaction-retention=3s",
                         "--data-dir=" + directory.resolve("m" + i),
+                        "--listen-client-urls=" + clients.get(i),
                         "--listen-peer-urls=" + peers.get(i),
                         "--initial-advertise-peer-urls=" + peers.get(i),
                         "--listen-eureka=" + eureka.get(i),
