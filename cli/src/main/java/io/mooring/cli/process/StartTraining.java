@@ -81,7 +81,7 @@ public final class StartTraining {
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
-              failure.printStackTrace(terminal);
+              terminal.println("the training has failed: " + failure);
               Runtime.getRuntime().halt(1);
             });
     Engines engines = Engines.find();
