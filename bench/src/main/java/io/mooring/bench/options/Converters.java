@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.OptionSpec;
@@ -24,7 +25,13 @@ final class Converters {
   private static final Duration LONGEST = Duration.ofHours(1);
   private static final EngineOption<Long> SIZE = EngineOption.bytes("size", "", 10, 1 << 20);
 
-  private record Type(String label, ITypeConverter<?> converter) {}
+  /** No lambda may implement picocli's old interfaces: Java 17 crashes when it archives one. */
+  private record Type(String label, Function<String, ?> parser) implements ITypeConverter<Object> {
+    @Override
+    public Object convert(String text) {
+      return parser.apply(text);
+    }
+  }
 
   private final Program program;
 
@@ -37,7 +44,7 @@ final class Converters {
     OptionSpec.Builder typed = option.toBuilder();
     @Nullable Type type = typeOf(option);
     if (type != null) {
-      typed.paramLabel(type.label).converters(type.converter);
+      typed.paramLabel(type.label).converters(type);
     }
     return typed.build();
   }
