@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A row gets in only when its key is missed twice in a row in its slot. Reads scattered over a
  * large store would otherwise replace entries all the time, and the collector would copy each of
- * them, for hardly a hit. With few keys in a slot that happens all the time, so a full cache takes
- * only some of these rows; a hot key is soon among them.
+ * them, for hardly a hit. With few keys in a slot most misses are second ones, so a full cache
+ * takes only some of these rows; a hot key is soon among them.
  */
 final class RowCache {
 
@@ -45,7 +45,7 @@ final class RowCache {
   /** Hash of the key that was missed last in each slot. A race only changes what is admitted. */
   private final int[] missedHash;
 
-  private int repeatedMisses; // as harmless a race
+  private int repeatedMisses; // a race only changes what is admitted
 
   private final AtomicLong usedBytes = new AtomicLong();
   private final long maxBytes;
