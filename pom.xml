@@ -48,8 +48,8 @@
     <module>node/registry</module>
     <module>node/console</module>
     <module>node</module>
-    <module>dialect-eureka</module>
-    <module>dialect-consul</module>
+    <module>node/dialect-eureka</module>
+    <module>node/dialect-consul</module>
     <module>sim</module>
     <module>bench</module>
     <module>cli</module>

@@ -51,7 +51,7 @@ final class ImportRules {
       bench.client
       bench.support
 
-      # dialect-consul
+      # node/dialect-consul
       dialect.consul
       dialect.consul.catalog   dialect.consul.session
       dialect.consul.agent   dialect.consul.kv
@@ -177,7 +177,7 @@ final class ImportRules {
       // Packages without sources are generated from the messages in api.
       String usedModule = moduleOfPackage.getOrDefault(to, "api");
       if (!usedModule.equals(module)) {
-        if (module.startsWith("dialect-") && !FOR_DIALECTS.contains(usedModule)) {
+        if (module.startsWith("node/dialect-") && !FOR_DIALECTS.contains(usedModule)) {
           faults.add(file + " uses " + used.group() + ", which is not in the registry's module");
         }
       } else if (!to.equals(from) && moduleOfPackage.containsKey(to) && !mayUse(from, to)) {

@@ -168,7 +168,7 @@ class LimitsTest {
         Sources.javaFiles().stream()
             .filter(
                 file ->
-                    Sources.name(file).matches("(api|node(/\\w+)?|dialect-\\w+|cli)/src/main/.*"))
+                    Sources.name(file).matches("(api|node(/[\\w-]+)?|cli)/src/main/.*"))
             .filter(file -> !file.endsWith(Path.of("base", "Limits.java")))
             .map(Sources::read)
             .collect(Collectors.joining());

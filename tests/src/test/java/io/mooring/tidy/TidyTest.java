@@ -101,10 +101,10 @@ class TidyTest {
     assertThat(importFaults("other", "left", ""))
         .containsExactly("the package left is in two modules");
     assertThat(importFaults("other", "own", "import io.mooring.top.X;")).isEmpty();
-    assertThat(importFaults("dialect-x", "own", "import io.mooring.catalogue.X;")).isEmpty();
-    assertThat(importFaults("dialect-x", "own", "import io.mooring.top.X;"))
+    assertThat(importFaults("node/dialect-x", "own", "import io.mooring.catalogue.X;")).isEmpty();
+    assertThat(importFaults("node/dialect-x", "own", "import io.mooring.top.X;"))
         .containsExactly(
-            "dialect-x/src/F uses io.mooring.top.X, which is not in the registry's module");
+            "node/dialect-x/src/F uses io.mooring.top.X, which is not in the registry's module");
   }
 
   private static Set<String> layerFaults(String from, String text) {

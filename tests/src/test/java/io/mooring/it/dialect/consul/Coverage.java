@@ -35,7 +35,7 @@ final class Coverage {
   Coverage() {
     String source =
         Sources.javaFiles().stream()
-            .filter(file -> Sources.name(file).startsWith("dialect-consul/src/main/"))
+            .filter(file -> Sources.name(file).startsWith("node/dialect-consul/src/main/"))
             .map(Sources::read)
             .collect(Collectors.joining());
     routes = find(ROUTE, source).map(route -> route.group(1) + " " + route.group(2)).toList();

@@ -8,10 +8,11 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>mooring-dialect-eureka</artifactId>
-  <name>Mooring dialect: Eureka</name>
+  <artifactId>mooring-dialect-consul</artifactId>
+  <name>Mooring dialect: Consul</name>
 
   <properties>
     <!-- It has no supported package. -->
@@ -24,10 +25,9 @@
       <artifactId>mooring-node-registry</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.mooring</groupId>
-      <artifactId>mooring-api</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
+      <!-- A filter's regular expression is the caller's, so it must run in linear time. -->
+      <groupId>com.google.re2j</groupId>
+      <artifactId>re2j</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
@@ -37,7 +37,7 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-node-registry</artifactId>
+      <artifactId>mooring-api</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -8,10 +8,11 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>mooring-dialect-consul</artifactId>
-  <name>Mooring dialect: Consul</name>
+  <artifactId>mooring-dialect-eureka</artifactId>
+  <name>Mooring dialect: Eureka</name>
 
   <properties>
     <!-- It has no supported package. -->
@@ -24,9 +25,10 @@
       <artifactId>mooring-node-registry</artifactId>
     </dependency>
     <dependency>
-      <!-- A filter's regular expression is the caller's, so it must run in linear time. -->
-      <groupId>com.google.re2j</groupId>
-      <artifactId>re2j</artifactId>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-api</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
@@ -36,7 +38,7 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-api</artifactId>
+      <artifactId>mooring-node-registry</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
