@@ -33,7 +33,7 @@
   </scm>
 
   <modules>
-    <module>bom</module>
+    <module>conf/bom</module>
     <module>api</module>
     <module>storage-tck</module>
     <module>storage-common</module>
@@ -132,12 +132,12 @@
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
     <japicmp.version>0.26.1</japicmp.version>
-    <!-- A release: required properties, their values in the poms, signatures. bom/pom.xml repeats these. -->
+    <!-- A release: required properties, their values in the poms, signatures. conf/bom/pom.xml repeats these. -->
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <flatten-plugin.version>1.7.3</flatten-plugin.version>
     <gpg-plugin.version>3.2.8</gpg-plugin.version>
 
-    <!-- True in the modules that only make or test the program. All others are in bom/pom.xml. -->
+    <!-- True in the modules that only make or test the program. All others are in conf/bom/pom.xml. -->
     <unpublished>false</unpublished>
     <maven.deploy.skip>${unpublished}</maven.deploy.skip>
     <japicmp.skip>${unpublished}</japicmp.skip>
@@ -579,6 +579,12 @@
         <includes>
           <include>LICENSE</include>
           <include>NOTICE</include>
+        </includes>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}/conf</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
           <include>${bundled.licenses}</include>
         </includes>
       </resource>

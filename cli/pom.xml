@@ -163,6 +163,12 @@
         <includes>
           <include>LICENSE</include>
           <include>NOTICE</include>
+        </includes>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}/conf</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
           <include>${bundled.licenses}</include>
         </includes>
       </resource>

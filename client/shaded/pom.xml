@@ -44,6 +44,12 @@
         <includes>
           <include>LICENSE</include>
           <include>NOTICE</include>
+        </includes>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}/conf</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
           <include>licenses/*-netty.txt</include>
           <include>licenses/*-jackson.txt</include>
           <include>licenses/*-schubfach.txt</include>

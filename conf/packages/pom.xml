@@ -179,7 +179,7 @@
                   </mapper>
                 </data>
                 <data>
-                  <src>${project.basedir}/../../licenses</src>
+                  <src>${project.basedir}/../licenses</src>
                   <type>directory</type>
                   <mapper>
                     <type>perm</type>

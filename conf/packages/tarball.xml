@@ -37,7 +37,6 @@
       <outputDirectory/>
       <includes>
         <include>NOTICE</include>
-        <include>licenses/*</include>
         <include>README.md</include>
         <include>SECURITY.md</include>
         <include>CHANGELOG.md</include>
@@ -53,6 +52,12 @@
         <include>*.yml</include>
         <include>monitoring/*</include>
       </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/../licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

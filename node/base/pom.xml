@@ -122,7 +122,6 @@
         <includes>
           <include>LICENSE</include>
           <include>NOTICE</include>
-          <include>${bundled.licenses}</include>
         </includes>
       </resource>
     </resources>

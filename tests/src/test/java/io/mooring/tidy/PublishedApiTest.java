@@ -27,12 +27,12 @@ class PublishedApiTest {
   void theBomHasEveryPublishedModule() {
     List<String> published =
         MODULES.stream()
-            .filter(module -> !module.equals("bom"))
+            .filter(module -> !module.equals("conf/bom"))
             .map(PublishedApiTest::pom)
             .filter(pom -> !pom.contains("<unpublished>true<"))
             .flatMap(pom -> all("(?m)^  <artifactId>(.*)<", pom).stream())
             .toList();
-    String bom = pom("bom");
+    String bom = pom("conf/bom");
     assertThat(all("(?m)^ {8}<artifactId>(.*)<", bom)).containsAll(published);
     String version = "(?m)^  <version>(.*)<";
     assertThat(all(version, bom)).hasSize(1).isEqualTo(all(version, ROOT_POM));
