@@ -35,7 +35,7 @@
   <modules>
     <module>conf/bom</module>
     <module>api</module>
-    <module>storage-tck</module>
+    <module>testing/storage-tck</module>
     <module>storage-common</module>
     <module>storage-memory</module>
     <module>storage-lmdb</module>
@@ -50,15 +50,15 @@
     <module>node</module>
     <module>node/dialect-eureka</module>
     <module>node/dialect-consul</module>
-    <module>sim</module>
+    <module>testing/sim</module>
     <module>bench</module>
     <module>cli</module>
-    <module>testkit</module>
+    <module>testing/testkit</module>
     <module>client/shaded</module>
     <module>client/vertx</module>
     <module>client/grpc</module>
     <module>client/spring</module>
-    <module>tests</module>
+    <module>testing/tests</module>
   </modules>
 
   <properties>
@@ -628,7 +628,7 @@
               <configuration>
                 <compileSourceRoots>
                   <root>${project.build.testSourceDirectory}</root>
-                  <root>${maven.multiModuleProjectDirectory}/sim/src/main/java/io/mooring/simulated</root>
+                  <root>${maven.multiModuleProjectDirectory}/testing/sim/src/main/java/io/mooring/simulated</root>
                 </compileSourceRoots>
                 <testExcludes>
                   <exclude>${test.simulated.excluded}</exclude>

@@ -27,7 +27,7 @@ class ShardsTest {
     assertThat(tests).hasSizeGreaterThan(400);
     // The module tests runs this check after whichever of its tests were asked for.
     assertThat(tests.stream().filter(file -> !Shards.runs(file)).map(Sources::name))
-        .containsExactly("tests/src/test/java/io/mooring/it/LeftBehindCheck.java");
+        .containsExactly("testing/tests/src/test/java/io/mooring/it/LeftBehindCheck.java");
   }
 
   @Test

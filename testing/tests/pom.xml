@@ -8,6 +8,7 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>mooring-tests</artifactId>
@@ -176,7 +177,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <mooring.jar>${project.basedir}/../cli/target/mooring.jar</mooring.jar>
+            <mooring.jar>${project.basedir}/../../cli/target/mooring.jar</mooring.jar>
             <rounds>${rounds}</rounds>
           </systemPropertyVariables>
           <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>

@@ -8,6 +8,7 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>mooring-storage-tck</artifactId>
@@ -41,7 +42,7 @@
       The kit is also in the tests classifier of mooring-api, which brings no dependencies. That
       module is built first, so the sources are there.
     -->
-    <sourceDirectory>../api/src/test/java</sourceDirectory>
+    <sourceDirectory>../../api/src/test/java</sourceDirectory>
     <pluginManagement>
       <plugins>
         <plugin>

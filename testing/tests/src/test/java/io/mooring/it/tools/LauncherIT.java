@@ -3,6 +3,7 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mooring.testing.Sources;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Tools;
 import java.nio.file.Files;
@@ -34,7 +35,7 @@ class LauncherIT {
   void standardOutputHasOnlyWhatTheProgramPrints(String variable, String options) throws Exception {
     Path out = temp.resolve("out");
     Path err = temp.resolve("err");
-    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    Path launcher = Sources.root().resolve("mooring");
     ProcessBuilder builder =
         new ProcessBuilder(launcher.toString(), "--version")
             .redirectOutput(out.toFile())
@@ -80,7 +81,7 @@ class LauncherIT {
     assumeTrue(Files.isDirectory(Path.of("/usr/lib/locale/C.utf8")), "needs the locale C.UTF-8");
     Path out = temp.resolve("out");
     Path file = Files.writeString(temp.resolve("c.yml"), "data-dir: /srv/donn\u00e9es\n");
-    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    Path launcher = Sources.root().resolve("mooring");
     ProcessBuilder builder =
         new ProcessBuilder(launcher.toString(), "config", "show", "--config-file=" + file)
             .redirectOutput(out.toFile())

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("NullAway.Init") // set before the test
 class StatefulSetIT {
 
-  private static final Path CONF = Path.of("").toAbsolutePath().resolveSibling("conf");
+  private static final Path CONF = Sources.root().resolve("conf");
 
   /** "key" in base64. */
   private static final JsonObject KEY = JsonObject.of("key", "a2V5");

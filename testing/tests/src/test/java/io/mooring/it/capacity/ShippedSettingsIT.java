@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 class ShippedSettingsIT {
 
-  private static final Path ROOT = Path.of("..");
+  private static final Path ROOT = Path.of("../..");
   private static final int HEAP_MIB = 96;
   private static final int VALUE_BYTES = 2_000;
   private static final int MORE_THAN_THE_HEAP = (HEAP_MIB << 20) / VALUE_BYTES;

@@ -8,6 +8,7 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>mooring-sim</artifactId>

@@ -3,6 +3,7 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.testing.Sources;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringIT {
 
   private static final Path FILES =
-      Path.of("").toAbsolutePath().resolveSibling("conf").resolve("monitoring");
+      Sources.root().resolve("conf").resolve("monitoring");
   private static final String PACKAGE = "prometheus";
 
   @TempDir Path directory;

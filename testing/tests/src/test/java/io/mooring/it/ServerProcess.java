@@ -135,7 +135,7 @@ public final class ServerProcess implements AutoCloseable {
   /** Returns the jar that the build has created. */
   public static Path jar() {
     Path jar =
-        Path.of(System.getProperty("mooring.jar", "../cli/target/mooring.jar")).toAbsolutePath();
+        Path.of(System.getProperty("mooring.jar", "../../cli/target/mooring.jar")).toAbsolutePath();
     if (!Files.exists(jar)) {
       throw new IllegalStateException(jar + " is missing: run `mvn package` first");
     }

@@ -29,7 +29,7 @@ final class SourceRules {
   private static final String NOT_NODE = "^(?!node/(\\w+/)?src/main/)";
 
   /** The modules that no simulation runs. */
-  private static final String TOOLS = "^(cli|testkit|client)/|";
+  private static final String TOOLS = "^(cli|testing/testkit|client)/|";
 
   /** Jitter and balancing must differ between processes. */
   private static final String CLIENT_MAIN = "^client/(\\w+/)?src/main/";
@@ -53,7 +53,7 @@ final class SourceRules {
           Ban.of(
               "%n|lineSeparator|println\\(|ZoneId\\.systemDefault|(TimeZone|Locale)\\.getDefault",
               "\\n, UTC and Locale.ROOT: only a terminal gets those of the machine",
-              "^(cli|sim|testkit)/|/bench/\\w+\\.java$|/src/test/"));
+              "^(cli|testing/(sim|testkit))/|/bench/\\w+\\.java$|/src/test/"));
 
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(
@@ -97,7 +97,7 @@ final class SourceRules {
               "\\bObjectInputStream\\b",
               "a format that cannot run code (X18)",
               "^client/vertx/.*/internal/Serializer\\.java$|/src/test/"),
-          Ban.of("printStackTrace\\(", "the log", "^testkit/.*/LogCapture\\.java$"),
+          Ban.of("printStackTrace\\(", "the log", "^testing/testkit/.*/LogCapture\\.java$"),
           Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", "^client/vertx/"),
           Ban.of(
               "\\bsynchronized\\b|ReentrantLock|ReadWriteLock",

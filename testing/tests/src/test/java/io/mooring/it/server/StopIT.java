@@ -2,6 +2,7 @@ package io.mooring.it.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.Sources;
 import com.google.protobuf.ByteString;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -197,7 +198,7 @@ class StopIT {
   @Test
   @Tag("long")
   void serverKeepsThePidOfTheLauncher() throws Exception {
-    Path launcher = Path.of("").toAbsolutePath().resolveSibling("mooring");
+    Path launcher = Sources.root().resolve("mooring");
     int port = Tools.freePort();
     try (ServerProcess server =
         ServerProcess.run(

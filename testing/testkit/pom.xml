@@ -8,6 +8,7 @@
     <groupId>io.mooring</groupId>
     <artifactId>mooring-parent</artifactId>
     <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>mooring-testkit</artifactId>
@@ -80,7 +81,7 @@
             </goals>
             <configuration>
               <target>
-                <copy file="${project.basedir}/../cli/target/mooring.jar" overwrite="true"
+                <copy file="${project.basedir}/../../cli/target/mooring.jar" overwrite="true"
                       tofile="${project.build.outputDirectory}/META-INF/mooring/server.jar"/>
               </target>
             </configuration>
