@@ -241,9 +241,8 @@
       </dependency>
       <dependency>
         <groupId>io.mooring</groupId>
-        <artifactId>mooring-api</artifactId>
+        <artifactId>mooring-storage-tck</artifactId>
         <version>${project.version}</version>
-        <type>test-jar</type>
         <scope>test</scope>
       </dependency>
       <dependency>

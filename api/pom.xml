@@ -37,18 +37,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <!-- The conformance kit of the storage SPI ships beside it. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -44,8 +44,7 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-api</artifactId>
-      <type>test-jar</type>
+      <artifactId>mooring-storage-tck</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -16,8 +16,8 @@
   <description>The tests that a storage engine must pass, with the libraries that they need</description>
 
   <properties>
-    <!-- These are tests, and are checked as such in api. -->
-    <errorprone>-XDerrorprone=off</errorprone>
+    <!-- These are tests, and are checked as such. -->
+    <errorprone>${errorprone.tests}</errorprone>
   </properties>
 
   <dependencies>
@@ -37,35 +37,34 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <!--
-      The kit is also in the tests classifier of mooring-api, which brings no dependencies. That
-      module is built first, so the sources are there.
-    -->
-    <sourceDirectory>../../api/src/test/java</sourceDirectory>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-compiler-plugin</artifactId>
-          <configuration>
-            <includes>
-              <include>**/tck/*.java</include>
-              <include>**/testing/*.java</include>
-            </includes>
-          </configuration>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-source-plugin</artifactId>
-          <configuration>
-            <includes>
-              <include>**/tck/*.java</include>
-              <include>**/testing/*.java</include>
-            </includes>
-          </configuration>
-        </plugin>
-      </plugins>
-    </pluginManagement>
-  </build>
+  <profiles>
+    <profile>
+      <!-- The launcher's build needs neither the kit nor its libraries. -->
+      <id>program</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-jar</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -73,7 +73,7 @@ final class Invariants {
     Map<String, TreeSet<String>> proofs = new TreeMap<>();
     for (Path file : Sources.javaFiles()) {
       String name = file.getFileName().toString().replace(".java", "");
-      if (!Sources.name(file).contains("/src/test/")) {
+      if (!SourceRules.isTestCode(Sources.name(file))) {
         collect(CHECK, Sources.read(file), name + " (assertion)", proofs);
       } else if (Shards.runs(file)) {
         collect(COVERS, Sources.read(file), name, proofs);

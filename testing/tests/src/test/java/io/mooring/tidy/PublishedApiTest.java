@@ -97,11 +97,9 @@ class PublishedApiTest {
             "A.java:12: ONE");
   }
 
-  /** The conformance kit is published from the tests of {@code api}. */
   private static List<Path> publishedSources() throws IOException {
     List<Path> directories = new ArrayList<>();
     MODULES.forEach(module -> directories.add(Sources.root().resolve(module + "/src/main/java")));
-    directories.add(Sources.root().resolve("api/src/test/java/io/mooring/api/storage/tck"));
     List<Path> files = new ArrayList<>();
     for (Path directory : directories.stream().filter(Files::isDirectory).toList()) {
       try (Stream<Path> below = Files.walk(directory)) {

@@ -25,7 +25,11 @@ final class SourceRules {
   }
 
   private static final String NOWHERE = "(?!)";
-  private static final String TESTS = "/src/test/|^bench/";
+
+  /** The main sources of the TCK are tests, too. */
+  private static final String TEST_CODE = "/src/test/|^testing/storage-tck/";
+
+  private static final String TESTS = TEST_CODE + "|^bench/";
   private static final String NOT_NODE = "^(?!node/(\\w+/)?src/main/)";
 
   /** The modules that no simulation runs. */
@@ -49,11 +53,11 @@ final class SourceRules {
               "PosixFilePermission|ATOMIC_MOVE"
                   + "|\"(/proc\\b|/dev/null|unix:[a-z]+\"|os\\.name|sun\\.misc)",
               "a class of the package api.os",
-              "/io/mooring/api/os/|/src/test/"),
+              "/io/mooring/api/os/|" + TEST_CODE),
           Ban.of(
               "%n|lineSeparator|println\\(|ZoneId\\.systemDefault|(TimeZone|Locale)\\.getDefault",
               "\\n, UTC and Locale.ROOT: only a terminal gets those of the machine",
-              "^(cli|testing/(sim|testkit))/|/bench/\\w+\\.java$|/src/test/"));
+              "^(cli|testing/(sim|testkit))/|/bench/\\w+\\.java$|" + TEST_CODE));
 
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(
@@ -96,7 +100,7 @@ final class SourceRules {
           Ban.of(
               "\\bObjectInputStream\\b",
               "a format that cannot run code (X18)",
-              "^client/vertx/.*/internal/Serializer\\.java$|/src/test/"),
+              "^client/vertx/.*/internal/Serializer\\.java$|" + TEST_CODE),
           Ban.of("printStackTrace\\(", "the log", "^testing/testkit/.*/LogCapture\\.java$"),
           Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", "^client/vertx/"),
           Ban.of(
@@ -108,6 +112,11 @@ final class SourceRules {
           Ban.of("(TODO|FIXME|XXX)(?! ?#[0-9])", "an issue number behind it, or do it", NOWHERE));
 
   private SourceRules() {}
+
+  /** Returns whether the file with this path from the root belongs to tests. */
+  static boolean isTestCode(String name) {
+    return Pattern.compile(TEST_CODE).matcher(name).find();
+  }
 
   /**
    * Returns the violations, one line each.

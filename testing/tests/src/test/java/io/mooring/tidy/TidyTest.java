@@ -63,7 +63,7 @@ class TidyTest {
 
   private static Map<String, String> mainSources() {
     Map<String, String> main = new TreeMap<>(SOURCES);
-    main.keySet().removeIf(name -> !name.contains("/src/main/"));
+    main.keySet().removeIf(SourceRules::isTestCode);
     return main;
   }
 
