@@ -42,6 +42,7 @@
     <module>storage-rocksdb</module>
     <module>client</module>
     <module>node/base</module>
+    <module>testing/simulated</module>
     <module>node/consensus</module>
     <module>node/store</module>
     <module>node/server</module>
@@ -146,11 +147,6 @@
 
     <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
     <test.forks>2</test.forks>
-    <!--
-      The tests of a member's layers run on the simulator's loops and disks. The module sim depends on
-      those layers, so each compiles its package "simulated" with its tests, except for these files.
-    -->
-    <test.simulated.excluded>*.java</test.simulated.excluded>
     <!-- CONTRIBUTING.md has the tags. -->
     <test.excluded>long</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
@@ -367,6 +363,11 @@
       <dependency>
         <groupId>io.mooring</groupId>
         <artifactId>mooring-testkit</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mooring</groupId>
+        <artifactId>mooring-simulated</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -621,20 +622,6 @@
               <arg>-Xlint:all,-processing,-serial,-classfile,-options,-try</arg>
             </compilerArgs>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compileSourceRoots>
-                  <root>${project.build.testSourceDirectory}</root>
-                  <root>${maven.multiModuleProjectDirectory}/testing/sim/src/main/java/io/mooring/simulated</root>
-                </compileSourceRoots>
-                <testExcludes>
-                  <exclude>${test.simulated.excluded}</exclude>
-                </testExcludes>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -645,17 +632,6 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
-          <executions>
-            <execution>
-              <!-- The test-jar of a module. Its users get these classes from the module sim. -->
-              <id>default</id>
-              <configuration>
-                <excludes>
-                  <exclude>io/mooring/simulated/**</exclude>
-                </excludes>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

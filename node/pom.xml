@@ -17,7 +17,6 @@
   <properties>
     <!-- No other module is built meanwhile, and these tests wait for much of their time. -->
     <test.forks>3</test.forks>
-    <test.simulated.excluded>none</test.simulated.excluded>
   </properties>
 
   <dependencies>
@@ -62,6 +61,11 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-simulated</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -18,7 +18,6 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
-    <test.simulated.excluded>%regex[(ConfigBuilder|OpenAccess|SimFileStore).java]</test.simulated.excluded>
   </properties>
 
   <dependencies>

@@ -18,7 +18,6 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
-    <test.simulated.excluded>none</test.simulated.excluded>
   </properties>
 
   <dependencies>
@@ -81,6 +80,11 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-simulated</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -22,6 +22,10 @@
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
+      <artifactId>mooring-simulated</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
       <artifactId>mooring-node-server</artifactId>
     </dependency>
     <dependency>

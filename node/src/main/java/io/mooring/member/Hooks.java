@@ -2,7 +2,7 @@ package io.mooring.member;
 
 import io.mooring.admission.DiskSpace;
 import io.mooring.eventloop.Clock;
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import io.mooring.member.peers.ClusterNetwork;
 import java.util.function.BooleanSupplier;
 

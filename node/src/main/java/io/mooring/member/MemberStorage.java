@@ -15,7 +15,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;

@@ -17,7 +17,7 @@ import io.mooring.damage.RepairSearch;
 import io.mooring.damage.StoreRepair;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.SegmentLog;

@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

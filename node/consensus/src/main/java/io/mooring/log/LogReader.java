@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import io.mooring.base.Check;
 import io.mooring.raft.core.Entry;
 import java.io.IOException;

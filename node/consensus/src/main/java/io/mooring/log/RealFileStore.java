@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.raft.core.Append;

@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import io.mooring.base.IoReason;
 import io.mooring.eventloop.Loop;
 import java.io.IOException;

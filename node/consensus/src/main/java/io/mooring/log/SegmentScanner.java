@@ -1,5 +1,6 @@
 package io.mooring.log;
 
+import io.mooring.base.FileStore;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;

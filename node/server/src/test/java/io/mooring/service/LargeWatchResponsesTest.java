@@ -20,7 +20,7 @@ import io.mooring.service.call.Credentials;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.simulated.ConfigBuilder;
-import io.mooring.simulated.OpenAccess;
+import io.mooring.service.call.OpenAccess;
 import io.mooring.watch.HubWorld;
 import io.mooring.watch.WatchLimits;
 import java.nio.file.Path;

@@ -26,7 +26,7 @@ import io.mooring.service.call.Credentials;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.service.local.LocalClient;
-import io.mooring.simulated.OpenAccess;
+import io.mooring.service.call.OpenAccess;
 import io.mooring.watch.HubWorld;
 import io.mooring.watch.WatchLimits;
 import java.nio.file.Path;

@@ -13,7 +13,7 @@ import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.damage.Damage;
 import io.mooring.eventloop.ThreadLoop;
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;

@@ -1,6 +1,6 @@
 package io.mooring.member.control;
 
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -41,7 +41,7 @@ final class ImportRules {
       # sim
       sim.cluster
       sim
-      simulated   check
+      check
 
       # bench
       bench   bench.engine

@@ -13,7 +13,7 @@ import io.mooring.read.HeaderWriter;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.local.LocalClient;
-import io.mooring.simulated.OpenAccess;
+import io.mooring.service.call.OpenAccess;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;

@@ -65,7 +65,7 @@ import io.mooring.service.WatchService;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.simulated.ConfigBuilder;
-import io.mooring.simulated.OpenAccess;
+import io.mooring.auth.SimpleTokens;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.StoreVerifier;
@@ -338,7 +338,7 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
                 watchLimits(),
                 WatchService.Bounds.of(Settings.SECOND),
                 ledger.account(MemoryUse.WATCH_RESPONSES)),
-            OpenAccess.TOKENS,
+            new SimpleTokens(ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
             // Faults make thousands of requests slow, and the log of tests has no limit.
             new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
     ServiceFactory.Core core = services.core(clientLoop);

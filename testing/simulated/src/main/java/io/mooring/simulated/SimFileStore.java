@@ -1,6 +1,6 @@
 package io.mooring.simulated;
 
-import io.mooring.log.FileStore;
+import io.mooring.base.FileStore;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

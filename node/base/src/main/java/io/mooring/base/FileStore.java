@@ -1,4 +1,4 @@
-package io.mooring.log;
+package io.mooring.base;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,4 +1,4 @@
-package io.mooring.simulated;
+package io.mooring.service.call;
 
 import io.mooring.auth.Tokens;
 import io.mooring.eventloop.Loop;
@@ -6,21 +6,17 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Consensus;
 import io.mooring.read.LeaseReader;
-import io.mooring.service.call.AccessControl;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /** The access control of members whose clients send no tokens. */
 public final class OpenAccess implements Tokens {
 
-  /** Fails if a client uses a token. */
-  public static final Tokens TOKENS = new OpenAccess();
-
   private OpenAccess() {}
 
   /** Returns the access control over a consensus. */
   public static AccessControl over(Consensus consensus, Loop loop) {
-    return new AccessControl(consensus, TOKENS, new LeaseReader(loop, task -> false));
+    return new AccessControl(consensus, new OpenAccess(), new LeaseReader(loop, task -> false));
   }
 
   @Override
