@@ -67,71 +67,40 @@
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
-    <!-- Run time. The pom of a module says what it needs a library for, unless that is plain. -->
+    <!-- Libraries of several modules. The pom of a module has those that it uses alone. -->
     <vertx.version>5.2.3</vertx.version>
     <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
     <vertx-grpc.version>5.0.7</vertx-grpc.version>
     <protobuf.version>4.29.3</protobuf.version>
-    <re2j.version>1.8</re2j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <log4j.version>2.26.1</log4j.version>
-    <fastutil.version>8.5.18</fastutil.version>
-    <bcrypt.version>0.10.2</bcrypt.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- The release that LMDB's binding brings. -->
-    <asm.version>9.7.1</asm.version>
     <!-- Optional: the meters of the client. -->
     <micrometer.version>1.18.0</micrometer.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
-    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- The charts of the console and of `mooring bench`; one file of 50 KB without dependencies. -->
     <uplot.version>1.6.30</uplot.version>
-    <!-- The components of the console. Its class Assets and .ci/console/package.json repeat the versions. -->
-    <lit.version>3.3.1</lit.version>
-    <lit-element.version>4.2.1</lit-element.version>
-    <lit-reactive-element.version>2.1.1</lit-reactive-element.version>
-    <!-- What the adapters are compiled against; applications choose their own. -->
-    <grpc.version>1.82.0</grpc.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
 
-    <!-- Tests and benchmarks. -->
+    <!-- Tests. -->
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <archunit.version>1.5.0</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
-    <vertx4.version>4.5.27</vertx4.version>
-    <protobuf3.version>3.25.9</protobuf3.version>
-    <selenium.version>4.53.0</selenium.version>
-    <axe.version>4.10.1</axe.version>
-    <jmh.version>1.37</jmh.version>
 
     <!-- Build. Newer releases of several of these need Java 21 or Maven 3.9. -->
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
-    <log4j-transform.version>0.2.0</log4j-transform.version>
-    <!-- Packages: a tarball; a deb without Debian's tools; the program that makes the image. -->
-    <assembly-plugin.version>3.8.0</assembly-plugin.version>
-    <jdeb.version>1.15</jdeb.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <!-- Publishing: jars of sources and Javadoc; the comparison with the released API. -->
     <source-plugin.version>3.3.1</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
-    <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
     <japicmp.version>0.26.1</japicmp.version>
     <!-- A release: required properties, their values in the poms, signatures. conf/bom/pom.xml repeats these. -->
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
@@ -231,173 +200,6 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-api</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-storage-tck</artifactId>
-        <version>${project.version}</version>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-storage-common</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-dialect-eureka</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-dialect-consul</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-storage-memory</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-storage-lmdb</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-storage-rocksdb</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-base</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-base</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-consensus</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-consensus</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-store</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-store</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-server</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-server</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-registry</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-registry</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node-console</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-node</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-sim</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-sim</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-testkit</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-simulated</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-cli</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-cli</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-bench</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-client</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.mooring</groupId>
-        <artifactId>mooring-client-shaded</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-core</artifactId>
         <version>${micrometer.version}</version>
@@ -408,21 +210,12 @@
         <version>${jspecify.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.ow2.asm</groupId>
-        <artifactId>asm</artifactId>
-        <version>${asm.version}</version>
-      </dependency>
-      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.google.re2j</groupId>
-        <artifactId>re2j</artifactId>
-        <version>${re2j.version}</version>
-      </dependency>
-      <dependency>
+        <!-- Vert.x would pin an older one in all modules above node/server. -->
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
@@ -433,84 +226,9 @@
         <version>${slf4j.version}</version>
       </dependency>
       <dependency>
-        <groupId>it.unimi.dsi</groupId>
-        <artifactId>fastutil-core</artifactId>
-        <version>${fastutil.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>at.favre.lib</groupId>
-        <artifactId>bcrypt</artifactId>
-        <version>${bcrypt.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.lmdbjava</groupId>
-        <artifactId>lmdbjava</artifactId>
-        <version>${lmdbjava.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.rocksdb</groupId>
-        <artifactId>rocksdbjni</artifactId>
-        <version>${rocksdb.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.hdrhistogram</groupId>
-        <artifactId>HdrHistogram</artifactId>
-        <version>${hdrhistogram.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
-      </dependency>
-      <dependency>
-        <!-- The poms of Lit have ranges of versions, and name packages that no page loads. -->
-        <groupId>org.webjars.npm</groupId>
-        <artifactId>lit</artifactId>
-        <version>${lit.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>org.webjars.npm</groupId>
-        <artifactId>lit-html</artifactId>
-        <version>${lit.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>org.webjars.npm</groupId>
-        <artifactId>lit-element</artifactId>
-        <version>${lit-element.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>org.webjars.npm</groupId>
-        <artifactId>lit__reactive-element</artifactId>
-        <version>${lit-reactive-element.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -528,24 +246,9 @@
         <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
-        <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-generator-annprocess</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -665,34 +368,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
           <version>${shade-plugin.version}</version>
-          <dependencies>
-            <dependency>
-              <!-- Merges the plugin lists of log4j's jars, which plain shading would overwrite. -->
-              <groupId>org.apache.logging.log4j</groupId>
-              <artifactId>log4j-transform-maven-shade-plugin-extensions</artifactId>
-              <version>${log4j-transform.version}</version>
-            </dependency>
-          </dependencies>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-assembly-plugin</artifactId>
-          <version>${assembly-plugin.version}</version>
-        </plugin>
-        <plugin>
-          <groupId>org.vafer</groupId>
-          <artifactId>jdeb</artifactId>
-          <version>${jdeb.version}</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>${exec-plugin.version}</version>
-        </plugin>
-        <plugin>
-          <groupId>io.github.ascopes</groupId>
-          <artifactId>protobuf-maven-plugin</artifactId>
-          <version>${protobuf-plugin.version}</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
@@ -1117,21 +797,13 @@
       </properties>
     </profile>
     <profile>
-      <id>large-pool</id>
+      <id>java-25</id>
       <activation>
         <jdk>[25,)</jdk>
       </activation>
       <properties>
         <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
-      </properties>
-    </profile>
-    <profile>
-      <!-- This google-java-format does not run on newer JDKs, and those that do need Java 21. -->
-      <id>format-unchecked</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
+        <!-- This google-java-format does not run on newer JDKs, and those that do need Java 21. -->
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>

@@ -14,6 +14,10 @@
   <name>Mooring API</name>
   <description>The messages of etcd's v3 API, its errors, and the SPI of storage engines</description>
 
+  <properties>
+    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -26,6 +30,7 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <version>${protobuf-plugin.version}</version>
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
         </configuration>

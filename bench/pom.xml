@@ -17,12 +17,16 @@
        benchmarks of single engines (package engine), which stay out of the program. -->
   <properties>
     <unpublished>true</unpublished>
+    <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jmh.version>1.37</jmh.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -39,6 +43,7 @@
     <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
+      <version>${hdrhistogram.version}</version>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
@@ -48,21 +53,25 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-memory</artifactId>
+      <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-lmdb</artifactId>
+      <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-rocksdb</artifactId>
+      <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
+      <version>${jmh.version}</version>
       <optional>true</optional>
     </dependency>
   </dependencies>

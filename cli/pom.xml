@@ -17,48 +17,60 @@
   <properties>
     <unpublished>true</unpublished>
     <bundled.licenses>licenses/*</bundled.licenses>
+    <!-- The release that LMDB's binding brings. -->
+    <asm.version>9.7.1</asm.version>
+    <log4j-transform.version>0.2.0</log4j-transform.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-sim</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-bench</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-dialect-eureka</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-dialect-consul</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-memory</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-lmdb</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-rocksdb</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
@@ -70,6 +82,7 @@
       <!-- Reads the classes of plug-ins, to refuse one that is built for another SPI. -->
       <groupId>org.ow2.asm</groupId>
       <artifactId>asm</artifactId>
+      <version>${asm.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
@@ -91,41 +104,48 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-base</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-store</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-server</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -177,6 +197,14 @@
         <!-- The program: one jar, target/mooring.jar, beside the plain one that others build on. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
+        <dependencies>
+          <dependency>
+            <!-- Merges the plugin lists of log4j's jars, which plain shading would overwrite. -->
+            <groupId>org.apache.logging.log4j</groupId>
+            <artifactId>log4j-transform-maven-shade-plugin-extensions</artifactId>
+            <version>${log4j-transform.version}</version>
+          </dependency>
+        </dependencies>
         <executions>
           <execution>
             <phase>package</phase>

@@ -18,6 +18,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>

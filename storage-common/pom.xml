@@ -18,10 +18,12 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -14,18 +14,25 @@
   <name>Mooring storage: LMDB</name>
   <description>The default storage engine, on LMDB</description>
 
+  <properties>
+    <lmdbjava.version>0.9.3</lmdbjava.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-common</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.lmdbjava</groupId>
       <artifactId>lmdbjava</artifactId>
+      <version>${lmdbjava.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -34,6 +41,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

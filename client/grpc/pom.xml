@@ -18,6 +18,8 @@
   <properties>
     <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
     <test.mark>none</test.mark>
+    <!-- What the adapter is compiled against; applications choose their own. -->
+    <grpc.version>1.82.0</grpc.version>
   </properties>
 
   <dependencies>
@@ -25,11 +27,13 @@
       <!-- Applications on grpc-java often have protobuf 3 and Netty 4.1. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client-shaded</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- The same API, for `mvn compile` and IDEs: the relocated jar is empty before `package`. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -46,6 +50,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -20,6 +20,10 @@
     <test.mark>none</test.mark>
     <!-- The client's own comparison covers these classes, and has its optional libraries. -->
     <japicmp.skip>true</japicmp.skip>
+    <!-- What the relocated client is tested beside: Vert.x 4 with Netty 4.1, and protobuf 3. -->
+    <vertx4.version>4.5.27</vertx4.version>
+    <protobuf3.version>3.25.9</protobuf3.version>
+    <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
   </properties>
 
   <dependencies>
@@ -27,11 +31,13 @@
       <!-- Inside the jar. Optional, so that neither it nor its libraries reach an application. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

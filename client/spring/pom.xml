@@ -18,6 +18,9 @@
   <properties>
     <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
     <test.mark>none</test.mark>
+    <!-- What the starter is compiled against; applications choose their own. -->
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-cloud-commons.version>4.3.0</spring-cloud-commons.version>
   </properties>
 
   <dependencyManagement>
@@ -45,11 +48,13 @@
       <!-- Spring Boot 3.5 lowers Netty to 4.1. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client-shaded</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- The same API, for `mvn compile` and IDEs: the relocated jar is empty before `package`. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -85,6 +90,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

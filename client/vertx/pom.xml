@@ -26,6 +26,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -34,6 +35,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

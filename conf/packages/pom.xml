@@ -21,6 +21,8 @@
     <jar>${project.basedir}/../../cli/target/mooring.jar</jar>
     <completion>${project.build.directory}/completion/mooring</completion>
     <package.name>mooring-${project.version}</package.name>
+    <assembly-plugin.version>3.8.0</assembly-plugin.version>
+    <jdeb.version>1.15</jdeb.version>
   </properties>
 
   <dependencies>
@@ -38,6 +40,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
+        <version>${assembly-plugin.version}</version>
         <executions>
           <execution>
             <id>tarball</id>
@@ -62,6 +65,7 @@
       <plugin>
         <groupId>org.vafer</groupId>
         <artifactId>jdeb</artifactId>
+        <version>${jdeb.version}</version>
         <executions>
           <execution>
             <id>deb</id>

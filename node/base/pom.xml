@@ -18,12 +18,15 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <fastutil.version>8.5.18</fastutil.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-api</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -61,11 +64,13 @@
     <dependency>
       <groupId>it.unimi.dsi</groupId>
       <artifactId>fastutil-core</artifactId>
+      <version>${fastutil.version}</version>
     </dependency>
     <dependency>
       <!-- Reads certificates and keys in every PEM form, and makes them. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -74,6 +79,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

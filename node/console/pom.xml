@@ -18,32 +18,66 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <!-- The components of the console. Its class Assets and .ci/console/package.json repeat the versions. -->
+    <lit.version>3.3.1</lit.version>
+    <lit-element.version>4.2.1</lit-element.version>
+    <lit-reactive-element.version>2.1.1</lit-reactive-element.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- What the pages of the console load. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>lit</artifactId>
+      <version>${lit.version}</version>
+      <!-- The poms of Lit have ranges of versions, and name packages that no page loads. -->
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>lit-html</artifactId>
+      <version>${lit.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>lit-element</artifactId>
+      <version>${lit-element.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>lit__reactive-element</artifactId>
+      <version>${lit-reactive-element.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
       <scope>runtime</scope>
     </dependency>
     <dependency>
@@ -54,12 +88,14 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-base</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

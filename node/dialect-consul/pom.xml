@@ -17,27 +17,32 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <re2j.version>1.8</re2j.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- A filter's regular expression is the caller's, so it must run in linear time. -->
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
+      <version>${re2j.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -23,21 +23,25 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

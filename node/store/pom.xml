@@ -24,31 +24,37 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-common</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-base</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-simulated</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -74,16 +80,19 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-memory</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-lmdb</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-rocksdb</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -24,6 +24,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-base</artifactId>
+      <version>${project.version}</version>
     </dependency>
   </dependencies>
 </project>

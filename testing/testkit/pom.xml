@@ -25,6 +25,7 @@
       <!-- The driver is compiled against the server, and runs inside its mooring.jar. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-cli</artifactId>
+      <version>${project.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -38,6 +39,7 @@
       <!-- Where a test has the client, the kit closes its registrations at a reset. -->
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -19,52 +19,63 @@
     <unpublished>true</unpublished>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <archunit.version>1.5.0</archunit.version>
+    <selenium.version>4.53.0</selenium.version>
+    <axe.version>4.10.1</axe.version>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-cli</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-tck</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-base</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-consensus</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-store</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-server</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node-registry</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -81,12 +92,14 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-sim</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-cli</artifactId>
+      <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -103,6 +116,7 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
+      <version>${archunit.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -113,11 +127,13 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-client</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

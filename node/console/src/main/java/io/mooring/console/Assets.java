@@ -37,7 +37,7 @@ public final class Assets {
   private static final String OWN = "/io/mooring/console/web/";
   private static final String WEBJARS = "/META-INF/resources/webjars/";
 
-  /** The directories below {@code vendor/}, with the versions of the root pom. */
+  /** The directories below {@code vendor/}, with the versions in the poms. */
   private static final Map<String, String> LIBRARIES =
       Map.of(
           "lit", "lit/3.3.1/",
