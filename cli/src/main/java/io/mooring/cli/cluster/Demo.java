@@ -80,9 +80,15 @@ final class Demo implements AutoCloseable {
       demo.run(configs, out);
       return demo;
     } catch (RuntimeException e) {
-      demo.close();
+      demo.exit();
       throw e;
     }
+  }
+
+  /** Closes the demo, and writes the queued lines of the log, before the process ends. */
+  void exit() {
+    close();
+    LogManager.shutdown();
   }
 
   private static LocalCluster cluster(

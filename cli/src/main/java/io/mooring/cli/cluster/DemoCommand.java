@@ -32,7 +32,7 @@ public final class DemoCommand implements Command {
   public int run(Invocation invocation) {
     Signals.exitWithStatusZero();
     Demo demo = Demo.start(options, invocation.out());
-    Runtime.getRuntime().addShutdownHook(new Thread(demo::close, "shutdown"));
+    Runtime.getRuntime().addShutdownHook(new Thread(demo::exit, "shutdown"));
     return RUNNING;
   }
 }

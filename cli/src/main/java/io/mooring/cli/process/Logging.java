@@ -180,7 +180,8 @@ public final class Logging {
     FixedConfiguration config = new FixedConfiguration(Level.valueOf(logs.level()));
     int number = 0;
     for (String output : logs.outputs()) {
-      Appender appender = appender(config, "output" + number++, output, logs, isTerminal);
+      Appender appender =
+          new QueuedAppender(appender(config, "output" + number++, output, logs, isTerminal));
       config.addAppender(appender);
       config.getRootLogger().addAppender(appender, null, WITHOUT_WARM_UP);
     }

@@ -90,6 +90,8 @@ public final class MemberProcess {
       if (!(e instanceof StartException)) {
         fatal("start", e);
       }
+      logContext.close(); // writes what is queued
+
       throw e;
     } finally {
       started.countDown();

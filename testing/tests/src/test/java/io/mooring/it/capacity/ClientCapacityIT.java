@@ -89,7 +89,8 @@ class ClientCapacityIT {
           .as("those that fit beside the delete")
           .isGreaterThan(1_500);
       renew(connect(member, OTHER));
-      assertThat(member.output()).contains("the last was " + LEAK).doesNotContain("released twice");
+      member.awaitOutput("the last was " + LEAK);
+      assertThat(member.output()).doesNotContain("released twice");
     }
   }
 

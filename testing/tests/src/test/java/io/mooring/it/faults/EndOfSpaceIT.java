@@ -63,6 +63,7 @@ class EndOfSpaceIT {
       try (RawClient client = clientOf(cluster)) {
         assertThat(fill(cluster, client)).isGreaterThan(300);
       }
+      cluster.process(0).awaitOutput("largest size of its engine");
       assertThat(cluster.output(0)).contains("largest size of its engine, 1024 MiB", "map-bytes");
       cluster.kill9(0);
       cluster.restart(0);
@@ -93,7 +94,7 @@ class EndOfSpaceIT {
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program));
         RawClient client = clientOf(cluster)) {
       fill(cluster, client);
-      assertThat(cluster.output(0)).contains("the disk is nearly full");
+      cluster.process(0).awaitOutput("the disk is nearly full");
       deleteUntilPutsPass(cluster, client);
     }
   }

@@ -71,7 +71,7 @@ class FullDiskIT {
               .untilAsserted(
                   () ->
                       assertThat(fill(client)).as(server.output()).isBetween(10, MOST_VALUES - 1));
-          assertThat(server.output()).contains("the disk is nearly full");
+          server.awaitOutput("the disk is nearly full");
           cleanUp(client);
           Awaitility.await()
               .atMost(LIMIT)

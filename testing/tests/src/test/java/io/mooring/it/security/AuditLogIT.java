@@ -211,6 +211,7 @@ class AuditLogIT {
           .atMost(Duration.ofSeconds(30))
           .ignoreExceptions()
           .until(() -> Files.readString(file).contains("/after"));
+      server.awaitOutput("cannot be written");
       assertThat(server.output()).contains("cannot be written", "No space left on device");
     }
   }

@@ -88,7 +88,7 @@ class NoiseIT {
         }
       }
       assertThat(server.output().lines().count() - before).as(server.output()).isLessThan(30);
-      assertThat(server.output()).contains("sent a TLS handshake to a plaintext port");
+      server.awaitOutput("sent a TLS handshake to a plaintext port");
       assertThat(get("/metrics").body()).contains("mooring_tls_on_plain_port_total 300.0");
       try (RawClient client = new RawClient(clientPort)) {
         PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
