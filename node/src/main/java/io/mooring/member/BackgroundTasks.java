@@ -58,6 +58,9 @@ final class BackgroundTasks {
   private final LongSupplier failedCalls;
   private final SampleFile revisionSamples;
 
+  /** Found before the event loop needs them, since that reads the class path. */
+  private final List<Dependents.Format> dialectFormats = Dialect.formats();
+
   // Set by build.
   private @Nullable LeaseExpiry leases;
   private @Nullable AutoCompaction compaction;
@@ -144,7 +147,7 @@ final class BackgroundTasks {
       return;
     }
     RaftDriver raft = core.raft();
-    Dependents dependents = new Dependents(Dialect.formats());
+    Dependents dependents = new Dependents(dialectFormats);
     LeaseKeysReader keys =
         new LeaseKeysReader(
             loop,

@@ -1,7 +1,7 @@
 package io.mooring.log;
 
-import io.mooring.base.FileStore;
 import io.mooring.base.Check;
+import io.mooring.base.FileStore;
 import io.mooring.raft.core.Entry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +17,10 @@ public final class LogReader implements AutoCloseable {
   private final FileStore store;
   private final List<Segment> segments;
   private final long fromIndex;
-  private final ReplacedTails replacedTails;
+
+  /** Null until the first read has scanned the log for them. */
+  private @Nullable ReplacedTails replacedTails;
+
   private int segmentNumber;
 
   /** Where to begin in the first segment; null for its beginning. */
@@ -33,10 +36,7 @@ public final class LogReader implements AutoCloseable {
    */
   record Position(Segment segment, LogTail before) {}
 
-  /**
-   * Reads from the given index onward. First scans the rest of the log for entries that were
-   * replaced.
-   */
+  /** Reads from the given index onward. Opens no file, so an event loop may call it. */
   LogReader(FileStore store, List<Segment> segments, long fromIndex) {
     this.store = store;
     this.segments = List.copyOf(segments);
@@ -45,7 +45,6 @@ public final class LogReader implements AutoCloseable {
         && segments.get(segmentNumber + 1).firstIndex() <= fromIndex) {
       segmentNumber++;
     }
-    replacedTails = findReplacedTails(segments.subList(segmentNumber, segments.size()));
   }
 
   /**
@@ -91,6 +90,9 @@ public final class LogReader implements AutoCloseable {
    * @return empty at the end of the log
    */
   public List<Entry> next(long maxBytes) {
+    if (replacedTails == null) {
+      replacedTails = findReplacedTails(segments.subList(segmentNumber, segments.size()));
+    }
     List<Entry> entries = new ArrayList<>();
     long bytes = 0;
     while (bytes < maxBytes && segmentNumber < segments.size()) {

@@ -40,15 +40,15 @@ final class FileSpace {
   /** Counts as changed by any commit, for the pages that it copies. */
   private static final long COMMIT_BYTES = MIB;
 
-  /** The pages with rows, and the free ones that any of the store's values can use. */
-  private record Pages(long usedBytes, long adjacentBytes) {}
+  /** All pages, those with rows, and the free ones that any of the store's values can use. */
+  private record Pages(long fileBytes, long usedBytes, long adjacentBytes) {}
 
   private final Path data;
   private final int pageBytes;
   private final long limitBytes;
   private final long mapBytes;
 
-  private volatile Pages pages = new Pages(0, 0);
+  private volatile Pages pages = new Pages(0, 0, 0);
   private long largestValueBytes = LARGE_VALUE_BYTES;
 
   /** By how much the store has changed since the list was read. */
@@ -100,7 +100,7 @@ final class FileSpace {
       adjacentBytes = readAdjacentBytes();
       changedBytes = 0;
     }
-    pages = new Pages(usage.bytes(), adjacentBytes);
+    pages = new Pages(fileBytes, usage.bytes(), adjacentBytes);
   }
 
   private boolean isNearEnd(long fileBytes) {
@@ -119,9 +119,10 @@ final class FileSpace {
     }
   }
 
+  /** Returns the sizes after the last commit. Event loops call it, so it must not ask the disk. */
   Sizes sizes() {
     Pages now = pages;
-    long fileBytes = fileBytes(data);
+    long fileBytes = now.fileBytes;
     long scatteredBytes = Math.max(0, fileBytes - now.usedBytes - now.adjacentBytes);
     return new Sizes(fileBytes, now.usedBytes, 0, 0, scatteredBytes, maxBytes(fileBytes));
   }

@@ -1,6 +1,7 @@
 package io.mooring.net.tls;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.base.StartException;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Periodic;
 import io.mooring.eventloop.ThreadLoop;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
@@ -40,6 +42,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +89,7 @@ public final class Tls implements AutoCloseable {
   private final @Nullable ReloadableKeyManager listenerKey;
   private final @Nullable ReloadableKeyManager connectionKey;
   private final @Nullable ReloadableTrustManager trustManager;
+  private final TrustOptions trustOptions;
 
   /** A self-signed certificate that is not in its files yet. */
   private @Nullable CertifiedKey unsaved;
@@ -126,6 +130,7 @@ public final class Tls implements AutoCloseable {
             ? null
             : new ReloadableTrustManager(
                 config.trust(), parsed.authorities, parsed.revocations, clock);
+    this.trustOptions = trustManager == null ? systemTrust() : TrustOptions.wrap(trustManager);
   }
 
   /**
@@ -206,8 +211,20 @@ public final class Tls implements AutoCloseable {
     if (key != null) {
       options.setKeyCertOptions(KeyCertOptions.wrap(key));
     }
-    if (trustManager != null) {
-      options.setTrustOptions(TrustOptions.wrap(trustManager));
+    options.setTrustOptions(trustOptions);
+  }
+
+  /**
+   * Loads the JDK's CAs. Otherwise the first connection would read their file on its event loop.
+   */
+  private static TrustOptions systemTrust() {
+    try {
+      TrustManagerFactory factory =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init((KeyStore) null);
+      return TrustOptions.wrap(factory);
+    } catch (GeneralSecurityException e) {
+      throw new StartException("cannot read the JDK's trust store: " + e.getMessage());
     }
   }
 
