@@ -90,8 +90,17 @@ public final class CommandLineParser {
 
   /** Returns the value of a flag that is given twice. */
   public static String repeated(String name, String first, String last) {
+    return hasPairs(name) ? first + "\n" + last : last;
+  }
+
+  /** Returns the value of a flag that has several items. */
+  public static String list(String name, List<String> items) {
+    return String.join(hasPairs(name) ? "\n" : ",", items);
+  }
+
+  private static boolean hasPairs(String name) {
     Flag flag = FlagCatalogue.instance().find(name);
-    return flag != null && flag.kind() == Flag.Kind.PAIRS ? first + "\n" + last : last;
+    return flag != null && flag.kind() == Flag.Kind.PAIRS;
   }
 
   /** Returns the value of a flag without "=". */

@@ -78,7 +78,9 @@ final class SourceRules {
                   + "|catalogue/control)/)"),
           Ban.of("new Random\\(\\)|Math\\.random|ThreadLocalRandom", "a seed", CLIENT_MAIN),
           Ban.of(
-              "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep", "a latch, Awaitility, a clock", "^bench/"),
+              "Thread\\.sleep|TimeUnit\\.\\w+\\.sleep",
+              "a latch, Awaitility, a clock",
+              "^bench/|/PlantedCalls"),
           Ban.of("\\.until\\(\\(\\) -> true\\)", "a condition: this is a sleep", NOWHERE),
           Ban.of(
               "System\\.(out|err)\\b",
@@ -102,7 +104,10 @@ final class SourceRules {
               "a format that cannot run code (X18)",
               "^client/vertx/.*/internal/Serializer\\.java$|" + TEST_CODE),
           Ban.of("printStackTrace\\(", "the log", "^testing/testkit/.*/LogCapture\\.java$"),
-          Ban.of("\\.executeBlocking\\(|eventBus\\(\\)", "Readers, or a Mailbox", "^client/vertx/"),
+          Ban.of(
+              "\\.executeBlocking\\(|eventBus\\(\\)",
+              "Readers, or a Mailbox",
+              "^client/vertx/|/(MooringVerticle|PlantedCalls)"),
           Ban.of(
               "\\bsynchronized\\b|ReentrantLock|ReadWriteLock",
               "confinement to one loop",

@@ -8,6 +8,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,11 @@ public final class VertxContext {
   /** Returns the pool on which Vert.x computes TLS handshakes. */
   public static Executor handshakePool(Vertx vertx) {
     return ((VertxInternal) vertx).internalWorkerPool().executor();
+  }
+
+  /** Completes when the deployment of this context ends, also if it has never succeeded. */
+  public CompletionStage<Void> closed() {
+    return context.closeFuture().future().toCompletionStage();
   }
 
   /** Returns the wrapped context. */
