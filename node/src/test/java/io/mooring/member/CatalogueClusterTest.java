@@ -8,6 +8,7 @@ import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
 import io.mooring.testing.JsonClient;
+import io.mooring.testing.TestCluster;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,8 +34,8 @@ class CatalogueClusterTest {
 
   @Test
   void aFollowerKnowsWhoIsHeldAndGoesOnWithoutAQuorum() throws Exception {
-    try (ControlledCluster cluster =
-        new ControlledCluster(3, Map.of("lease-expiry-guard-prefixes", "/microservices/*=50"))) {
+    try (TestCluster cluster =
+        TestCluster.of(3, Map.of("lease-expiry-guard-prefixes", "/microservices/*=50"))) {
       ControlledMember leader = cluster.leader();
       ControlledMember follower = cluster.besides(leader).get(0);
       CatalogueClient api = api(follower);

@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Status;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.RawClient;
+import io.mooring.testing.TestCluster;
 import io.mooring.testing.Users;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,17 +36,17 @@ class ControlledMemberTest {
   private static final Map<String, String> QUICK =
       Map.of("heartbeat-interval", "20", "election-timeout", "200");
 
-  private static ControlledCluster stable(int size, String... flagsAndValues) throws Exception {
+  private static TestCluster stable(int size, String... flagsAndValues) throws Exception {
     Map<String, String> flags = new HashMap<>(STABLE);
     for (int i = 0; i < flagsAndValues.length; i += 2) {
       flags.put(flagsAndValues[i], flagsAndValues[i + 1]);
     }
-    return new ControlledCluster(size, flags);
+    return TestCluster.of(size, flags);
   }
 
   @Test
   void advanceExpiresTheLeasesThatRunOutWithoutAnElection() throws Exception {
-    try (ControlledCluster cluster = stable(3)) {
+    try (TestCluster cluster = stable(3)) {
       ControlledMember leader = cluster.leader();
       long term = leader.term();
       RawClient client = cluster.client(cluster.besides(leader).get(0));
@@ -69,7 +70,7 @@ class ControlledMemberTest {
 
   @Test
   void theLongestLeaseSurvivesTheLongestAdvance() throws Exception {
-    try (ControlledCluster cluster = stable(1)) {
+    try (TestCluster cluster = stable(1)) {
       RawClient client = cluster.client(cluster.leader());
       long longest = grant(client, 9_000_000_000L);
       long shortest = grant(client, 100);
@@ -87,7 +88,7 @@ class ControlledMemberTest {
   @ValueSource(strings = {"simple", "jwt,sign-method=HS256,ttl=10m,priv-key=%s"})
   void advanceExpiresTokens(String kind, @TempDir Path directory) throws Exception {
     String tokens = kind.formatted(Files.writeString(directory.resolve("key"), "k".repeat(64)));
-    try (ControlledCluster cluster =
+    try (TestCluster cluster =
         stable(1, "bcrypt-cost", "4", "auth-token-ttl", "600", "auth-token", tokens)) {
       ControlledMember member = cluster.leader();
       int port = member.clientUrls().get(0).getPort();
@@ -103,7 +104,7 @@ class ControlledMemberTest {
 
   @Test
   void advanceCompactsWhatIsOlderThanTheRetention() throws Exception {
-    try (ControlledCluster cluster = stable(1, "auto-compaction-retention", "1h")) {
+    try (TestCluster cluster = stable(1, "auto-compaction-retention", "1h")) {
       ControlledMember member = cluster.leader();
       RawClient client = cluster.client(member);
       put(client, "k", "1").value();
@@ -123,7 +124,7 @@ class ControlledMemberTest {
 
   @Test
   void aLeaderThatIsCutOffIsReplacedAndCatchesUpOnceHealed() throws Exception {
-    try (ControlledCluster cluster = new ControlledCluster(3, QUICK)) {
+    try (TestCluster cluster = TestCluster.of(3, QUICK)) {
       ControlledMember alone = cluster.leader();
       List<ControlledMember> others = cluster.besides(alone);
       alone.cut(Set.of(others.get(0).memberId(), others.get(1).memberId()));
@@ -133,14 +134,14 @@ class ControlledMemberTest {
       await().until(() -> alone.leaderId() == 0);
       assertThat(alone.revision()).isLessThan(revision);
 
-      cluster.members.forEach(member -> member.cut(Set.of()));
+      cluster.all().forEach(member -> member.cut(Set.of()));
       await().until(() -> alone.revision() >= revision);
     }
   }
 
   @Test
   void aPausedLeaderNoticesNothingUntilItResumes() throws Exception {
-    try (ControlledCluster cluster = new ControlledCluster(3, QUICK)) {
+    try (TestCluster cluster = TestCluster.of(3, QUICK)) {
       ControlledMember paused = cluster.leader();
       paused.pause();
       long term = paused.term();
@@ -156,11 +157,10 @@ class ControlledMemberTest {
   }
 
   /** Returns the revision of a put, which is repeated while a busy machine changes leaders. */
-  private static long write(ControlledCluster cluster, List<ControlledMember> through) {
+  private static long write(TestCluster cluster, List<ControlledMember> through) {
     return await()
         .until(
-            () -> put(cluster.client(ControlledCluster.leaderOf(through)), "k", "v"),
-            RawClient.Reply::ok)
+            () -> put(cluster.client(TestCluster.leaderOf(through)), "k", "v"), RawClient.Reply::ok)
         .value()
         .getHeader()
         .getRevision();
@@ -168,11 +168,11 @@ class ControlledMemberTest {
 
   @Test
   void aKilledLeaderHandsNothingOverButAClosedOneDoes() throws Exception {
-    try (ControlledCluster cluster = stable(3)) {
+    try (TestCluster cluster = stable(3)) {
       ControlledMember first = cluster.leader();
       List<ControlledMember> others = cluster.besides(first);
       first.close();
-      ControlledMember second = ControlledCluster.leaderOf(others);
+      ControlledMember second = TestCluster.leaderOf(others);
       ControlledMember last = others.get(others.get(0) == second ? 1 : 0);
       long term = second.term();
       await().until(() -> last.term() == term);
@@ -186,7 +186,7 @@ class ControlledMemberTest {
 
   @Test
   void aMutedClientLosesTheAnswerToAWriteThatTookEffect() throws Exception {
-    try (ControlledCluster cluster = stable(1)) {
+    try (TestCluster cluster = stable(1)) {
       ControlledMember member = cluster.leader();
       RawClient client = cluster.client(member);
       long before = put(client, "k", "1").value().getHeader().getRevision();
@@ -204,7 +204,7 @@ class ControlledMemberTest {
 
   @Test
   void aSlowDiskHoldsWritesUpAndAFullOneRefusesThem() throws Exception {
-    try (ControlledCluster cluster = stable(1)) {
+    try (TestCluster cluster = stable(1)) {
       ControlledMember member = cluster.leader();
       RawClient client = cluster.client(member);
       member.slowDisk(Duration.ofDays(1));
@@ -223,8 +223,8 @@ class ControlledMemberTest {
 
   @Test
   void theThreadsOfAMemberHaveItsTag() throws Exception {
-    try (ControlledCluster cluster = stable(2)) {
-      Loops loops = cluster.members.get(1).core().loops();
+    try (TestCluster cluster = stable(2)) {
+      Loops loops = cluster.all().get(1).core().loops();
       List<Executor> threads = new ArrayList<>(loops.eventLoops());
       threads.add(loops.apply()::execute);
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.backup.BackupStatus;
 import io.mooring.client.MooringClient;
 import io.mooring.member.control.ControlledMember;
+import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -34,8 +35,7 @@ class FollowerBackupTest {
   void aBackupWaitsForAcknowledgedWritesAndIsStillMadeIfTheyDoNotCome(@TempDir Path directory)
       throws Exception {
     Path file = directory.resolve("backup.db");
-    try (ControlledCluster cluster =
-        new ControlledCluster(3, Map.of("election-timeout", "50000"))) {
+    try (TestCluster cluster = TestCluster.of(3, Map.of("election-timeout", "50000"))) {
       ControlledMember leader = cluster.leader();
       ControlledMember follower = cluster.besides(leader).get(0);
       try (MooringClient writer = connect(leader);

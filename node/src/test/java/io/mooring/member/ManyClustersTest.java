@@ -7,6 +7,7 @@ import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.Calls;
 import io.mooring.testing.Leftovers;
 import io.mooring.testing.RawClient;
+import io.mooring.testing.TestCluster;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -45,9 +46,8 @@ class ManyClustersTest {
 
   private static void useClusters(int count) throws Exception {
     for (int i = 0; i < count; i++) {
-      try (ControlledCluster cluster =
-          new ControlledCluster(3, Map.of("election-timeout", "50000"))) {
-        for (ControlledMember member : cluster.members) {
+      try (TestCluster cluster = TestCluster.of(3, Map.of("election-timeout", "50000"))) {
+        for (ControlledMember member : cluster.all()) {
           RawClient client = cluster.client(member);
           Calls.put(client, "k", "x".repeat(100_000), Calls.grant(client, 60)).value();
         }

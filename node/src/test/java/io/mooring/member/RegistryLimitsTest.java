@@ -7,6 +7,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
+import io.mooring.testing.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +20,11 @@ class RegistryLimitsTest {
 
   private static final String ENDPOINTS = "'endpoints':['tcp://h:1']";
 
-  private ControlledCluster cluster;
+  private TestCluster cluster;
   private CatalogueClient api;
 
   private void start(Map<String, String> flags) throws Exception {
-    cluster = new ControlledCluster(1, flags);
+    cluster = TestCluster.of(1, flags);
     api = new CatalogueClient(cluster.leader().clientUrls().get(0).getPort());
   }
 

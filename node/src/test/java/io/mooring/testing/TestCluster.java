@@ -1,5 +1,6 @@
 package io.mooring.testing;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -18,31 +19,76 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
+import io.mooring.base.Resources;
+import io.mooring.config.CommandLineParser;
+import io.mooring.member.control.ControlledMember;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Several {@link TestNode}s, known by their names, that can stop, return and join. */
+/**
+ * A cluster inside the JVM of a test, on the memory engine. Its members are known by their names,
+ * which are also their tags. They can stop, return and join, and a test controls their clocks,
+ * network and disks. {@code ServerCluster} has members in processes.
+ */
 public final class TestCluster implements AutoCloseable {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  private final Path directory;
-  private final Map<String, String> peerUrls = new ConcurrentHashMap<>();
-  private final Map<String, TestNode> nodes = new ConcurrentHashMap<>();
-  private final Map<String, RawClient> clients = new ConcurrentHashMap<>();
+  /** Null gives each start a temporary directory. */
+  private final @Nullable Path directory;
 
+  private final long memoryBytes;
+  private final Map<String, String> sharedFlags;
+  private final Map<String, String> peerUrls = new ConcurrentHashMap<>();
+  private final Map<String, ControlledMember> running = new ConcurrentSkipListMap<>();
+  private final Map<ControlledMember, RawClient> clients = new ConcurrentHashMap<>();
+  private final Queue<Throwable> faults = new ConcurrentLinkedQueue<>();
+
+  /** Prepares a cluster with quick elections, whose members keep their data in a directory. */
   public TestCluster(Path directory) {
+    this(
+        directory,
+        Resources.PROCESS.heapBytes(),
+        Map.of(
+            "heartbeat-interval",
+            "50",
+            "election-timeout",
+            "500",
+            "strict-reconfig-check",
+            "false"));
+  }
+
+  private TestCluster(@Nullable Path directory, long memoryBytes, Map<String, String> sharedFlags) {
     this.directory = directory;
+    this.memoryBytes = memoryBytes;
+    this.sharedFlags = sharedFlags;
+  }
+
+  /** Starts small members that keep no data: m0, m1 and so on. */
+  public static TestCluster of(int size, Map<String, String> flags) {
+    TestCluster cluster = new TestCluster(null, 64 << 20, flags);
+    try {
+      cluster.found(IntStream.range(0, size).mapToObj(i -> "m" + i).toArray(String[]::new));
+      return cluster;
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
   }
 
   public static void until(Callable<Boolean> condition) {
@@ -83,31 +129,58 @@ public final class TestCluster implements AutoCloseable {
     launch(name, more).join();
   }
 
-  /** A start waits for a quorum without a limit, so it gets a thread of its own. */
   private CompletableFuture<Void> launch(String name, String... more) {
-    return CompletableFuture.runAsync(() -> run(name, more), task -> new Thread(task).start())
-        .orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS);
-  }
-
-  private void run(String name, String... more) {
-    List<String> flags =
-        new ArrayList<>(
-            List.of(
-                "--name=" + name,
-                "--listen-peer-urls=" + peerUrl(name),
-                "--initial-advertise-peer-urls=" + peerUrl(name),
-                "--heartbeat-interval=50",
-                "--election-timeout=500",
-                "--strict-reconfig-check=false"));
-    flags.addAll(List.of(more));
-    TestNode node = TestNode.start(directory.resolve(name), "memory", flags.toArray(String[]::new));
-    nodes.put(name, node);
-    clients.put(name, new RawClient(node.clientPort()));
+    Map<String, String> flags = new HashMap<>();
+    flags.put("name", name);
+    flags.put("storage-engine", "memory");
+    flags.put("unsafe-no-fsync", "true");
+    flags.put("listen-peer-urls", peerUrl(name));
+    if (directory != null) {
+      flags.put("data-dir", directory.resolve(name).toString());
+    }
+    flags.putAll(sharedFlags);
+    flags.putAll(CommandLineParser.parse(more).flags());
+    ControlledMember member = new ControlledMember(flags, memoryBytes, 1, name, faults::add);
+    running.put(name, member);
+    // Shorter than the election timeout of the tests that want no timed election.
+    return member.start().orTimeout(45, TimeUnit.SECONDS);
   }
 
   public void stop(String name) {
-    Objects.requireNonNull(clients.remove(name)).close();
-    Objects.requireNonNull(nodes.remove(name)).close();
+    ControlledMember member = running.remove(name);
+    Optional.ofNullable(clients.remove(member)).ifPresent(RawClient::close);
+    member.close();
+  }
+
+  /** Returns the members in the order of their names. */
+  public List<ControlledMember> all() {
+    return List.copyOf(running.values());
+  }
+
+  public List<ControlledMember> besides(ControlledMember one) {
+    return all().stream().filter(member -> member != one).toList();
+  }
+
+  public ControlledMember leader() {
+    return leaderOf(all());
+  }
+
+  /** Waits until one of these members leads. */
+  public static ControlledMember leaderOf(List<ControlledMember> some) {
+    return await()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10))
+        .until(
+            () ->
+                some.stream().filter(m -> m.isRunning() && m.leaderId() == m.memberId()).findAny(),
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** Sets the clocks of all members ahead. */
+  public void advance(Duration time) {
+    all().stream().map(ControlledMember::prepareAdvance).toList().forEach(CompletableFuture::join);
+    all().stream().map(member -> member.advance(time)).toList().forEach(CompletableFuture::join);
   }
 
   private String initialCluster(String... names) {
@@ -121,11 +194,16 @@ public final class TestCluster implements AutoCloseable {
   }
 
   public int clientPort(String name) {
-    return Objects.requireNonNull(nodes.get(name)).clientPort();
+    return running.get(name).clientUrls().get(0).getPort();
   }
 
   public RawClient client(String name) {
-    return Objects.requireNonNull(clients.get(name));
+    return client(running.get(name));
+  }
+
+  public RawClient client(ControlledMember member) {
+    return clients.computeIfAbsent(
+        member, same -> new RawClient(member.clientUrls().get(0).getPort()));
   }
 
   public StatusResponse status(String name) {
@@ -198,6 +276,8 @@ public final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    List.copyOf(nodes.keySet()).forEach(this::stop);
+    clients.values().forEach(RawClient::close);
+    all().forEach(ControlledMember::kill);
+    assertThat(faults).allMatch(fault -> fault.getMessage().contains("permanently removed"));
   }
 }
