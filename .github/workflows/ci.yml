@@ -92,7 +92,9 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-reports-${{ matrix.part }}
-          path: '**/target/*-reports/'
+          path: |
+            **/target/*-reports/
+            **/target/test.log
           retention-days: 14
 
   desktop:
@@ -146,7 +148,9 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-reports-${{ matrix.os }}-${{ matrix.java }}
-          path: '**/target/*-reports/'
+          path: |
+            **/target/*-reports/
+            **/target/test.log
           retention-days: 14
 
   # The one check that a protected branch has to require, however many shards there are.

@@ -28,6 +28,7 @@ public final class ServerProcess implements AutoCloseable {
     this.process = process;
     this.output = output;
     this.clientPort = clientPort;
+    MemberLogs.opened(output);
   }
 
   /** Starts Mooring from its jar and waits until it is ready. */
@@ -245,6 +246,7 @@ public final class ServerProcess implements AutoCloseable {
       awaitEnd();
     }
     try {
+      MemberLogs.closed(output);
       FileOps.delete(output);
     } catch (IOException e) {
       throw new IllegalStateException(e);
