@@ -32,8 +32,8 @@ public final class TcpProxy implements AutoCloseable {
   /** Identifies the member that opened a connection, and returns the links for it. */
   public interface Router {
     /**
-     * Returns the links of a new connection. The proxy calls it once for each connection, on a
-     * separate thread.
+     * Returns the links of a new connection, or null to refuse it. The proxy calls it once for each
+     * connection, on a separate thread.
      */
     Route route(Socket accepted);
   }
@@ -156,6 +156,10 @@ public final class TcpProxy implements AutoCloseable {
    */
   private void connect(Socket client) {
     Route route = router.route(client);
+    if (route == null) {
+      closeOne(client);
+      return;
+    }
     Socket server = new Socket();
     Pair pair = new Pair(client, server, route);
     pairs.add(pair);

@@ -25,19 +25,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Measures how long writes stop when the leader is killed: from the kill to the first write that
  * another member answers. Other clients work meanwhile, and their history must be linearizable.
- * Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets the number of kills.
+ * Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets the number of kills. The
+ * times are only reported; {@code LeaderChangeTest} asserts them on a simulated clock.
  */
 @Tag("long")
-@Tag("alone")
 class LeaderLossIT {
 
   private static final int KILLS = Integer.getInteger("leaderloss.kills", 3);
   private static final int MEMBERS = 3;
   private static final int CLIENTS = 16;
   private static final long CALL_TIMEOUT_MS = 250;
-
-  /** The election timeout that {@link ServerCluster} sets for its members. */
-  private static final long ELECTION_TIMEOUT_MS = 500;
 
   /**
    * A limit that even a very slow machine meets. The interesting result is the median, which the
@@ -50,13 +47,14 @@ class LeaderLossIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"etcd", "mooring"})
-  @Covers({"P23", "F2"})
-  void writesResumeSoonAfterTheLeaderIsKilled(String name, TestReporter reporter) {
+  @Covers("F2")
+  void writesResumeAfterTheLeaderIsKilled(String name, TestReporter reporter) {
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring("lmdb");
     List<Long> standstills = new ArrayList<>();
     int lostVotes = 0;
     long seed = Seed.of("history.seed");
-    try (ServerCluster cluster = ServerCluster.startDirect(temp, program, MEMBERS);
+    try (ServerCluster cluster =
+            ServerCluster.startDirect(temp, Collections.nCopies(MEMBERS, program));
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS);
         Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
       for (int kill = 0; kill < KILLS; kill++) {
@@ -89,11 +87,6 @@ class LeaderLossIT {
     reporter.publishEntry(
         name + ", ms from kill to write",
         standstills + ", " + lostVotes + " times after more than one vote");
-    if (name.equals("mooring")) {
-      assertThat(standstills.get(KILLS < 10 ? KILLS / 2 : KILLS * 99 / 100))
-          .as("P23 %s", standstills)
-          .isLessThan(3 * ELECTION_TIMEOUT_MS);
-    }
   }
 
   /** A proxy closes all connections of the leader, again and again, and accepts new ones. */

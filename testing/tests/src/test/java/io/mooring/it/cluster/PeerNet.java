@@ -24,7 +24,6 @@ public final class PeerNet implements AutoCloseable {
   private final Map<Pair, Link> links = new HashMap<>();
   private final List<TcpProxy> proxies = new ArrayList<>();
   private final Supplier<List<Long>> pids;
-  private final Link outside = new Link();
 
   /**
    * Creates a network without members.
@@ -143,9 +142,10 @@ public final class PeerNet implements AutoCloseable {
     links.values().forEach(Link::heal);
   }
 
+  /** Refuses a connection of unknown origin, since no cut would apply to it. */
   private Route route(Socket accepted, int to) {
     int from = SocketOwner.find(accepted.getPort(), accepted.getLocalPort(), pids.get());
-    return from < 0 ? new Route(outside, outside) : new Route(link(from, to), link(to, from));
+    return from < 0 ? null : new Route(link(from, to), link(to, from));
   }
 
   private synchronized Link link(int from, int to) {

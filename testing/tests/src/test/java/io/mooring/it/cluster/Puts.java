@@ -10,10 +10,7 @@ import io.mooring.testing.RawClient.Reply;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Sends single calls to the members of a cluster. Each call ends with an answer or a timeout. Not
- * thread-safe.
- */
+/** Sends single calls to the members of a cluster. Each call ends with an answer or a timeout. */
 public final class Puts implements AutoCloseable {
 
   private final List<RawClient> clients = new ArrayList<>();

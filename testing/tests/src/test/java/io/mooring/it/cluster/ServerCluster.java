@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
@@ -53,7 +54,12 @@ public final class ServerCluster implements AutoCloseable {
   /** Members that join an existing cluster without data. */
   private final Set<Integer> joining = new HashSet<>();
 
-  private final PeerNet net = new PeerNet(() -> members.stream().map(Member::pid).toList());
+  /** The network numbers them after the members. */
+  private final List<Member> strangers = new CopyOnWriteArrayList<>();
+
+  private final PeerNet net =
+      new PeerNet(
+          () -> Stream.concat(members.stream(), strangers.stream()).map(Member::pid).toList());
 
   /** Whether members reach each other through {@link #net}. */
   private final boolean proxied;
@@ -77,8 +83,8 @@ public final class ServerCluster implements AutoCloseable {
    * Starts a new cluster whose members connect to each other without the proxies of {@link #net}.
    * As between machines, a connection to a member that was killed is refused.
    */
-  static ServerCluster startDirect(Path directory, Program program, int size) {
-    return start(new ServerCluster(directory, false), java.util.Collections.nCopies(size, program));
+  public static ServerCluster startDirect(Path directory, List<Program> programs) {
+    return start(new ServerCluster(directory, false), programs);
   }
 
   private static ServerCluster start(ServerCluster cluster, List<Program> programs) {
@@ -274,6 +280,7 @@ public final class ServerCluster implements AutoCloseable {
    */
   Member stranger(String name, Program program, Path dataDir) {
     Member stranger = new Member(name, program, dataDir);
+    strangers.add(stranger);
     stranger.start(ServerProcess.url(stranger.peerPort()), initialCluster(), "new");
     return stranger;
   }

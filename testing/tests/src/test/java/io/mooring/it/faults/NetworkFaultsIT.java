@@ -9,13 +9,17 @@ import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.Workload;
+import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -71,23 +75,47 @@ class NetworkFaultsIT {
     }
   }
 
+  /**
+   * More by hand: {@code -Dsplits=100}. The halves take turns, and each split has new connections.
+   */
   @Test
-  @Covers("F9")
+  @Covers({"F9", "R13"})
   void neitherHalfOfAClusterServes() {
     start(4);
-    for (int member = 0; member < 2; member++) {
-      cluster.net().cut(member, 2);
-      cluster.net().cut(member, 3);
-    }
-    Awaitility.await().until(() -> cluster.leaderNow() < 0);
-    try (Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
-      for (int member = 0; member < 4; member++) {
-        assertThat(puts.put(member, "probe", nextValue()).ok()).isFalse();
-        assertThat(puts.get(member, "probe", false).ok()).isFalse();
-        counts.merge("refused calls", 2L, Long::sum);
-      }
+    for (int split = 0; split < Integer.getInteger("splits", 3); split++) {
+      cluster.net().heal(false);
+      cluster.awaitLeader();
+      load.awaitAnswers(CLIENTS);
+      separate(Set.of(0, 1 + split % 3));
+      assertNoMemberServes(); // while the leader still believes that it leads
+      Awaitility.await().until(() -> cluster.leaderNow() < 0);
+      assertNoMemberServes();
     }
     judge();
+  }
+
+  private void separate(Set<Integer> half) {
+    IntStream.range(0, 4)
+        .filter(member -> !half.contains(member))
+        .forEach(other -> half.forEach(member -> cluster.net().cut(member, other)));
+  }
+
+  /** Sends a put and a linearizable get to each member, all at the same time. */
+  private void assertNoMemberServes() {
+    Map<String, CompletableFuture<Reply<?>>> calls = new TreeMap<>();
+    try (Puts puts = new Puts(cluster, CALL_TIMEOUT_MS)) {
+      for (int member : List.of(0, 1, 2, 3)) {
+        String value = nextValue();
+        calls.put("put at " + member, send(() -> puts.put(member, "probe", value)));
+        calls.put("get at " + member, send(() -> puts.get(member, "probe", false)));
+      }
+      calls.forEach((call, reply) -> assertThat(reply.join().ok()).as(call).isFalse());
+    }
+    counts.merge("refused calls", (long) calls.size(), Long::sum);
+  }
+
+  private static CompletableFuture<Reply<?>> send(Supplier<Reply<?>> call) {
+    return CompletableFuture.supplyAsync(call, task -> new Thread(task).start());
   }
 
   /** Each of five members reaches only its two neighbors, with which it is a majority. */
