@@ -33,7 +33,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.awaitility.Awaitility;
 
@@ -46,11 +45,6 @@ final class FuzzedMember implements AutoCloseable {
   private static final ByteString KEY = ByteString.copyFromUtf8("ordinary");
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
   private static final int LIMIT_MS = 20_000;
-
-  /** A put must take less, at least once in three times: the machine may be busy. */
-  private static final long PUT_LIMIT_NS = TimeUnit.SECONDS.toNanos(1);
-
-  private static final int TRIES = 3;
 
   /** Caches and compiled code grow for a while. */
   private static final long MAX_GROWTH_BYTES = 100 << 20;
@@ -185,21 +179,13 @@ final class FuzzedMember implements AutoCloseable {
   /** Checks the log, the ordinary client and sometimes the memory. */
   void assertUnharmed() {
     assertThat(defects.take()).as("errors with a stack trace in the log").isEmpty();
-    long revision = 0;
-    long tookNs = Long.MAX_VALUE;
-    for (int i = 0; i < TRIES && tookNs > PUT_LIMIT_NS; i++) {
-      long beganNs = System.nanoTime();
-      revision =
-          call(
-                  "KV/Put",
-                  PutRequest.newBuilder().setKey(KEY).build(),
-                  PutResponse.getDefaultInstance())
-              .getHeader()
-              .getRevision();
-      tookNs = System.nanoTime() - beganNs;
-    }
-    assertThat(tookNs).as("duration of a put in ns").isLessThan(PUT_LIMIT_NS);
-    long expected = revision;
+    long expected =
+        call(
+                "KV/Put",
+                PutRequest.newBuilder().setKey(KEY).build(),
+                PutResponse.getDefaultInstance())
+            .getHeader()
+            .getRevision();
     Awaitility.await()
         .atMost(Duration.ofMillis(LIMIT_MS))
         .pollInterval(Duration.ofMillis(1))

@@ -1,9 +1,11 @@
 package io.mooring.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -28,9 +30,10 @@ class SystemdNotifierTest {
   }
 
   @Test
-  void withoutSystemdNothingIsSent() {
-    new SystemdNotifier(null).send(SystemdNotifier.READY);
-    new SystemdNotifier("").send(SystemdNotifier.READY);
-    new SystemdNotifier(temp.resolve("absent").toString()).send(SystemdNotifier.READY);
+  void anAbsentSystemdIsNoError() {
+    for (String socket : Arrays.asList(null, "", temp.resolve("absent").toString())) {
+      assertThatCode(() -> new SystemdNotifier(socket).send(SystemdNotifier.READY))
+          .doesNotThrowAnyException();
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ThreadLoop;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +96,7 @@ class PasswordHasherTest {
     assertThat(verify("secret", text)).isFalse();
   }
 
-  /** The shortest of several times, which is hardly disturbed by other work of the machine. */
+  /** The shortest of several CPU times, which is hardly disturbed by other work of the machine. */
   @Test
   @Covers("B53")
   @Tag("long")
@@ -110,11 +111,18 @@ class PasswordHasherTest {
   private double shortestNs(PasswordHasher slow, @Nullable String hash) {
     long shortest = Long.MAX_VALUE;
     for (int i = 0; i < 8; i++) {
-      long began = System.nanoTime();
+      long began = loginCpuNs();
       assertThat(await(slow.verify(loop, NO_DEADLINE, "bob", "wrong " + i, hash))).isFalse();
-      shortest = Math.min(shortest, System.nanoTime() - began);
+      shortest = Math.min(shortest, loginCpuNs() - began);
     }
     return shortest;
+  }
+
+  private static long loginCpuNs() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().contains("login-"))
+        .mapToLong(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()))
+        .sum();
   }
 
   @ParameterizedTest

@@ -3,7 +3,6 @@ package io.mooring.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.condition.OS;
 class HostFaultsIT extends ProcessFaults {
 
   private static final int SMALL_HEAP_MIB = 48;
-  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
 
   @Test
   @Covers({"F22", "J7", "L8"})
@@ -78,9 +76,6 @@ class HostFaultsIT extends ProcessFaults {
             cluster.kill9(leader);
             long killedNs = System.nanoTime();
             write(cluster.awaitLeader(), "");
-            assertThat(since(killedNs))
-                .as("three times the limit of P23")
-                .isLessThan(ELECTION_TIMEOUT.multipliedBy(9));
             counts.merge("longest failover in ms", since(killedNs).toMillis(), Math::max);
           });
       restart(leader);

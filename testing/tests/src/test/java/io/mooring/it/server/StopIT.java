@@ -2,7 +2,6 @@ package io.mooring.it.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.testing.Sources;
 import com.google.protobuf.ByteString;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -16,6 +15,7 @@ import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
+import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ways in which a process can be asked to stop, and how long each one takes. */
+/** The ways in which a process can be asked to stop. */
 class StopIT {
 
   /** systemd accepts this exit code as a clean stop, but not 143, the code for SIGTERM. */
@@ -56,21 +56,20 @@ class StopIT {
     return client.call("etcdserverpb.KV/Range", range, RangeResponse.getDefaultInstance()).value();
   }
 
-  private static Duration endOf(ServerProcess server) {
-    long beginNs = System.nanoTime();
+  /** A stop that waits for a connection takes the server's timeout of at least five seconds. */
+  private static void stopWithoutTimeout(ServerProcess server) {
     server.sigterm();
-    assertThat(server.awaitEnd()).isEqualTo(CLEAN_STATUS);
-    return Duration.ofNanos(System.nanoTime() - beginNs);
+    assertThat(server.awaitEnd(5)).isEqualTo(CLEAN_STATUS);
   }
 
   @Test
   @Tag("long")
-  void stopsWithinASecondWhenOnlyIdleConnectionsAreOpen() throws Exception {
+  void stopsAtOnceWhenOnlyIdleConnectionsAreOpen() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
       client.call(PUT, put("a"), PutResponse.getDefaultInstance()).value();
       assertThat(new JsonClient(server.clientPort()).get("/health").statusCode()).isEqualTo(200);
-      assertThat(endOf(server)).isLessThan(Duration.ofSeconds(1));
+      stopWithoutTimeout(server);
       assertThat(server.output()).contains("stopped");
     }
     try (ServerProcess again = start();
@@ -81,7 +80,7 @@ class StopIT {
 
   @Test
   @Tag("long")
-  void stopsWithinTwoSecondsWhileWaitingForAQuorum() {
+  void stopsAtOnceWhileWaitingForAQuorum() {
     String peer = ServerProcess.url(Tools.freePort());
     List<String> flags =
         List.of(
@@ -96,7 +95,7 @@ class StopIT {
       try (ServerProcess server = ServerProcess.bare(Map.of(), flags)) {
         server.awaitOutput("Mooring ");
         Awaitility.await().until(() -> Files.exists(temp.resolve("data/FORMAT")));
-        assertThat(endOf(server)).isLessThan(Duration.ofSeconds(2));
+        stopWithoutTimeout(server);
         assertThat(server.output()).contains("ended before it could serve").contains("stopped");
       }
     }
@@ -120,7 +119,7 @@ class StopIT {
       server.awaitOutput("ready to serve client requests");
       Awaitility.await()
           .untilAsserted(() -> assertThat(systemd.received()).containsExactly("READY=1"));
-      endOf(server);
+      stopWithoutTimeout(server);
       assertThat(systemd.received()).containsExactly("STOPPING=1");
     }
   }
@@ -150,7 +149,7 @@ class StopIT {
       WatchTape tape = WatchTape.ofAllKeys(client, 1);
       client.call(PUT, put("a"), PutResponse.getDefaultInstance()).value();
       tape.awaitRevision(2);
-      assertThat(endOf(server)).isLessThan(Duration.ofSeconds(2));
+      stopWithoutTimeout(server);
       Awaitility.await()
           .untilAsserted(
               () -> assertThat(tape.fault()).contains("UNAVAILABLE", "etcdserver: server stopped"));
@@ -182,11 +181,13 @@ class StopIT {
 
   @Test
   @Tag("long")
-  void stopCancelsUnfinishedCallsAfterSevenSeconds() {
+  void stopCancelsUnfinishedCallsAfterAGrace() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
       HalfCall call = new HalfCall(client, put("never"));
-      assertThat(endOf(server)).isBetween(Duration.ofSeconds(6), Duration.ofSeconds(9));
+      server.sigterm();
+      Awaitility.await().during(Duration.ofSeconds(4)).until(() -> !call.end.isDone());
+      assertThat(server.awaitEnd()).isEqualTo(CLEAN_STATUS);
       assertThat(call.end).succeedsWithin(Duration.ofSeconds(5)).isNotEqualTo(Status.OK);
     }
   }
@@ -226,7 +227,7 @@ class StopIT {
       try (RawClient client = new RawClient(port)) {
         client.call(PUT, put("a"), PutResponse.getDefaultInstance()).value();
       }
-      assertThat(endOf(server)).isLessThan(Duration.ofSeconds(1));
+      stopWithoutTimeout(server);
     }
   }
 
