@@ -95,6 +95,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>1.28.0</google-java-format.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
+    <jacoco.version>0.8.14</jacoco.version>
     <surefire-plugin.version>3.6.1</surefire-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
@@ -139,6 +140,7 @@
     <!-- Tests block in supplyAsync. On two cores Java 17 gives each task a thread, and Java 25 one for all. -->
     <test.jvm.large-pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.large-pool>
     <test.jvm.pool />
+    <test.jvm.coverage />
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <test.jvm.opens>--add-opens java.base/java.nio=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
   </properties>
@@ -343,7 +345,7 @@
           <configuration>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded}</excludedGroups>
-            <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
+            <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <TEST_BUILD>${test.mark}</TEST_BUILD>
@@ -357,7 +359,7 @@
           <configuration>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded}</excludedGroups>
-            <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
+            <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <TEST_BUILD>${test.mark}</TEST_BUILD>
@@ -746,7 +748,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The faults F1 to F30 of docs/internals/invariants.md and all planted bugs, at full size. -->
+      <!-- The faults F1 to F30 of testing/README.md and all planted bugs, at full size. -->
       <id>faults</id>
       <properties>
         <test.excluded>none</test.excluded>
@@ -757,6 +759,35 @@
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
         <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,io/mooring/it/compat/*IT,LargeDeleteIT</it.test>
       </properties>
+    </profile>
+    <profile>
+      <!-- Records what the JVMs of the tests run. testing/tests joins the records into one report. -->
+      <id>coverage</id>
+      <properties>
+        <test.jvm.coverage>@{jacoco.agent}</test.jvm.coverage>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>jacoco.agent</propertyName>
+                  <includes>
+                    <include>io.mooring.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dit.test=EtcdctlIT runs that test and no other. -->

@@ -20,6 +20,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <archunit.version>1.5.0</archunit.version>
+    <blockhound.version>1.0.15.RELEASE</blockhound.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.10.1</axe.version>
   </properties>
@@ -137,6 +138,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>io.projectreactor.tools</groupId>
+      <artifactId>blockhound</artifactId>
+      <version>${blockhound.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>dnsjava</groupId>
       <artifactId>dnsjava</artifactId>
       <scope>test</scope>
@@ -195,7 +202,7 @@
             <mooring.jar>${project.basedir}/../../cli/target/mooring.jar</mooring.jar>
             <rounds>${rounds}</rounds>
           </systemPropertyVariables>
-          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
+          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
         </configuration>
         <executions>
           <execution>
@@ -238,6 +245,79 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- target/site/jacoco-aggregate: how the tests of all modules cover these. -->
+      <id>coverage</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-storage-common</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-storage-lmdb</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-storage-rocksdb</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-storage-memory</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node-base</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node-consensus</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node-store</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node-server</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node-registry</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.mooring</groupId>
+          <artifactId>mooring-node</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report-aggregate</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- The Java client beside jetcd; ClientBenchmark has the command. -->
       <id>client-benchmark</id>

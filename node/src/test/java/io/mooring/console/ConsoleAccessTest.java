@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>ann may read and write the keys from {@code k} ({@code aw==}) to {@code l}, and bob none. The
  * lease 2 has the key {@code k2}, and the lease 9 has {@code z9}.
  */
-class ConsoleAccessTest {
+public class ConsoleAccessTest {
 
   private static final String EMPTY = "etcdserver: user name is empty";
   private static final String BAD_TOKEN = "etcdserver: invalid auth token";
@@ -112,6 +112,13 @@ class ConsoleAccessTest {
   @AfterAll
   static void stop() {
     node.close();
+  }
+
+  /** Sends all rows, as a load for other tests. */
+  public static void callEveryRoute(JsonClient member) {
+    for (Row row : TABLE) {
+      assertThat(member.send(row.line(), "").statusCode()).as("%s", row).isNotIn(500, 504);
+    }
   }
 
   @Test

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * token, as a user without permissions, as a user with permissions for the keys from {@code k} to
  * {@code l}, and as root. An RPC without a row fails the test.
  */
-class AccessTableTest {
+public class AccessTableTest {
 
   private static final String EMPTY = "etcdserver: user name is empty";
   private static final String BAD_TOKEN = "etcdserver: invalid auth token";
@@ -198,6 +198,16 @@ class AccessTableTest {
       }
     }
     return rpcs;
+  }
+
+  /** Sends all rows, as a load for other tests. Authentication stays as it was. */
+  public static void callEveryRpc(RawClient root) {
+    Map<String, MethodDescriptor> rpcs = rpcs();
+    for (int lease : new int[] {1, 2, 3, 4, 9}) {
+      call(root, rpcs, row("Lease/LeaseGrant", Need.USER, "TTL: 600 ID: " + lease));
+    }
+    TABLE.forEach(row -> assertThat(refusal(root, rpcs, row)).as("%s", row).isNull());
+    call(root.as(null), rpcs, row("Auth/AuthEnable", Need.ROOT, "")); // needs the user root
   }
 
   @Test

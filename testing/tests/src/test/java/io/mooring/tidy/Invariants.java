@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The tables of rules in docs/reference/guarantees.md and docs/internals/invariants.md, and where
- * the sources prove each of them. Tests name rules by {@code @Covers}; an assertion that runs in
- * production names them in parentheses at the end of its message.
+ * The tables of rules in docs/reference/guarantees.md, docs/internals/invariants.md and
+ * testing/README.md, and where the sources prove each of them. Tests name rules by {@code @Covers};
+ * an assertion that runs in production names them in parentheses at the end of its message.
  *
  * <pre>
  *   | R4 | A leader never overwrites its own log. |

@@ -21,7 +21,8 @@ class InvariantsTest {
   private static final List<Path> PAGES =
       List.of(
           Sources.root().resolve("docs/reference/guarantees.md"),
-          Sources.root().resolve("docs/internals/invariants.md"));
+          Sources.root().resolve("docs/internals/invariants.md"),
+          Sources.root().resolve("testing/README.md"));
 
   private static final Map<String, TreeSet<String>> PROOFS = Invariants.proofs();
 

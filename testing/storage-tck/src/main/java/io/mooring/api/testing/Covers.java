@@ -6,9 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the rules of docs/reference/guarantees.md and docs/internals/invariants.md (P1, S5, B12 and
- * so on) that a test proves. The build fails if a rule has neither a test nor a reason. The test
- * must contain an assertion that fails when the rule is broken.
+ * Names the rules of docs/reference/guarantees.md, docs/internals/invariants.md and
+ * testing/README.md (P1, S5, B12 and so on) that a test proves. The build fails if a rule has
+ * neither a test nor a reason. The test must contain an assertion that fails when the rule is
+ * broken.
  */
 @Target({ElementType.METHOD, ElementType.TYPE})
 @Retention(RetentionPolicy.RUNTIME)

@@ -93,7 +93,7 @@ class BadCallsIT {
   /**
    * An invalid call and the refusal that it must get.
    *
-   * @param ids the rules in docs/internals/invariants.md that the call covers
+   * @param ids the rules in testing/README.md that the call covers
    */
   private record Bad(String ids, String method, Message request, Code code, String text) {
     @Override

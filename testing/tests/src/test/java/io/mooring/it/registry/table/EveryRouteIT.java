@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.it.registry.table.Sample.Effect;
+import io.mooring.testkit.MooringCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +65,7 @@ class EveryRouteIT {
   }
 
   private void run(int memberCount, Function<Site, Condition> conditionOf) throws Exception {
-    try (Site site = new Site(memberCount)) {
+    try (Site site = new Site(memberCount, MooringCluster.builder())) {
       Condition condition = conditionOf.apply(site);
       Set<String> before = site.contents();
       List<Trial> trials = new ArrayList<>();

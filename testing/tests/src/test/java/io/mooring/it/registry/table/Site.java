@@ -1,6 +1,7 @@
 package io.mooring.it.registry.table;
 
 import static io.mooring.client.BlockingClient.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mooring.client.ClientBuilder;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,9 +21,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /** The cluster of one condition, its clients, and a server for its probes. */
-final class Site implements AutoCloseable {
+public final class Site implements AutoCloseable {
 
   /** Every caller sends this login, also while users are off. */
   static final String USER = "app";
@@ -34,7 +37,7 @@ final class Site implements AutoCloseable {
   /** All namespaces share it, so the noisy one must not reach it. */
   private static final long QUOTA_BYTES = 256 << 20;
 
-  final MooringCluster cluster;
+  public final MooringCluster cluster;
 
   /** Gets the calls of the samples. It begins as a follower, if there is one. */
   final ClusterMember target;
@@ -49,7 +52,7 @@ final class Site implements AutoCloseable {
   private final HttpServer probed;
   private final AtomicInteger probeCount = new AtomicInteger();
 
-  Site(int memberCount) throws IOException {
+  public Site(int memberCount, MooringCluster.Builder builder) throws IOException {
     probed = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     probed.createContext(
         "/",
@@ -60,7 +63,7 @@ final class Site implements AutoCloseable {
         });
     probed.start();
     cluster =
-        MooringCluster.builder()
+        builder
             .members(memberCount)
             .eureka()
             .consul()
@@ -94,6 +97,21 @@ final class Site implements AutoCloseable {
   /** Waits until a member has applied all that is acknowledged, and returns the revision. */
   long catchUp(ClusterMember member) {
     return await(client(member).execute(Get.key("/any"))).revision();
+  }
+
+  /** Sends each sample once, as a load for other tests. The members take turns. */
+  public void sendEverySample() {
+    List<Sample> samples =
+        Stream.concat(HttpSamples.all().stream(), JavaSamples.all().stream()).toList();
+    for (int i = 0; i < samples.size(); i++) {
+      Trial trial = new Trial(this, samples.get(i), "s" + i);
+      trial.prepare(trial.sample.steps());
+      ClusterMember member = cluster.member(i % cluster.members().size());
+      catchUp(member);
+      Answer answer = trial.send(member, 1);
+      assertThat(answer.isFailed()).as("%s: %s", trial.sample, answer).isFalse();
+    }
+    closeClients();
   }
 
   String probeUrl() {
