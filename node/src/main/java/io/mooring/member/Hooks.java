@@ -1,8 +1,8 @@
 package io.mooring.member;
 
 import io.mooring.admission.DiskSpace;
-import io.mooring.eventloop.Clock;
 import io.mooring.base.FileStore;
+import io.mooring.eventloop.Clock;
 import io.mooring.member.peers.ClusterNetwork;
 import java.util.function.BooleanSupplier;
 

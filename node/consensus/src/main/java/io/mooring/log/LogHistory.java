@@ -1,7 +1,7 @@
 package io.mooring.log;
 
-import io.mooring.base.FileStore;
 import io.mooring.base.Check;
+import io.mooring.base.FileStore;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.mooring.log;
 
-import io.mooring.base.FileStore;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
+import io.mooring.base.FileStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

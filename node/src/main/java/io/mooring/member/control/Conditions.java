@@ -2,8 +2,8 @@ package io.mooring.member.control;
 
 import io.mooring.admission.DiskSpace;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Clock;
 import io.mooring.base.FileStore;
+import io.mooring.eventloop.Clock;
 import io.mooring.member.Hooks;
 import io.mooring.member.peers.ClusterNetwork;
 import java.time.Duration;

@@ -166,9 +166,7 @@ class LimitsTest {
   void errorsAndMetricsExist() {
     String code =
         Sources.javaFiles().stream()
-            .filter(
-                file ->
-                    Sources.name(file).matches("(api|node(/[\\w-]+)?|cli)/src/main/.*"))
+            .filter(file -> Sources.name(file).matches("(api|node(/[\\w-]+)?|cli)/src/main/.*"))
             .filter(file -> !file.endsWith(Path.of("base", "Limits.java")))
             .map(Sources::read)
             .collect(Collectors.joining());

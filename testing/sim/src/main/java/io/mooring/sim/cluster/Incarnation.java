@@ -13,6 +13,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.largedelete.LargeDeleteDriver;
+import io.mooring.auth.SimpleTokens;
 import io.mooring.background.PinExpiry;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
@@ -65,7 +66,6 @@ import io.mooring.service.WatchService;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.simulated.ConfigBuilder;
-import io.mooring.auth.SimpleTokens;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.StoreVerifier;
@@ -338,7 +338,8 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
                 watchLimits(),
                 WatchService.Bounds.of(Settings.SECOND),
                 ledger.account(MemoryUse.WATCH_RESPONSES)),
-            new SimpleTokens(ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
+            new SimpleTokens(
+                ledger.account(MemoryUse.TOKENS), raft, Long.MAX_VALUE, clientLoop::nowNs),
             // Faults make thousands of requests slow, and the log of tests has no limit.
             new ServiceStats(new SlowRequests(Long.MAX_VALUE, Long.MAX_VALUE)));
     ServiceFactory.Core core = services.core(clientLoop);

@@ -3,8 +3,8 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mooring.testing.Sources;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package io.mooring.it.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.mooring.testing.Sources;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
@@ -13,6 +12,7 @@ import io.mooring.it.ServerProcess;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
+import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonArray;
@@ -34,8 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The files of conf/monitoring: a real Prometheus uses them on a real cluster. */
 class MonitoringIT {
 
-  private static final Path FILES =
-      Sources.root().resolve("conf").resolve("monitoring");
+  private static final Path FILES = Sources.root().resolve("conf").resolve("monitoring");
   private static final String PACKAGE = "prometheus";
 
   @TempDir Path directory;
