@@ -263,10 +263,9 @@ class OrderedEngineFaultsTest {
     for (int i = 0; i < 5; i++) {
       put("key" + i, "value");
     }
-    engine.sync();
-    assertThat(replayedByAStart()).as("merging is put off").isEqualTo(5);
+    // Without a sync: a writer that it wakes for nothing counts as idle at once.
     long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (replayedByAStart() > 0) {
+    while (engine.durableIndex() < engine.state().appliedIndex() || replayedByAStart() > 0) {
       LockSupport.parkNanos(1_000_000); // the writer first waits for further commits
       assertThat(System.nanoTime() - deadlineNs).as("nanoseconds late").isNegative();
     }
