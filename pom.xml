@@ -135,8 +135,8 @@
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
     <!-- So does the check of the formatting; `mvn spotless:apply` mends what it would find. -->
     <spotless.check.skip>true</spotless.check.skip>
-    <!-- No test lives long enough for the optimizing compiler. -->
-    <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.speed>
+    <!-- No test lives long enough for the optimizing compiler, or for unloading classes. -->
+    <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</test.jvm.speed>
     <!-- Tests block in supplyAsync. On two cores Java 17 gives each task a thread, and Java 25 one for all. -->
     <test.jvm.large-pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.large-pool>
     <test.jvm.pool />

@@ -212,12 +212,12 @@
             </goals>
             <configuration>
               <excludedGroups>${test.excluded},alone</excludedGroups>
-              <!-- The short classes of "client" come last, so that no fork waits for a long one. -->
-              <runOrder>reversealphabetical</runOrder>
+              <!-- AcceptanceIT and EventLoopsIT come first, so that no fork waits for a long one. -->
+              <runOrder>alphabetical</runOrder>
             </configuration>
           </execution>
           <execution>
-            <!-- Tests that measure time, one after the other. -->
+            <!-- Tests that need the processors for themselves, one after the other. -->
             <id>alone</id>
             <goals>
               <goal>integration-test</goal>

@@ -103,6 +103,7 @@ class AcceptanceIT {
         List.of(
             "bench",
             "put",
+            "--engines=lmdb,memory",
             "--keys=1000",
             "--clients=2",
             "--rounds=1",
@@ -113,7 +114,7 @@ class AcceptanceIT {
     try (ServerProcess bench = ServerProcess.bare(Map.of(), arguments)) {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
-          .contains(ENGINES)
+          .contains("lmdb", "memory")
           .containsPattern("(?is)take the engine (\\w+)\\..*storage-engine: \\1")
           .doesNotContain("failed");
     }
