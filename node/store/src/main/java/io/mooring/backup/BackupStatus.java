@@ -95,8 +95,11 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
       unit++;
     }
     double rounded = Math.floor(value * 10 + 0.5) / 10;
-    String digits = unit > 0 && rounded < 10 ? "%.1f" : "%.0f";
-    return String.format(Locale.ROOT, digits + " %s", rounded, units[unit]);
+    if (unit > 0 && rounded < 10) {
+      return String.format(Locale.ROOT, "%.1f %s", rounded, units[unit]);
+    }
+    // Go's formatter rounds a half to the even number, where Java's rounds it up.
+    return (long) Math.rint(rounded) + " " + units[unit];
   }
 
   /**
