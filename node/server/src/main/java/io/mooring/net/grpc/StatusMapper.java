@@ -4,6 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.api.storage.EngineException;
 import io.vertx.grpc.common.GrpcStatus;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
@@ -20,6 +21,11 @@ public final class StatusMapper {
    * read. Encoded, this many characters still fit into the memory budgeted for a stream.
    */
   private static final int MAX_TEXT_CHARS = 500;
+
+  /** A snapshot from the leader has replaced the engine during a read, or the member stops. */
+  private static final WireError ENGINE_CLOSED =
+      new TransportError(
+          Code.UNAVAILABLE, "mooring: this member has closed the store that was read; try again");
 
   private StatusMapper() {}
 
@@ -42,15 +48,18 @@ public final class StatusMapper {
   }
 
   /**
-   * Returns the error for the cause of a failed call. Anything but an {@link EtcdException} is a
-   * defect: it is logged, and the client gets UNKNOWN with the raw text, as from etcd for errors
-   * without a status.
+   * Returns the error for the cause of a failed call. Anything but an {@link EtcdException} or a
+   * closed engine is a defect: it is logged, and the client gets UNKNOWN with the raw text, as from
+   * etcd for errors without a status.
    *
    * @param path the path of the RPC, for the log
    */
   public static WireError errorOf(Throwable cause, String path) {
     if (cause instanceof EtcdException refusal) {
       return refusal.error();
+    }
+    if (cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED) {
+      return ENGINE_CLOSED;
     }
     LOG.error("a call of {} failed unexpectedly", path, cause);
     return new TransportError(Code.UNKNOWN, String.valueOf(cause.getMessage()));
