@@ -103,11 +103,6 @@ final class DatabaseStream implements AutoCloseable {
     return new Chunk(bytes, fileBytes - takenBytes, false);
   }
 
-  /** The length of the file without its digest, once prepared. */
-  long fileBytes() {
-    return fileBytes;
-  }
-
   /** See {@link EtcdDatabase#extend}. */
   void extend(long deadlineNs) {
     database.extend(deadlineNs);

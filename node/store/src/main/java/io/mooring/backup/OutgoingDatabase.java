@@ -68,11 +68,6 @@ public final class OutgoingDatabase implements AutoCloseable {
   /** A message of the call. */
   public record Message(ReplyBuffer reply, boolean last) {}
 
-  /** The length of the file in bytes. */
-  public long fileBytes() {
-    return stream.fileBytes();
-  }
-
   /** Sets what runs when the client is too slow, even if it takes nothing at all. */
   public void onTooSlow(Runnable action) {
     if (closed) {

@@ -78,11 +78,6 @@ final class RecentEvents {
     return found.size() > maxCount ? found.subList(0, maxCount) : found;
   }
 
-  /** Estimated heap bytes of the events. */
-  long bytes() {
-    return bytes;
-  }
-
   private static boolean prevKvKnown(RevisionEvents revision) {
     List<ChangeEvent> events = revision.events();
     for (int i = 0; i < events.size(); i++) {
