@@ -324,4 +324,19 @@ class LogDamageTest {
     reopened(torn);
     LogFixture.assertSame(h.read(1), h.entries.subList(0, entriesBefore));
   }
+
+  @Test
+  void aReaderDoesNotSkipDamageThatAppearsAfterTheLogWasOpened() {
+    h = new LogFixture(18).create().fill(150);
+    h.log.close(false);
+    h.open();
+    name = h.segmentNames().get(1);
+    bytes = h.store.bytes(name);
+    bytes[Segment.HEADER_BYTES + 45] ^= 1;
+    h.store.put(name, bytes);
+
+    assertThatThrownBy(() -> h.read(1))
+        .isInstanceOfSatisfying(LogException.class, e -> assertThat(e.isDamage()).isTrue())
+        .hasMessageContaining(name + " is damaged at offset " + Segment.HEADER_BYTES);
+  }
 }

@@ -69,6 +69,27 @@ class RevisionSorterTest {
     }
   }
 
+  /** The file is written through a buffer of 256 KiB. */
+  @Test
+  void runsAndRecordsMayBeLargerThanTheWriteBuffer() {
+    Random random = new Random(1);
+    byte[][] bodies = new byte[12][];
+    try (RevisionSorter sorter = new RevisionSorter(1 << 20, directory)) {
+      for (int i = bodies.length - 1; i >= 0; i--) {
+        bodies[i] = new byte[i % 4 == 0 ? 300_000 : 100_000];
+        random.nextBytes(bodies[i]);
+        sorter.add(i + 1, 0, ByteBuffer.wrap(bodies[i]));
+      }
+
+      RevisionSorter.Cursor at = sorter.cursor();
+      for (byte[] body : bodies) {
+        assertThat(at.next()).isTrue();
+        assertThat(at.body()).isEqualTo(ByteBuffer.wrap(body));
+      }
+      assertThat(at.next()).isFalse();
+    }
+  }
+
   @Test
   void anEmptySorterHasNoRecords() {
     try (RevisionSorter sorter = new RevisionSorter(1000, directory)) {

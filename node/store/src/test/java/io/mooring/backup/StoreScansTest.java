@@ -2,13 +2,30 @@ package io.mooring.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.TextFormat;
+import io.mooring.api.etcdserverpb.SnapshotResponse;
+import io.mooring.api.internalpb.AuthCommand;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.backup.bolt.BoltReader;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
+import io.mooring.machine.Commands;
+import io.mooring.machine.Machine;
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.net.http.DirectConsensus;
 import io.mooring.simulated.SimScheduler;
+import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +88,94 @@ class StoreScansTest {
       read();
     } while (next.succeeded());
     assertThat(next.cause()).hasMessageContaining("received the whole state from its leader");
+  }
+
+  @Test
+  void compactedKeysOfSeveralSlicesAreEachSavedOnce(@TempDir Path directory) throws Exception {
+    List<String> keys = List.of("a", "b", "c", "c\0", "d"); // the first slice ends with c
+    try (DirectConsensus member = new DirectConsensus(directory.resolve("member"))) {
+      keys.forEach(key -> member.applyNow(Commands.put(key, new byte[400_000], 0)));
+      member.applyNow(Commands.compact(member.view().revision()));
+
+      Path file = save(member, directory);
+
+      assertThat(BackupKeys.read(file, key -> true))
+          .map(kv -> kv.getKey().toStringUtf8())
+          .containsExactlyElementsOf(keys);
+      assertThat(BackupStatus.read(file).totalKey()).isEqualTo(keys.size());
+    }
+  }
+
+  @Test
+  void usersAndRolesSurviveABackup(@TempDir Path directory, @TempDir Path target) throws Exception {
+    try (DirectConsensus member = new DirectConsensus(directory.resolve("member"))) {
+      member.applyNow(Commands.put("a", "value"));
+      applyAuth(member, "role_add { name: 'r' }");
+      applyAuth(member, "role_grant_permission { name: 'r' perm { key: 'a' range_end: 'c' } }");
+      applyAuth(member, "user_add { name: 'u' hashedPassword: 'cGFzcw==' }");
+      applyAuth(member, "user_grant_role { user: 'u' role: 'r' }");
+      applyAuth(member, "user_add { name: 'root' }");
+      applyAuth(member, "user_grant_role { user: 'root' role: 'root' }");
+      applyAuth(member, "enable {}");
+      AuthTable before = member.view().auth();
+
+      AuthTable after = restoreAuth(save(member, directory), target);
+
+      assertThat(after.enabled()).isTrue();
+      assertThat(after.revision()).isEqualTo(before.revision());
+      assertThat(after.userNames()).containsExactly("root", "u");
+      assertThat(after.user("u")).isEqualTo(before.user("u"));
+      assertThat(after.role("r")).isEqualTo(before.role("r"));
+      assertThat(after.credentialRevision("u")).as("older tokens end").isEqualTo(after.revision());
+    }
+  }
+
+  private static void applyAuth(DirectConsensus member, String text) throws IOException {
+    AuthCommand.Builder auth = AuthCommand.newBuilder();
+    TextFormat.merge(text, auth);
+    Command command = Command.newBuilder().setAuth(auth).build();
+    assertThat(member.applyNow(command).refusal()).as(text).isNull();
+  }
+
+  private static AuthTable restoreAuth(Path file, Path target) throws IOException {
+    EngineListener listener =
+        cause -> {
+          throw cause;
+        };
+    EngineConfig config = EngineConfig.of(target, listener, new PinRegistry());
+    try (BoltReader database = BoltReader.open(file);
+        MvccEngine engine = new MemoryEngineProvider().open(config)) {
+      new DatabaseLoader(database, engine, count -> {})
+          .load(List.of(), new DatabaseLoader.Revisions(0, false));
+      return Machine.restore(engine).view(engine).auth();
+    }
+  }
+
+  /** Takes a whole snapshot as a client does, and returns its file. */
+  private Path save(DirectConsensus member, Path directory) throws IOException {
+    StoreScans scans =
+        new StoreScans(
+            Resources.PROCESS, new MemoryAccount(128 << 20), reads::add, member.pins(), directory);
+    Future<OutgoingDatabase> opened = scans.database(loop, member.view(), "3.7.0", () -> false);
+    Path file = directory.resolve("snapshot.db");
+    try (OutgoingDatabase database = resultOf(opened);
+        OutputStream out = Files.newOutputStream(file)) {
+      OutgoingDatabase.Message message;
+      do {
+        message = resultOf(database.next());
+        SnapshotResponse.parseFrom(message.reply().bytes().toByteArray()).getBlob().writeTo(out);
+      } while (!message.last());
+    }
+    read(); // closes the snapshot
+    return file;
+  }
+
+  private <T> T resultOf(Future<T> future) {
+    while (!future.isComplete()) {
+      read();
+    }
+    assertThat(future.cause()).isNull();
+    return future.result();
   }
 
   private void read() {

@@ -231,4 +231,17 @@ class OutageGraceTest {
     run(30);
     assertThat(follower.sinceReturnNs(60 * SECOND)).isBetween(19 * SECOND, 21 * SECOND);
   }
+
+  @Test
+  void aLongPauseIsAnOutageWhoseClientsTakeAsLongToReturn() {
+    Outages follower = world.members.get(1).outages;
+    follower.paused(SECOND);
+    assertThat(follower.sinceReturnNs(SECOND)).isEqualTo(Long.MAX_VALUE);
+
+    follower.paused(20 * SECOND);
+    assertThat(follower.sinceReturnNs(20 * SECOND)).isZero();
+
+    run(30);
+    assertThat(follower.sinceReturnNs(20 * SECOND)).isBetween(9 * SECOND, 11 * SECOND);
+  }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.list;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.mooring.api.authpb.Permission;
 import io.mooring.api.error.EtcdError;
@@ -12,7 +13,11 @@ import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
 import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Authorizer;
+import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.KeyRange;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -156,5 +161,34 @@ class AuthStoreTest {
     assertThat(after.userNames()).containsExactly("root", "u");
     assertThat(after.userRecord("u")).isEqualTo(before.userRecord("u"));
     assertThat(after.role("r")).isEqualTo(before.role("r"));
+  }
+
+  @Test
+  void theRolesOfAUserAreInTheOrderOfTheirUnsignedBytes() {
+    done("user_add { name: 'u' }");
+    for (String role : List.of("b", "ä", "B")) {
+      done("role_add { name: '" + role + "' }");
+      done("user_grant_role { user: 'u' role: '" + role + "' }");
+    }
+
+    assertThat(table().user("u").getRolesList()).containsExactly("B", "b", "ä");
+  }
+
+  @Test
+  void oneWritableKeyIsEnoughToWriteSomeOfARange() {
+    enable();
+    done("role_add { name: 'r' }", "user_add { name: 'u' }");
+    done("role_grant_permission { name: 'r' perm { permType: WRITE key: 'a/1' } }");
+    done("role_grant_permission { name: 'r' perm { permType: READ key: 'b/1' } }");
+    done("user_grant_role { user: 'u' role: 'r' }");
+
+    assertThat(mayWriteAny("u", "a/")).isTrue();
+    assertThat(mayWriteAny("u", "b/")).isFalse();
+    assertThat(mayWriteAny("root", "b/")).isTrue();
+  }
+
+  private boolean mayWriteAny(String user, String prefix) {
+    KeyRange keys = KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
+    return Authorizer.mayWriteAny(table(), new Caller(user, table().revision()), keys);
   }
 }

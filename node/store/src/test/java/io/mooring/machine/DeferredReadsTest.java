@@ -2,6 +2,9 @@ package io.mooring.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.TextFormat;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
@@ -13,7 +16,9 @@ import io.mooring.machine.mvcc.Validation;
 import io.mooring.read.LateReplies;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,6 +81,32 @@ class DeferredReadsTest {
       waiting.forEach(one -> complete(second, one));
     }
     assertThat(deferredCount).as("seed %s", seed).isGreaterThan(10);
+  }
+
+  @Test
+  void aDeferredRangeLacksTheKeysOfOverlappingDeletes(@TempDir Path directory) throws Exception {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    TextFormat.merge(
+        """
+        success { request_delete_range { key: 'b' range_end: 'd' } }
+        success { request_delete_range { key: 'c' range_end: 'f' } }
+        success { request_delete_range { key: 'c' } }
+        success { request_range { key: 'a' range_end: 'z' } }
+        """,
+        txn);
+    try (MachineFixture fixture = new MachineFixture(directory)) {
+      List.of("a", "b", "c", "d", "e", "f").forEach(key -> fixture.apply(Commands.put(key, "v")));
+      fixture.budget = () -> InlineReadBudget.of(0, 0);
+
+      Outcome outcome = fixture.apply(Command.newBuilder().setTxn(txn).build());
+
+      try (Snapshot snapshot = fixture.engine.snapshot()) {
+        TxnResponse reply = (TxnResponse) LateReplies.complete(outcome.deferred(), snapshot);
+        assertThat(reply.getResponses(3).getResponseRange().getKvsList())
+            .map(kv -> kv.getKey().toStringUtf8())
+            .containsExactly("a", "f");
+      }
+    }
   }
 
   private static void complete(MachineFixture fixture, Waiting one) {

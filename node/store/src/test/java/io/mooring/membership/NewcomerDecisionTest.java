@@ -9,6 +9,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.membership.NewcomerDecision.Ask;
 import io.mooring.membership.NewcomerDecision.Findings;
 import io.mooring.membership.NewcomerDecision.Place;
+import io.mooring.membership.NewcomerDecision.Spent;
 import io.mooring.membership.NewcomerDecision.Step;
 import io.mooring.membership.NewcomerDecision.Wait;
 import java.util.List;
@@ -110,5 +111,48 @@ class NewcomerDecisionTest {
     assertThat(decide(A)).isEqualTo(new Ask(OLD_CLUSTER, D.getPeerURLs(0)));
     answer(B, leader(B, C, D));
     assertWaits(A, "both lead");
+  }
+
+  @Test
+  void withoutALeaderTheSilentAndEmptyVotersAreNamed() {
+    Member learner = member(5, "e").toBuilder().setIsLearner(true).build();
+    answer(B, leader(B, C, D, learner).setLeads(false));
+    assertWaits(A, "missing or empty: member c (3), member d (4). If a majority is lost");
+
+    answer(C, leader(B, C, D, learner).setLeads(false));
+    answer(D, leader(B, C, D, learner).setLeads(false));
+    assertThat(decide(A))
+        .isEqualTo(new Wait("waiting for a leader of cluster 7 that runs with auto or join"));
+  }
+
+  @Test
+  void anEmptiedMemberDoesNotTakeThePlaceInWhichItHasServed() {
+    answer(B, leader(A, B, C));
+
+    assertThat(decide(A)).isInstanceOf(Spent.class);
+  }
+
+  @Test
+  void aNewcomerAsksOnlyIfItAnswersAtItsOwnUrl() {
+    answer(B, leader(B));
+    assertWaits(D, "does not reach itself at its peer URL http://d:1");
+
+    answer(D, empty(member(9, "d")));
+    assertWaits(D, "does not reach itself");
+
+    answer(D, empty(D));
+    assertThat(decide(D)).isEqualTo(new Ask(OLD_CLUSTER, B.getPeerURLs(0)));
+  }
+
+  @Test
+  void aFounderThatIsSilentMisnamedOrACopyPreventsTheFounding() {
+    answers.remove(C.getPeerURLs(0));
+    assertWaits(A, "waiting for the founders c (no answer at http://c:1)");
+
+    answer(C, empty(D));
+    assertWaits(A, "waiting for the founders c (another name");
+
+    answer(C, empty(member(B.getID(), "c")));
+    assertWaits(A, "copies of one data directory");
   }
 }

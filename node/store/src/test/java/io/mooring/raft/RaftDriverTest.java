@@ -20,11 +20,14 @@ import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
+import io.mooring.raft.core.Refusal;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RaftDriverTest {
 
@@ -194,6 +197,26 @@ class RaftDriverTest {
         .flatExtracting(message -> ((Message.Propose) message).payloads())
         .extracting(sent -> CommandCodec.decode(sent.data()).getPut().getValue().toStringUtf8())
         .containsExactly("open", "last");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FULL, TOO_MANY_REQUESTS", "TOO_LARGE, REQUEST_TOO_LARGE"})
+  void aWriteThatTheLeaderRefusesForGoodFailsAtOnce(Refusal refusal, EtcdError expected) {
+    h.members = Configuration.of(33, 44);
+    h.start();
+    Future<Outcome> taken = h.put("taken");
+    Future<Outcome> refused = h.put("refused");
+    h.scheduler.advance(10_000_000);
+    h.driver.received(List.of(new Message.Heartbeat(33, RaftFixture.MEMBER, 1, 0, 0)), 0);
+    h.scheduler.runReady();
+    Message sent = h.sent.stream().filter(Message.Propose.class::isInstance).toList().get(0);
+    long second = ((Message.Propose) sent).firstNumber() + 1;
+
+    h.driver.received(
+        List.of(new Message.ProposalsRefused(33, RaftFixture.MEMBER, 1, second, 1, refusal)), 0);
+
+    assertThat(error(refused)).isEqualTo(expected);
+    assertThat(taken.isComplete()).isFalse();
   }
 
   @Test

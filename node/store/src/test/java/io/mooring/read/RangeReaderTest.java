@@ -3,6 +3,7 @@ package io.mooring.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.etcdserverpb.RequestOp;
@@ -31,6 +32,8 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reads of an engine that may wait for a disk. The test runs the tasks of the reader threads. */
 class RangeReaderTest {
@@ -162,6 +165,78 @@ class RangeReaderTest {
           .allMatch(response -> response.getResponseRange().getKvsCount() == 100);
       assertThat(bytes.chunks().stream().mapToLong(ByteBuffer::capacity).sum())
           .isLessThan(2L * WireBuffer.CHUNK_BYTES);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, ''", "true, o", "false, ''", "false, o"})
+  void aReadThatCompactionOvertakesIsRepeatedUnlessItNamesTheRevision(
+      boolean heapResident, String rangeEnd, @TempDir Path directory) throws Exception {
+    try (MvccEngine engine = open(directory)) {
+      putAndCompact(engine, 'm', 2);
+      View old = heapResident ? View.of(engine) : onDisk(engine);
+      putAndCompact(engine, 'n', 3);
+      RangeReader reader = reader(onDisk(engine));
+
+      Future<ReplyBuffer> newest = reader.read(range("n", rangeEnd), 0, old, Long.MAX_VALUE);
+      Future<ReplyBuffer> named = reader.read(range("n", rangeEnd), 2, old, Long.MAX_VALUE);
+      runAllTasks();
+
+      RangeResponse response = RangeResponse.parseFrom(newest.result().bytes().toByteArray());
+      assertThat(response.getHeader().getRevision()).isEqualTo(3);
+      assertThat(response.getCount()).isEqualTo(1);
+      assertThat(named.cause()).hasMessage(EtcdError.COMPACTED.text());
+    }
+  }
+
+  @Test
+  void aTransactionThatCompactionOvertakesIsRepeated(@TempDir Path directory) throws Exception {
+    try (MvccEngine engine = open(directory)) {
+      putAndCompact(engine, 'm', 2);
+      View old = onDisk(engine);
+      putAndCompact(engine, 'n', 3);
+      RangeRequest.Builder get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("n"));
+      TxnRequest txn =
+          TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get)).build();
+
+      Future<ReplyBuffer> reply = reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE);
+      runAllTasks();
+
+      TxnResponse response = TxnResponse.parseFrom(reply.result().bytes().toByteArray());
+      assertThat(response.getHeader().getRevision()).isEqualTo(3);
+      assertThat(response.getResponses(0).getResponseRange().getCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aStreamThatCompactionOvertakesPinsTheNewestRevision(@TempDir Path directory) {
+    try (MvccEngine engine = open(directory)) {
+      putAndCompact(engine, 'm', 2);
+      View old = View.of(engine);
+      putAndCompact(engine, 'n', 3);
+      RangeReader reader = reader(View.of(engine));
+
+      Future<StreamedRange> newest = reader.stream(range("a", "z"), 0, old, 1_000);
+      Future<StreamedRange> named = reader.stream(range("a", "z"), 2, old, 1_000);
+
+      assertThat(named.cause()).hasMessage(EtcdError.COMPACTED.text());
+      assertThat(pins.lowest()).isEqualTo(3);
+      newest.result().close();
+      assertThat(pins.count()).isZero();
+    }
+  }
+
+  private static void putAndCompact(MvccEngine engine, char key, long revision) {
+    WriteBatch batch = engine.begin();
+    batch.put(new Revision(revision, 0), new byte[] {(byte) key}, revision, 1, 0, new byte[0]);
+    batch.commit(revision, 1, revision, revision);
+  }
+
+  private void runAllTasks() {
+    scheduler.runReady();
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+      scheduler.runReady();
     }
   }
 
