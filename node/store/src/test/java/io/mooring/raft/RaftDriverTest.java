@@ -21,6 +21,7 @@ import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.raft.core.Refusal;
+import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -471,6 +472,28 @@ class RaftDriverTest {
     assertThat(stopped.succeeded()).isTrue();
     assertThat(error(put)).isEqualTo(EtcdError.STOPPED);
     assertThat(error(read)).isEqualTo(EtcdError.STOPPED);
+  }
+
+  /** The fixture's transport loads no snapshot. */
+  @Test
+  @Covers("R24")
+  void aSnapshotThatCannotBeLoadedLeavesTheStateAndAllowsTheNext() {
+    h.members = Configuration.of(33, 44);
+    h.start();
+    h.scheduler.advance(10_000_000); // the replay
+    long applied = h.driver.view().appliedIndex();
+    for (long index : List.of(100L, 200L)) {
+      SnapshotMetadata snapshot =
+          new SnapshotMetadata(new EntryId(index, 2), Configuration.of(33, 44, RaftFixture.MEMBER));
+      Future<Boolean> installed =
+          h.driver.received(
+              h.client, new Message.InstallSnapshot(33, RaftFixture.MEMBER, 2, snapshot));
+      h.scheduler.advance(10_000_000);
+
+      assertThat(installed.result()).isFalse();
+      assertThat(h.driver.view().appliedIndex()).isEqualTo(applied);
+    }
+    assertThat(h.snapshotLoads).isEqualTo(2);
   }
 
   private EtcdError error(Future<?> future) {

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
+import io.mooring.eventloop.Loop;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogFixture;
 import io.mooring.log.LogWriter;
@@ -16,11 +17,13 @@ import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
+import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.SimFileStore;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -52,6 +55,7 @@ final class RaftFixture {
   RaftDriver driver;
   private long storedTerm;
   final List<Message> sent = new ArrayList<>();
+  int snapshotLoads;
   final List<Throwable> fatal = new ArrayList<>();
   private final List<SimLoop> memberLoops = new ArrayList<>();
 
@@ -97,7 +101,7 @@ final class RaftFixture {
             raftLoop,
             new Recovery(new LogWriter(raftLoop, logLoop, log), machine.view(), members),
             sent::addAll,
-            SnapshotTransport.NONE,
+            new FailingSnapshots(),
             (where, cause) -> fatal.add(cause));
     return driver.start(client, machine.listener(driver));
   }
@@ -155,5 +159,28 @@ final class RaftFixture {
     SimLoop loop = scheduler.loop(name);
     memberLoops.add(loop);
     return loop;
+  }
+
+  private final class FailingSnapshots implements SnapshotTransport {
+    @Override
+    public void send(long memberId, long term) {
+      NONE.send(memberId, term);
+    }
+
+    @Override
+    public void cancelSends() {}
+
+    @Override
+    public Future<Void> load(Loop caller, SnapshotMetadata snapshot) {
+      snapshotLoads++;
+      Promise<Void> loaded = caller.promise();
+      caller.execute(() -> loaded.fail("planted"));
+      return loaded.future();
+    }
+
+    @Override
+    public Future<View> install(Loop caller, SnapshotMetadata snapshot) {
+      return NONE.install(caller, snapshot);
+    }
   }
 }
