@@ -81,6 +81,7 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
+  @Tag("long")
   void directoriesOverrideEachOtherAndChangesArriveTogether() {
     put(
         "/config/application/shared.properties",

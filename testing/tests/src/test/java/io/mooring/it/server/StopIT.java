@@ -157,6 +157,7 @@ class StopIT {
   }
 
   @Test
+  @Tag("long")
   void stopAnswersStartedCallsAndRefusesNewOnes() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
