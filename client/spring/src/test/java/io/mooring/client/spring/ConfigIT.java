@@ -81,7 +81,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
   void directoriesOverrideEachOtherAndChangesArriveTogether() {
     put(
         "/config/application/shared.properties",

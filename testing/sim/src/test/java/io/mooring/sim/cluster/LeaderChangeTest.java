@@ -125,7 +125,6 @@ class LeaderChangeTest {
   /** The other members know what became of the writes that they had sent to the dead leader. */
   @Test
   @Covers("P23")
-  @Tag("long")
   void writesThroughOthersSurviveTheDeathOfALeader() {
     world.crash(leader(), true);
     world.run(4 * ELECTION_TIMEOUT_NS); // by then a client has given up on a lost write

@@ -157,7 +157,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
   void stopAnswersStartedCallsAndRefusesNewOnes() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
