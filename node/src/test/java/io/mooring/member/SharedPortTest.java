@@ -96,6 +96,24 @@ class SharedPortTest {
   }
 
   @Test
+  void withoutACaTlsDemandsNoCertificate(@TempDir Path directory) throws IOException {
+    TestAuthority servers = new TestAuthority(directory, "servers");
+    servers.write("server", servers.issue("server", Use.SERVER));
+    int shared = Tools.freePort();
+    try (TestNode open =
+        TestNode.start(
+            directory.resolve("data"),
+            "memory",
+            "--listen-client-urls=http://127.0.0.1:%s,https://127.0.0.1:%s"
+                .formatted(shared, shared),
+            "--cert-file=" + directory.resolve("server.crt"),
+            "--key-file=" + directory.resolve("server.key"))) {
+      assertThat(getVersion(servers.client().getSocketFactory(), shared))
+          .startsWith("HTTP/1.1 200");
+    }
+  }
+
+  @Test
   void anotherPlainPortHasNoTls() {
     SocketFactory tls = authority.client(authority.issue("x", Use.CLIENT)).getSocketFactory();
     assertThatThrownBy(() -> getVersion(tls, node.clientPort(1))).isInstanceOf(IOException.class);

@@ -64,7 +64,7 @@ public final class OptionalTls {
                       SelectedListenerFailureBehavior.ACCEPT,
                       ApplicationProtocolNames.HTTP_2,
                       ApplicationProtocolNames.HTTP_1_1));
-      if (options.getTrustOptions() != null) {
+      if (options.getClientAuth() == io.vertx.core.http.ClientAuth.REQUIRED) {
         builder
             .trustManager(options.getTrustOptions().getTrustManagerFactory(vertx))
             .clientAuth(ClientAuth.REQUIRE);
