@@ -1,7 +1,6 @@
 package io.mooring.net.tls;
 
 import io.mooring.api.os.FileModes;
-import io.mooring.base.StartException;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Periodic;
 import io.mooring.eventloop.ThreadLoop;
@@ -23,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
@@ -42,7 +40,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,7 +127,8 @@ public final class Tls implements AutoCloseable {
             ? null
             : new ReloadableTrustManager(
                 config.trust(), parsed.authorities, parsed.revocations, clock);
-    this.trustOptions = trustManager == null ? systemTrust() : TrustOptions.wrap(trustManager);
+    this.trustOptions =
+        TrustOptions.wrap(trustManager == null ? new SystemTrustManager() : trustManager);
   }
 
   /**
@@ -212,20 +210,6 @@ public final class Tls implements AutoCloseable {
       options.setKeyCertOptions(KeyCertOptions.wrap(key));
     }
     options.setTrustOptions(trustOptions);
-  }
-
-  /**
-   * Loads the JDK's CAs. Otherwise the first connection would read their file on its event loop.
-   */
-  private static TrustOptions systemTrust() {
-    try {
-      TrustManagerFactory factory =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init((KeyStore) null);
-      return TrustOptions.wrap(factory);
-    } catch (GeneralSecurityException e) {
-      throw new StartException("cannot read the JDK's trust store: " + e.getMessage());
-    }
   }
 
   /**

@@ -13,9 +13,13 @@ import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.StringWriter;
 import java.math.BigInteger;
 import java.net.Socket;
@@ -26,6 +30,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
 import java.time.Duration;
@@ -34,6 +39,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -515,5 +521,41 @@ class TlsTest {
     SSLException other = new SSLHandshakeException("Failed to create SSL connection");
     other.initCause(new SSLException("no cipher suites in common"));
     assertThat(Tls.reason(other)).isEqualTo("no cipher suites in common");
+  }
+
+  @Test
+  void theTrustStoreOfTheJdkIsReadWhenACertificateIsChecked() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    CertifiedKey trusted = authority.write("a", authority.issue("server", Use.SERVER));
+    Path store = Files.writeString(directory.resolve("cacerts"), "no trust store");
+    Properties before = (Properties) System.getProperties().clone();
+    System.setProperty("javax.net.ssl.trustStore", store.toString());
+    try {
+      Tls withoutFiles = new Tls(TlsConfig.NONE, () -> now);
+      HttpClient client = vertx.createHttpClient(withoutFiles.secure(new HttpClientOptions()));
+      int port = listen(tls(ANYBODY));
+      assertThat(handshake(client, port)).startsWith("cannot read the JDK's trust store");
+
+      KeyStore mended = KeyStore.getInstance("JKS");
+      mended.load(null, null);
+      mended.setCertificateEntry("server", trusted.certificate());
+      try (OutputStream out = Files.newOutputStream(store)) {
+        mended.store(out, new char[0]);
+      }
+      assertThat(handshake(client, port)).isEqualTo("accepted");
+
+      authority.write("a", new TestAuthority(directory, "two").issue("server", Use.SERVER));
+      assertThat(handshake(client, listen(tls(ANYBODY)))).isEqualTo(ChainVerifier.UNKNOWN_CA);
+    } finally {
+      System.setProperties(before);
+    }
+  }
+
+  private static String handshake(HttpClient client, int port) throws Exception {
+    return await(
+        client
+            .request(HttpMethod.GET, port, "127.0.0.1", "/")
+            .map("accepted")
+            .otherwise(Tls::reason));
   }
 }
