@@ -1,10 +1,12 @@
 package io.mooring.cli.process;
 
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Appender;
@@ -13,6 +15,7 @@ import org.apache.logging.log4j.core.appender.AbstractAppender;
 import org.apache.logging.log4j.core.config.Property;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.message.SimpleMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes to one output of the log on a thread of its own, so that a full pipe or a hung disk stops
@@ -21,7 +24,7 @@ import org.apache.logging.log4j.message.SimpleMessage;
  * output that hangs.
  *
  * <p>Only the thread that has created the appender waits for its lines. It starts the member, and
- * also prints to the terminal, where the order matters.
+ * also prints to the terminal, where the order matters. Once the output has hung, it waits no more.
  */
 final class QueuedAppender extends AbstractAppender {
 
@@ -30,11 +33,11 @@ final class QueuedAppender extends AbstractAppender {
   /** For the lines about the process itself, such as why it exits. */
   private static final int RESERVED_LINES = 16;
 
-  /** A process must be able to exit while its output hangs. */
-  private static final long STOP_SECONDS = 5;
+  /** A process must be able to start and to exit while its output hangs. */
+  private static final long WAIT_SECONDS = 5;
 
   private final Appender output;
-  private final Thread starter = Thread.currentThread();
+  private volatile @Nullable Thread starter = Thread.currentThread();
   private final AtomicLong droppedLines = new AtomicLong();
   private final ThreadPoolExecutor writer =
       new ThreadPoolExecutor(
@@ -77,12 +80,22 @@ final class QueuedAppender extends AbstractAppender {
             .setMessage(new SimpleMessage(event.getMessage().getFormattedMessage()))
             .build();
     try {
-      CompletableFuture<Void> written = CompletableFuture.runAsync(() -> write(line), writer);
-      if (starter.equals(Thread.currentThread())) {
-        written.join();
+      Future<?> written = writer.submit(() -> write(line));
+      if (Thread.currentThread().equals(starter)) {
+        await(written);
       }
     } catch (RejectedExecutionException full) {
       droppedLines.incrementAndGet();
+    }
+  }
+
+  private void await(Future<?> written) {
+    try {
+      written.get(WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException | ExecutionException brokenOutput) {
+      starter = null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -109,7 +122,7 @@ final class QueuedAppender extends AbstractAppender {
   public boolean stop(long timeout, TimeUnit unit) {
     writer.shutdown();
     try {
-      if (writer.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+      if (writer.awaitTermination(WAIT_SECONDS, TimeUnit.SECONDS)) {
         output.stop();
       }
     } catch (InterruptedException e) {

@@ -14,6 +14,7 @@ import org.apache.logging.log4j.core.appender.AbstractAppender;
 import org.apache.logging.log4j.core.config.Property;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.message.SimpleMessage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class QueuedAppenderTest {
@@ -70,5 +71,17 @@ class QueuedAppenderTest {
     IntStream.range(0, 2 * QueuedAppender.CAPACITY_LINES).forEach(this::log);
     assertThat(written).hasSize(2 * QueuedAppender.CAPACITY_LINES);
     queued.stop();
+  }
+
+  @Test
+  @Tag("long")
+  void aStartGoesOnWhileTheOutputHangs() {
+    queued.start();
+    var unused = resumed.completeOnTimeout(null, 1, TimeUnit.MINUTES);
+    IntStream.range(0, 100).forEach(this::log);
+    assertThat(written).isEmpty();
+    resumed.complete(null);
+    queued.stop();
+    assertThat(written).hasSize(100);
   }
 }
