@@ -11,6 +11,7 @@
   <description>Applications for Eureka, Consul and Mooring call each other</description>
 
   <modules>
+    <module>program</module>
     <module>eureka-app</module>
     <module>consul-app</module>
     <module>mooring-app</module>
@@ -58,8 +59,6 @@
 
   <build>
     <finalName>${project.artifactId}</finalName>
-    <!-- The three applications are one program. Only their starters differ. -->
-    <sourceDirectory>../program</sourceDirectory>
     <pluginManagement>
       <plugins>
         <plugin>

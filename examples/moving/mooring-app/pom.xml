@@ -14,6 +14,11 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.example</groupId>
+      <artifactId>program</artifactId>
+      <version>1</version>
+    </dependency>
+    <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-spring-boot-starter</artifactId>
       <version>${mooring.version}</version>
@@ -25,6 +30,9 @@
       <plugin>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>
+        <configuration>
+          <mainClass>com.example.moving.Service</mainClass>
+        </configuration>
       </plugin>
     </plugins>
   </build>
