@@ -124,12 +124,8 @@
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Marks every process that a test starts; LeftBehindCheck looks for it. -->
     <test.mark>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</test.mark>
-    <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
-    <rounds>1</rounds>
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
-    <!-- The short form of the faults. -->
-    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
     <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
     <errorprone>-XDerrorprone=off</errorprone>
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
@@ -732,7 +728,6 @@
       <properties>
         <test.excluded>none</test.excluded>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-        <rounds>3</rounds>
         <spotless.check.skip>false</spotless.check.skip>
         <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
         <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3</test.volume>
@@ -754,8 +749,6 @@
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
         <test.volume />
-        <fault.volume />
-        <rounds>5</rounds>
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
         <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,io/mooring/it/compat/*IT,LargeDeleteIT</it.test>
       </properties>

@@ -23,6 +23,10 @@
     <blockhound.version>1.0.15.RELEASE</blockhound.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.10.1</axe.version>
+    <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
+    <rounds>1</rounds>
+    <!-- The short form of the faults. -->
+    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
   </properties>
 
   <dependencies>
@@ -245,6 +249,19 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <rounds>3</rounds>
+      </properties>
+    </profile>
+    <profile>
+      <id>faults</id>
+      <properties>
+        <rounds>5</rounds>
+        <fault.volume />
+      </properties>
+    </profile>
     <profile>
       <!-- target/site/jacoco-aggregate: how the tests of all modules cover these. -->
       <id>coverage</id>
