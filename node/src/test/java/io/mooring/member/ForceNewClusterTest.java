@@ -35,7 +35,7 @@ class ForceNewClusterTest {
   void aRemovedMemberServesItsDataAndTakesNewMembers() {
     cluster.found("a", "b");
     cluster.put("a", "old");
-    cluster.lead("b", "a"); // a leader always applies its own removal
+    cluster.lead("b"); // a leader always applies its own removal
     long id = cluster.id("b");
     cluster.remove(id, "b");
     cluster.put("a", "elsewhere");
@@ -70,7 +70,7 @@ class ForceNewClusterTest {
     cluster.start("learner", FORCE);
     assertThat(cluster.members("learner")).extracting(Member::getIsLearner).containsExactly(false);
     cluster.join("new", false, "learner");
-    cluster.lead("new", "learner");
+    cluster.lead("new");
     cluster.remove(cluster.id("learner"), "new");
     cluster.stop("learner");
 

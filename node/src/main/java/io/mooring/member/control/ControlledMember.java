@@ -140,6 +140,15 @@ public final class ControlledMember implements AutoCloseable {
     return member.info().memberId();
   }
 
+  public long clusterId() {
+    return member.info().clusterId();
+  }
+
+  /** See {@link EmbeddedMember#isLeader}. */
+  public boolean isLeader() {
+    return member.isLeader();
+  }
+
   /** The leader as this member knows it; 0 for none. */
   public long leaderId() {
     return core().raft().status().leaderId();

@@ -8,11 +8,13 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.base.Resources;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
+import io.mooring.testing.TestCluster;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonArray;
@@ -27,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,16 +62,17 @@ class MonitoringIT {
   @Test
   void everyQueryFindsDataOnALiveCluster() throws Exception {
     Path program = Tools.need("prometheus", PACKAGE);
-    String first = ServerProcess.url(Tools.freePort());
-    String second = ServerProcess.url(Tools.freePort());
-    String members = "a=" + first + ",b=" + second;
-    // Each start waits for the other member.
-    CompletableFuture<TestNode> starting =
-        CompletableFuture.supplyAsync(() -> member("b", second, members));
-    try (TestNode a = member("a", first, members);
-        TestNode b = starting.join();
-        RawClient client = new RawClient(a.clientPort());
-        ServerProcess prometheus = prometheus(program, a.clientPort(), b.clientPort())) {
+    Map<String, String> flags = Map.of("storage-engine", "lmdb");
+    try (TestCluster cluster = new TestCluster(directory, Resources.PROCESS, "http", flags)) {
+      cluster.found("a", "b");
+      assertQueriesFindData(program, cluster);
+      List.of("b", "a").forEach(cluster::stop);
+    }
+  }
+
+  private void assertQueriesFindData(Path program, TestCluster cluster) throws Exception {
+    try (ServerProcess prometheus =
+        prometheus(program, cluster.clientPort("a"), cluster.clientPort("b"))) {
       int port = prometheus.clientPort();
       List<String> unanswered = new ArrayList<>(queriesOfDashboard());
       assertThat(unanswered).hasSizeGreaterThan(40);
@@ -78,22 +80,12 @@ class MonitoringIT {
           .atMost(Duration.ofSeconds(60))
           .untilAsserted(
               () -> {
-                use(client);
+                use(cluster.client("a"));
                 unanswered.removeIf(query -> findsData(port, query));
                 assertThat(unanswered).isEmpty();
               });
       await().untilAsserted(() -> assertRulesWork(port));
     }
-  }
-
-  private TestNode member(String name, String peerUrl, String members) {
-    return TestNode.start(
-        directory.resolve(name),
-        "lmdb",
-        "--name=" + name,
-        "--listen-peer-urls=" + peerUrl,
-        "--initial-advertise-peer-urls=" + peerUrl,
-        "--initial-cluster=" + members);
   }
 
   /** Starts Prometheus with the ready configuration, but other targets and shorter intervals. */
