@@ -17,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Clients write through every member all the time while leaders change. Each write succeeds, and
@@ -131,5 +133,23 @@ class LeaderChangeTest {
     assertThat(failed).isZero();
     // The others see that its process has ended, and do not wait for an election timeout.
     assertThat(slowestNs.values()).allMatch(slowest -> slowest < 100 * Settings.MS);
+  }
+
+  /** No connection ends, so the others need their election timers. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Covers("P23")
+  void writesGoOnWithinThreeElectionTimeoutsAfterALeaderFallsSilent(boolean paused) {
+    Member old = leader();
+    if (paused) {
+      life(old).pause(null, 10 * ELECTION_TIMEOUT_NS);
+    } else {
+      world.network.isolate(old);
+    }
+    long silenceNs = ELECTION_TIMEOUT_NS / 2;
+    world.run(silenceNs); // answers that were under way arrive
+    int succeeded = written - failed;
+    world.await("a write", 3 * ELECTION_TIMEOUT_NS - silenceNs, () -> written - failed > succeeded);
+    assertThat(leader()).isNotSameAs(old);
   }
 }
