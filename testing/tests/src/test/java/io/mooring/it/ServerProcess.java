@@ -17,6 +17,10 @@ import org.awaitility.Awaitility;
 /** Runs a server, Mooring or another program, as a separate process. Its output goes to a file. */
 public final class ServerProcess implements AutoCloseable {
 
+  /** Options for a JVM whose start matters more than its peak speed. */
+  public static final List<String> QUICK_START =
+      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=256m");
+
   private static final Duration START_LIMIT = Duration.ofSeconds(180);
   private static final long END_LIMIT_SECONDS = 30;
 
@@ -105,21 +109,17 @@ public final class ServerProcess implements AutoCloseable {
     return command;
   }
 
-  /**
-   * Returns a JVM command that is optimized for a fast start, which matters more here than peak
-   * speed.
-   */
+  /** Returns the command of a JVM with its options. */
   public static List<String> jvm() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     if (Runtime.version().feature() >= 23) {
       command.add("--sun-misc-unsafe-memory-access=allow");
     }
+    command.addAll(QUICK_START);
     command.addAll(
         List.of(
             "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
             "-XX:+ExitOnOutOfMemoryError",
             "-Xmx512m"));
     return command;

@@ -10,6 +10,10 @@ public final class Volume {
 
   private Volume() {}
 
+  public static boolean isShort() {
+    return SHORT;
+  }
+
   /** Returns the number of rounds, keys or the like for this run. */
   public static int of(int inShortForm, int inFullForm) {
     return SHORT ? inShortForm : inFullForm;

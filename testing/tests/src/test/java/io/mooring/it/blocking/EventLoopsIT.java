@@ -5,13 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.console.ConsoleAccessTest;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.Puts;
+import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.registry.table.Site;
 import io.mooring.member.AccessTableTest;
+import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.testing.Calls;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
@@ -22,6 +27,7 @@ import io.mooring.testkit.MooringCluster;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,14 +70,21 @@ class EventLoopsIT {
 
   @Test
   void noneBlocksUnderEveryApiOnEachEngine() throws Exception {
+    List<String> options = new ArrayList<>(ServerProcess.QUICK_START);
+    options.addAll(calls.jvmOptions());
     MooringCluster.Builder builder =
-        MooringCluster.builder().dns().childProcess(calls.jvmOptions().toArray(String[]::new));
+        MooringCluster.builder().dns().childProcess(options.toArray(String[]::new));
     for (int member = 0; member < ENGINES.size(); member++) {
       builder.flag(member, "storage-engine", ENGINES.get(member));
     }
     try (Site site = new Site(ENGINES.size(), builder)) {
-      site.sendEverySample();
-      for (ClusterMember member : site.cluster.members()) {
+      List<ClusterMember> members = site.cluster.members();
+      if (Volume.isShort()) {
+        site.sendEverySample(members.subList(0, 2)); // the engines that read files
+      } else {
+        members.forEach(member -> site.sendEverySample(List.of(member)));
+      }
+      for (ClusterMember member : members) {
         // Its caches are empty afterwards, so reads need the engine's files.
         member.stop();
         member.restart();
@@ -126,6 +139,42 @@ class EventLoopsIT {
       await(page).pollDelay(Duration.ZERO).until(() -> http.get(page).statusCode() == 200);
     }
     http.put("through the gateway", "", 0);
+  }
+
+  @Test
+  @Tag("long")
+  void noneBlocksWhileMembersAreReplacedAndRepaired() throws IOException {
+    String[] agent = calls.jvmOptions().toArray(String[]::new);
+    List<Program> programs =
+        Program.mixed("--max-held-log-bytes=0").stream()
+            .map(program -> program.withJvmFlags(agent))
+            .toList();
+    try (ServerCluster cluster = ServerCluster.startDirect(directory, programs);
+        Puts puts = new Puts(cluster, 60_000)) {
+      // More than a member keeps of its log, so each engine sends a snapshot and loads one.
+      for (int i = 0; i < 84; i++) {
+        await().until(() -> puts.put(0, "large", "x".repeat(1_000_000)).ok());
+      }
+      for (int member = 0; member < programs.size(); member++) {
+        int leader = (member + 1) % programs.size();
+        cluster.makeLeader(leader);
+        cluster.remove(leader, cluster.memberId(member));
+        cluster.awaitEnd(member);
+        cluster.wipe(member);
+        cluster.announce(leader, member);
+        cluster.restart(member);
+        cluster.process(member).awaitOutput("installed a transfer snapshot");
+        cluster.process(member).awaitOutput("ready to serve");
+      }
+
+      cluster.kill9(0);
+      Path store = new EngineGenerations(cluster.dataDir(0)).live();
+      Files.writeString(store.resolve("data.mdb"), "damaged");
+      cluster.restart(0);
+      cluster.process(0).awaitOutput("ready to serve");
+      assertThat(cluster.dataDir(0).resolve("member/REPAIRED")).exists();
+    }
+    assertThat(calls.found()).isEmpty();
   }
 
   /** The program adds its log, and here TLS, host names, users and an audit log. */

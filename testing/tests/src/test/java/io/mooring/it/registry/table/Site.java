@@ -51,6 +51,7 @@ public final class Site implements AutoCloseable {
   private final Map<ClusterMember, MooringClient> clients = new ConcurrentHashMap<>();
   private final HttpServer probed;
   private final AtomicInteger probeCount = new AtomicInteger();
+  private int sentSamples;
 
   public Site(int memberCount, MooringCluster.Builder builder) throws IOException {
     probed = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -100,13 +101,13 @@ public final class Site implements AutoCloseable {
   }
 
   /** Sends each sample once, as a load for other tests. The members take turns. */
-  public void sendEverySample() {
+  public void sendEverySample(List<ClusterMember> members) {
     List<Sample> samples =
         Stream.concat(HttpSamples.all().stream(), JavaSamples.all().stream()).toList();
     for (int i = 0; i < samples.size(); i++) {
-      Trial trial = new Trial(this, samples.get(i), "s" + i);
+      Trial trial = new Trial(this, samples.get(i), "s" + sentSamples++);
       trial.prepare(trial.sample.steps());
-      ClusterMember member = cluster.member(i % cluster.members().size());
+      ClusterMember member = members.get(i % members.size());
       catchUp(member);
       Answer answer = trial.send(member, 1);
       assertThat(answer.isFailed()).as("%s: %s", trial.sample, answer).isFalse();
