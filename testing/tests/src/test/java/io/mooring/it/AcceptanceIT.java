@@ -54,11 +54,7 @@ class AcceptanceIT {
 
       // Instances have leases. The watcher sees them come, and go unless they are renewed.
       register(greeter, "a");
-      long abandoned = greeter.leases().grant(Duration.ofSeconds(2)).join().id();
-      greeter
-          .execute(
-              Put.of("/services/greeter/b", "{\"Addr\":\"127.0.0.1:8081\"}").withLease(abandoned))
-          .join();
+      await().ignoreExceptions().untilAsserted(() -> registerWithoutRenewals(greeter, "b"));
       await().until(() -> watched.contains(Set.of("a", "b")));
       awaitWatched("a");
 
@@ -133,6 +129,15 @@ class AcceptanceIT {
     ServiceInstance instance =
         ServiceInstance.builder("greeter", "http://127.0.0.1:8080").id(id).build();
     client.registry().register(instance).join();
+  }
+
+  /** Fails if the machine is so slow that the lease expires before the put. */
+  private static void registerWithoutRenewals(MooringClient client, String id) {
+    long lease = client.leases().grant(Duration.ofSeconds(2)).join().id();
+    client
+        .execute(
+            Put.of("/services/greeter/" + id, "{\"Addr\":\"127.0.0.1:8081\"}").withLease(lease))
+        .join();
   }
 
   private void record(List<ServiceInstance> instances) {
