@@ -32,6 +32,7 @@ class TlsGatewayTest {
             "memory",
             "--listen-client-urls=https://127.0.0.1:0",
             "--client-cert-auth",
+            "--bcrypt-cost=4",
             "--cert-file=" + directory.resolve("server.crt"),
             "--key-file=" + directory.resolve("server.key"),
             "--trusted-ca-file=" + authority.write("ca.crt"))) {

@@ -1,5 +1,6 @@
 package io.mooring.report;
 
+import io.mooring.api.testing.Volume;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -14,5 +15,7 @@ public final class Patience implements TestExecutionListener {
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
     Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
+    // Most conditions hold at once, and each wait begins with this pause.
+    Awaitility.setDefaultPollInterval(Duration.ofMillis(Volume.of(10, 100)));
   }
 }

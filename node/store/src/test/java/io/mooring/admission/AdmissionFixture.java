@@ -53,11 +53,12 @@ abstract class AdmissionFixture implements Consensus {
     return OrderedEngine.openWithoutThread(
         "heap",
         EngineConfig.of(
-            Path.of("guarded"),
-            cause -> {
-              throw cause;
-            },
-            new PinRegistry()),
+                Path.of("guarded"),
+                cause -> {
+                  throw cause;
+                },
+                new PinRegistry())
+            .withSyncs(false),
         OrderedProfile.eager(1 << 20),
         new HeapStore(new HeapStore.Disk(), true));
   }

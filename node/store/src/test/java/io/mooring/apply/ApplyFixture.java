@@ -62,7 +62,7 @@ public final class ApplyFixture {
     settings = settings(deleteLoop, largeDeleteKeys);
     engine =
         new MemoryEngineProvider()
-            .open(EngineConfig.of(directory, ApplyFixture::engineFailed, pins));
+            .open(EngineConfig.of(directory, ApplyFixture::engineFailed, pins).withSyncs(false));
     driver = newDriver();
   }
 

@@ -148,11 +148,12 @@ public final class LeaseWorld {
         new MemoryEngineProvider()
             .open(
                 EngineConfig.of(
-                    directory,
-                    cause -> {
-                      throw new AssertionError(cause);
-                    },
-                    new PinRegistry()));
+                        directory,
+                        cause -> {
+                          throw new AssertionError(cause);
+                        },
+                        new PinRegistry())
+                    .withSyncs(false));
     machine = Machine.restore(engine);
     publish();
   }

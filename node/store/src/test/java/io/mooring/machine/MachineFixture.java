@@ -30,7 +30,8 @@ final class MachineFixture implements AutoCloseable {
   }
 
   MachineFixture(Path directory, EngineProvider provider) {
-    engine = provider.open(EngineConfig.of(directory, MachineFixture::failed, pins));
+    engine =
+        provider.open(EngineConfig.of(directory, MachineFixture::failed, pins).withSyncs(false));
     machine = Machine.restore(engine);
   }
 

@@ -244,11 +244,12 @@ class RangeReaderTest {
     return new MemoryEngineProvider()
         .open(
             EngineConfig.of(
-                directory,
-                cause -> {
-                  throw cause;
-                },
-                pins));
+                    directory,
+                    cause -> {
+                      throw cause;
+                    },
+                    pins)
+                .withSyncs(false));
   }
 
   private RangeReader reader(View view) {

@@ -58,7 +58,7 @@ class StreamedRangeTest {
   void fill(@TempDir Path directory) {
     engine =
         new MemoryEngineProvider()
-            .open(EngineConfig.of(directory, StreamedRangeTest::failed, pins));
+            .open(EngineConfig.of(directory, StreamedRangeTest::failed, pins).withSyncs(false));
     write(2, "old", -1);
   }
 

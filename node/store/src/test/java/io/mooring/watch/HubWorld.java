@@ -119,14 +119,15 @@ public final class HubWorld {
       return new MemoryEngineProvider()
           .open(
               EngineConfig.of(
-                  empty,
-                  new EngineListener() {
-                    @Override
-                    public void failed(EngineException cause) {
-                      throw new AssertionError(cause);
-                    }
-                  },
-                  pinned));
+                      empty,
+                      new EngineListener() {
+                        @Override
+                        public void failed(EngineException cause) {
+                          throw new AssertionError(cause);
+                        }
+                      },
+                      pinned)
+                  .withSyncs(false));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

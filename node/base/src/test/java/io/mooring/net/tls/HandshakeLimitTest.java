@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -69,7 +70,7 @@ class HandshakeLimitTest {
     for (Socket socket : silent) {
       socket.close();
     }
-    loops.shutdownGracefully().sync();
+    loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).sync();
   }
 
   private void connect(int connections) throws Exception {

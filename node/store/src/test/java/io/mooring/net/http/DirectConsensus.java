@@ -51,14 +51,15 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
         new MemoryEngineProvider()
             .open(
                 EngineConfig.of(
-                    directory,
-                    new EngineListener() {
-                      @Override
-                      public void failed(EngineException cause) {
-                        throw cause;
-                      }
-                    },
-                    pins));
+                        directory,
+                        new EngineListener() {
+                          @Override
+                          public void failed(EngineException cause) {
+                            throw cause;
+                          }
+                        },
+                        pins)
+                    .withSyncs(false));
     machine = Machine.restore(engine);
     view = machine.view(engine);
   }

@@ -58,13 +58,11 @@ public final class TckAssertions {
     for (long revision = lowest; revision <= as.revision(); revision++) {
       assertRange(reader, model, FIRST, null, revision);
     }
+    for (Change change : model.changes(lowest, as.revision())) {
+      assertGet(reader, model, change.key(), change.main());
+      assertGet(reader, model, change.key(), Math.max(lowest, change.main() - 1));
+    }
     for (byte[] key : model.keys()) {
-      for (Change change : model.changes(lowest, as.revision())) {
-        if (Arrays.equals(change.key(), key)) {
-          assertGet(reader, model, key, change.main());
-          assertGet(reader, model, key, Math.max(lowest, change.main() - 1));
-        }
-      }
       assertGet(reader, model, key, as.revision());
     }
     assertChanges(reader, model, lowest, as.revision());
