@@ -340,7 +340,8 @@ public final class TestCluster implements AutoCloseable {
     faults.forEach(
         (member, fault) -> {
           if (!removed.contains(member) || !fault.getMessage().contains("permanently removed")) {
-            throw new AssertionError("member %x has ended".formatted(member.memberId()), fault);
+            throw new AssertionError(
+                "member " + Long.toHexString(member.memberId()) + " has ended", fault);
           }
         });
   }
