@@ -1,5 +1,6 @@
 package io.mooring.it.cluster;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +20,6 @@ import java.util.stream.Stream;
  */
 final class SocketOwner {
 
-  private static final int LOCAL_ADDRESS = 1;
-  private static final int REMOTE_ADDRESS = 2;
   private static final int INODE = 9;
 
   /** The kernel lists its sockets in parts, and may skip one while others come and go. */
@@ -45,25 +44,27 @@ final class SocketOwner {
     return -1;
   }
 
+  /**
+   * Returns the inode, which is 0 for a closed socket, or nothing if no socket has these ports.
+   * Another test may hold thousands of sockets, and a member dials again if this takes a second, so
+   * only the line with both ports is parsed.
+   */
   private static String inode(int sourcePort, int targetPort) {
-    String source = String.format(Locale.ROOT, ":%04X", sourcePort);
-    String target = String.format(Locale.ROOT, ":%04X", targetPort);
-    try {
-      for (String file : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
-        for (String line : Files.readAllLines(Path.of(file))) {
-          String[] fields = line.strip().split(" +");
-          if (fields.length > INODE
-              && fields[LOCAL_ADDRESS].endsWith(source)
-              && fields[REMOTE_ADDRESS].endsWith(target)
-              && !fields[INODE].equals("0")) {
-            return fields[INODE];
+    String source = String.format(Locale.ROOT, ":%04X ", sourcePort);
+    String target = String.format(Locale.ROOT, ":%04X ", targetPort);
+    for (String file : List.of("/proc/net/tcp6", "/proc/net/tcp")) {
+      try (BufferedReader sockets = Files.newBufferedReader(Path.of(file))) {
+        for (String line = sockets.readLine(); line != null; line = sockets.readLine()) {
+          int at = line.indexOf(source);
+          if (at >= 0 && line.indexOf(target, at) > at) {
+            return line.strip().split(" +")[INODE];
           }
         }
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
       }
-      return "";
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
     }
+    return "";
   }
 
   private static boolean owns(long pid, String socket) {
