@@ -54,8 +54,9 @@ class ReadCostTest {
               throw cause;
             },
             new PinRegistry());
-    OrderedStore counted = counting(OrderedStore.class, new HeapStore(new HeapStore.Disk(), false));
-    try (MvccEngine engine = OrderedEngine.open("heap", config, HeapHarness.tiny(), counted)) {
+    HeapStore.Disk disk = new HeapStore.Disk();
+    try (MvccEngine engine =
+        OrderedEngine.open("heap", config, HeapHarness.tiny(), new HeapStore(disk, false))) {
       TckStore store = new TckStore(engine, new ReferenceModel());
       for (int i = 1; i <= REVISIONS; i++) {
         store.put("hot", "v");
@@ -64,6 +65,10 @@ class ReadCostTest {
         }
       }
       engine.sync();
+    }
+    // Before a restart, the heap has as many of the changes as the writer's thread has lagged.
+    OrderedStore counted = counting(OrderedStore.class, new HeapStore(disk, false));
+    try (MvccEngine engine = OrderedEngine.open("heap", config, HeapHarness.tiny(), counted)) {
       try (Snapshot snapshot = engine.snapshot()) {
         for (long revision = 2; revision < REVISIONS / 2; revision += 97) {
           calls = 0;
