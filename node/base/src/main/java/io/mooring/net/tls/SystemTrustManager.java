@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SystemTrustManager extends X509ExtendedTrustManager {
 
-  private @Nullable X509ExtendedTrustManager loaded;
+  /** Handshakes that come at once may each load it. */
+  private volatile @Nullable X509ExtendedTrustManager loaded;
 
-  private synchronized X509ExtendedTrustManager load() throws CertificateException {
+  private X509ExtendedTrustManager load() throws CertificateException {
     if (loaded == null) {
       try {
         TrustManagerFactory factory =
