@@ -131,8 +131,10 @@
     <errorprone.tests>-XDerrorprone=off</errorprone.tests>
     <!-- So does the check of the formatting; `mvn spotless:apply` mends what it would find. -->
     <spotless.check.skip>true</spotless.check.skip>
+    <!-- The short form spends much of its time in loading and compiling classes. The others verify bytecode. -->
+    <test.jvm.short>-XX:CompileThresholdScaling=4 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.short>
     <!-- No test lives long enough for the optimizing compiler, or for unloading classes. -->
-    <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</test.jvm.speed>
+    <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.jvm.short}</test.jvm.speed>
     <!-- Tests block in supplyAsync. On two cores Java 17 gives each task a thread, and Java 25 one for all. -->
     <test.jvm.large-pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.large-pool>
     <test.jvm.pool />
@@ -730,6 +732,7 @@
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <spotless.check.skip>false</spotless.check.skip>
         <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
+        <test.jvm.short />
         <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3</test.volume>
         <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
         <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
@@ -748,6 +751,7 @@
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
+        <test.jvm.short />
         <test.volume />
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
         <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,io/mooring/it/compat/*IT,LargeDeleteIT</it.test>

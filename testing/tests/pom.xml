@@ -205,6 +205,7 @@
           <systemPropertyVariables>
             <mooring.jar>${project.basedir}/../../cli/target/mooring.jar</mooring.jar>
             <rounds>${rounds}</rounds>
+            <test.jvm.speed>${test.jvm.speed}</test.jvm.speed>
           </systemPropertyVariables>
           <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
         </configuration>

@@ -17,9 +17,11 @@ import org.awaitility.Awaitility;
 /** Runs a server, Mooring or another program, as a separate process. Its output goes to a file. */
 public final class ServerProcess implements AutoCloseable {
 
-  /** Options for a JVM whose start matters more than its peak speed. */
+  /** The build's options for a JVM whose start matters more than its peak speed. */
   public static final List<String> QUICK_START =
-      List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=256m");
+      List.of(
+          System.getProperty("test.jvm.speed", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+              .split(" +"));
 
   private static final Duration START_LIMIT = Duration.ofSeconds(180);
   private static final long END_LIMIT_SECONDS = 30;
