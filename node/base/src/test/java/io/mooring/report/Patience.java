@@ -1,6 +1,5 @@
 package io.mooring.report;
 
-import io.mooring.api.testing.Volume;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -15,7 +14,5 @@ public final class Patience implements TestExecutionListener {
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
     Awaitility.setDefaultTimeout(Duration.ofSeconds(60));
-    // Most conditions hold at once, and each wait begins with this pause.
-    Awaitility.setDefaultPollInterval(Duration.ofMillis(Volume.of(10, 100)));
   }
 }

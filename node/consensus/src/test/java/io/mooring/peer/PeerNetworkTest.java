@@ -377,11 +377,13 @@ class PeerNetworkTest {
   void onlyAMemberWhoseProcessEndedSeemsDown() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), new Link())) {
+    Link link = new Link();
+    try (TcpProxy proxy = new TcpProxy(two.url().getPort(), link)) {
       two.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), NONE));
       one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), NONE));
       connected(one, two);
       for (int i = 0; i < 3; i++) {
+        awaitMessagesOver(link, one);
         one.unreachable.clear();
         proxy.reset(route -> true);
         await().until(() -> one.unreachable.contains(2L));
@@ -453,6 +455,18 @@ class PeerNetworkTest {
         .until(
             () ->
                 one.network.connectedForNs(two.id) >= 0 && two.network.connectedForNs(one.id) >= 0);
+  }
+
+  /** A reverse stream may connect first, and does not pass the proxy. */
+  private static void awaitMessagesOver(Link link, Peer sender) {
+    int bytes = 16 << 10; // more than a greeting
+    long before = link.passedBytes();
+    await()
+        .until(
+            () -> {
+              sender.send(append(bytes));
+              return link.passedBytes() > before + bytes;
+            });
   }
 
   private static Message append(int bytes) {
