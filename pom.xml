@@ -115,7 +115,7 @@
     <!-- The licence texts that go into a jar. Only a jar that bundles libraries has any. -->
     <bundled.licenses>none</bundled.licenses>
 
-    <!-- JVMs for the tests of a module. .mvn/maven.config builds two modules at a time. -->
+    <!-- JVMs for the tests of a module. A small one takes one, since .mvn/maven.config builds others beside it. -->
     <test.forks>2</test.forks>
     <!-- CONTRIBUTING.md has the tags. -->
     <test.excluded>long</test.excluded>

@@ -20,6 +20,7 @@
     <!-- Latencies of `mooring bench`, without which percentiles of millions of calls need a sort. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

@@ -24,6 +24,7 @@
     <vertx4.version>4.5.27</vertx4.version>
     <protobuf3.version>3.25.9</protobuf3.version>
     <build-helper-plugin.version>3.6.1</build-helper-plugin.version>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

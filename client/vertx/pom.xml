@@ -20,6 +20,7 @@
     <test.mark>none</test.mark>
     <!-- Vert.x's own tests are on JUnit 4, which has no tags; -Plong includes them. -->
     <suite.excluded>**/suite/**</suite.excluded>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

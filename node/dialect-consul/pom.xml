@@ -18,6 +18,7 @@
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
     <re2j.version>1.8</re2j.version>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

@@ -18,6 +18,7 @@
   <properties>
     <!-- It has no supported package. -->
     <japicmp.skip>true</japicmp.skip>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

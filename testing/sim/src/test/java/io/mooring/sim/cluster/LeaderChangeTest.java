@@ -139,6 +139,7 @@ class LeaderChangeTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Covers("P23")
+  @Tag("long")
   void writesGoOnWithinThreeElectionTimeoutsAfterALeaderFallsSilent(boolean paused) {
     Member old = leader();
     if (paused) {
