@@ -144,6 +144,8 @@ class CopiedDiskTest {
     a.recover();
     serve(a); // although its former cluster runs
     assertThat(a.keys()).containsExactly("acknowledged", "old");
+    assertThat(b.awaitEnd()).contains("permanently removed");
+    assertThat(c.awaitEnd()).contains("permanently removed");
   }
 
   @Test
