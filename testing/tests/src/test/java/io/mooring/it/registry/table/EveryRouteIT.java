@@ -61,11 +61,18 @@ class EveryRouteIT {
 
   @Test
   void besideANamespaceThatAbusesItsLimits() throws Exception {
-    run(1, Condition.NoisyNeighbour::new);
+    // The engine memory would be full first, since no quota lifts the limit of its small heap.
+    run(1, MooringCluster.builder().engine("lmdb"), Condition.NoisyNeighbour::new);
   }
 
   private void run(int memberCount, Function<Site, Condition> conditionOf) throws Exception {
-    try (Site site = new Site(memberCount, MooringCluster.builder())) {
+    run(memberCount, MooringCluster.builder(), conditionOf);
+  }
+
+  private void run(
+      int memberCount, MooringCluster.Builder cluster, Function<Site, Condition> conditionOf)
+      throws Exception {
+    try (Site site = new Site(memberCount, cluster)) {
       Condition condition = conditionOf.apply(site);
       Set<String> before = site.contents();
       List<Trial> trials = new ArrayList<>();
