@@ -52,6 +52,9 @@ final class RocksSettings implements AutoCloseable {
   /** Fixed, so that a release with RocksDB 9.8 opens the files. */
   private static final int BLOCK_FORMAT_VERSION = 5;
 
+  /** In any format version, RocksDB 9.8 takes the flag of a uniform index block for damage. */
+  private static final double NO_UNIFORM_BLOCKS = -1;
+
   /**
    * The store flushes long before a memtable is full. RocksDB's own limits are much higher, so that
    * a writer which is faster than the flushes is slowed down by the engine's backlog, not by
@@ -204,6 +207,7 @@ final class RocksSettings implements AutoCloseable {
         new BlockBasedTableConfig()
             .setBlockSize(BLOCK_BYTES)
             .setFormatVersion(BLOCK_FORMAT_VERSION)
+            .setUniformCvThreshold(NO_UNIFORM_BLOCKS)
             .setBlockRestartInterval(RESTART_ROWS);
     if (space == Space.HISTORY) {
       // Left to the system's page cache: its blocks are seldom read twice, and would evict the
