@@ -47,6 +47,16 @@ class RocksOptionsTest {
     }
   }
 
+  /** RollingUpgradeIT has the earlier releases open such files. */
+  @Test
+  void blocksKeepTheFormatThatARollbackNeeds() throws IOException {
+    open(Map.of()).close();
+
+    assertThat(recorded().lines().map(String::strip))
+        .filteredOn(line -> line.matches("(format_version|uniform_cv_threshold)=.*"))
+        .containsOnly("format_version=5", "uniform_cv_threshold=-1.000000");
+  }
+
   @Test
   void theBlockCacheHasTheSizeThatIsSet() {
     EngineConfig config = config(Map.of("block-cache-bytes", "3GiB"));
