@@ -255,7 +255,11 @@ public final class ServerCluster implements AutoCloseable {
 
   /** Restarts a member that was killed, or one that was wiped and added again. */
   public void restart(int member) {
-    String state = joining.contains(member) ? "existing" : "new";
+    restart(member, joining.contains(member) ? "existing" : "new");
+  }
+
+  /** Restarts a member with a value for {@code initial-cluster-state}. */
+  public void restart(int member, String state) {
     members.get(member).start(peerUrls.get(member), initialCluster(), state);
   }
 
