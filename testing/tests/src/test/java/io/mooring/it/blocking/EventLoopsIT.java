@@ -151,10 +151,7 @@ class EventLoopsIT {
             .toList();
     try (ServerCluster cluster = ServerCluster.startDirect(directory, programs);
         Puts puts = new Puts(cluster, 60_000)) {
-      // More than a member keeps of its log, so each engine sends a snapshot and loads one.
-      for (int i = 0; i < 84; i++) {
-        await().until(() -> puts.put(0, "large", "x".repeat(1_000_000)).ok());
-      }
+      puts.outgrowLog(0); // so each engine sends a snapshot and loads one
       for (int member = 0; member < programs.size(); member++) {
         int leader = (member + 1) % programs.size();
         cluster.makeLeader(leader);

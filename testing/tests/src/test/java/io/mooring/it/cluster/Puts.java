@@ -7,11 +7,18 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.Awaitility;
 
 /** Sends single calls to the members of a cluster. Each call ends with an answer or a timeout. */
 public final class Puts implements AutoCloseable {
+
+  /** Together, so many large values exceed the part of the log that a member keeps in memory. */
+  static final int LARGE_VALUES = 84;
+
+  static final int LARGE_VALUE_BYTES = 1_000_000;
 
   private final List<RawClient> clients = new ArrayList<>();
 
@@ -29,6 +36,15 @@ public final class Puts implements AutoCloseable {
             .build();
     clients.get(member).connectSoon();
     return clients.get(member).call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance());
+  }
+
+  /** Writes so much that an absent member needs a snapshot, unless the log is held for it. */
+  public void outgrowLog(int member) {
+    String value = "v".repeat(LARGE_VALUE_BYTES);
+    for (int i = 0; i < LARGE_VALUES; i++) {
+      String key = "large" + i % 4;
+      Awaitility.await().pollDelay(Duration.ZERO).until(() -> put(member, key, value), Reply::ok);
+    }
   }
 
   public Reply<RangeResponse> get(int member, String key, boolean serializable) {

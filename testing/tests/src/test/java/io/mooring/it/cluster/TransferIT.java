@@ -32,11 +32,6 @@ class TransferIT {
   private static final long CALL_TIMEOUT_MS = 10_000;
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Together, these puts exceed the part of the log that a member keeps in memory. */
-  private static final int PUTS = 84;
-
-  private static final int VALUE_BYTES = 1_000_000;
-
   /** Log messages of a member that receives a snapshot, in this order. */
   private static final List<String> MOMENTS =
       List.of("sends its state", "loading a transfer snapshot", "installed a transfer snapshot");
@@ -133,8 +128,8 @@ class TransferIT {
   }
 
   private void fill(ServerCluster cluster, int through) {
-    for (int i = 0; i < PUTS; i++) {
-      put(cluster, through, "key" + i % 7, VALUE_BYTES);
+    for (int i = 0; i < Puts.LARGE_VALUES; i++) {
+      put(cluster, through, "key" + i % 7, Puts.LARGE_VALUE_BYTES);
     }
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision - 3).build();
     try (RawClient client = client(cluster, through)) {

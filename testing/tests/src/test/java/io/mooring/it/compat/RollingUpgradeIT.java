@@ -35,9 +35,6 @@ class RollingUpgradeIT {
   private static final int ANSWERS = 150;
   private static final String NO_HELD_LOG = "--max-held-log-bytes=0";
 
-  /** Together, so many puts of a megabyte exceed the log that a member keeps in memory. */
-  private static final int LARGE_PUTS = 84;
-
   @TempDir Path temp;
 
   /** One member at a time, as docs/operate/upgrades.md describes, and then back. */
@@ -90,11 +87,7 @@ class RollingUpgradeIT {
         Puts puts = new Puts(cluster, 30_000)) {
       cluster.awaitLeader();
       cluster.sigterm(2);
-      int leader = cluster.awaitLeaderAmong(0, 1);
-      String value = "v".repeat(1_000_000);
-      for (int i = 0; i < LARGE_PUTS; i++) {
-        puts.put(leader, "k" + i % 4, value).value();
-      }
+      puts.outgrowLog(cluster.awaitLeaderAmong(0, 1));
       cluster.restart(2);
       Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
