@@ -53,12 +53,11 @@ abstract class AdmissionFixture implements Consensus {
     return OrderedEngine.openWithoutThread(
         "heap",
         EngineConfig.of(
-                Path.of("guarded"),
-                cause -> {
-                  throw cause;
-                },
-                new PinRegistry())
-            .withSyncs(false),
+            Path.of("guarded"),
+            cause -> {
+              throw cause;
+            },
+            new PinRegistry()),
         OrderedProfile.eager(1 << 20),
         new HeapStore(new HeapStore.Disk(), true));
   }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Discovery;
 import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
 import io.mooring.client.Put;
 import io.mooring.client.ServiceInstance;
 import io.mooring.it.cluster.Program;
@@ -54,7 +55,9 @@ class AcceptanceIT {
 
       // Instances have leases. The watcher sees them come, and go unless they are renewed.
       register(greeter, "a");
-      await().ignoreExceptions().untilAsserted(() -> registerWithoutRenewals(greeter, "b"));
+      await()
+          .ignoreExceptionsMatching(AcceptanceIT::leaseHasExpired)
+          .untilAsserted(() -> registerWithoutRenewals(greeter, "b"));
       await().until(() -> watched.contains(Set.of("a", "b")));
       awaitWatched("a");
 
@@ -138,6 +141,11 @@ class AcceptanceIT {
         .execute(
             Put.of("/services/greeter/" + id, "{\"Addr\":\"127.0.0.1:8081\"}").withLease(lease))
         .join();
+  }
+
+  private static boolean leaseHasExpired(Throwable failure) {
+    return failure.getCause() instanceof MooringException cause
+        && cause.reason() == MooringException.Reason.NOT_FOUND;
   }
 
   private void record(List<ServiceInstance> instances) {

@@ -530,6 +530,8 @@ class TlsTest {
     Path store = Files.writeString(directory.resolve("cacerts"), "no trust store");
     Properties before = (Properties) System.getProperties().clone();
     System.setProperty("javax.net.ssl.trustStore", store.toString());
+    System.clearProperty("javax.net.ssl.trustStorePassword");
+    System.clearProperty("javax.net.ssl.trustStoreType");
     try {
       Tls withoutFiles = new Tls(TlsConfig.NONE, () -> now);
       HttpClient client = vertx.createHttpClient(withoutFiles.secure(new HttpClientOptions()));

@@ -66,7 +66,7 @@ class ReadCostTest {
       }
       engine.sync();
     }
-    // Before a restart, the heap has as many of the changes as the writer's thread has lagged.
+    // Reopened, so that every read reaches the store and none finds a recent change in the heap.
     OrderedStore counted = counting(OrderedStore.class, new HeapStore(disk, false));
     try (MvccEngine engine = OrderedEngine.open("heap", config, HeapHarness.tiny(), counted)) {
       try (Snapshot snapshot = engine.snapshot()) {
