@@ -14,6 +14,10 @@
   <name>Mooring client</name>
   <description>The Java client of Mooring, which also works with etcd</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

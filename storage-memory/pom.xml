@@ -14,6 +14,10 @@
   <name>Mooring storage: memory</name>
   <description>A storage engine that keeps its keys on the heap</description>
 
+  <properties>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mooring</groupId>

@@ -17,6 +17,7 @@
 
   <properties>
     <unpublished>true</unpublished>
+    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>
