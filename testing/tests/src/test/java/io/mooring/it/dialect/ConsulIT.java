@@ -4,6 +4,7 @@ import static io.mooring.it.dialect.ConsulClient.indexOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.testkit.ClusterMember;
@@ -173,6 +174,36 @@ class ConsulIT {
       client.blocking().put("/consul/kv/config/app/a", "3");
     }
     assertThat(consul.get("kv/config/app/a?raw")).isEqualTo("3");
+  }
+
+  @Test
+  void aCompactionThatOvertakesTheLeadersMarksRaisesOnlyTheIndexesOfDirectDeletes() {
+    for (String key : List.of("kept", "a", "b/c/d")) {
+      consul.put("kv/marked/" + key, "1");
+      consul.put("kv/direct/" + key, "1");
+    }
+    for (int i = 0; i < 40; i++) {
+      consul.put("kv/backlog/" + i + "/a", "1");
+    }
+
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      long first = consul.index("kv/direct/?recurse");
+      client.blocking().delete("/consul/kv/direct/a");
+      long direct =
+          await("the leader's watch")
+              .until(() -> consul.index("kv/direct/?recurse"), index -> index > first);
+
+      // The leader marks these directories one by one, and then looks at the later deletes.
+      client.execute(Delete.prefix("/consul/kv/backlog/")).join();
+      consul.ok("DELETE kv/marked/a", "");
+      consul.ok("DELETE kv/marked/b/?recurse", "");
+      client.blocking().delete("/consul/kv/direct/b/c/d");
+      long marked = consul.index("kv/marked/?recurse");
+      cluster.compact();
+
+      await().until(() -> consul.index("kv/direct/?recurse") > direct);
+      assertThat(consul.index("kv/marked/?recurse")).isEqualTo(marked);
+    }
   }
 
   @Test

@@ -200,7 +200,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
             });
   }
 
-  /** Consul's routes write the marks in the same revision. After a compaction that is unknown. */
+  /** Consul's routes write the marks in the same revision, which a compaction may have removed. */
   private Future<Boolean> hasMarks(Write write) {
     Read lastWrite = Read.key(OwnKeys.LAST_WRITE).atRevision(write.revision());
     return transactions
@@ -209,8 +209,27 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
         .recover(
             cause ->
                 Transactions.isRefusal(cause, EtcdError.COMPACTED)
-                    ? Future.succeededFuture(false)
+                    ? isMarkedSince(write.revision(), write.directory())
                     : Future.failedFuture(cause));
+  }
+
+  /** Whether the present marks cover a revision. Those of an empty directory are further up. */
+  private Future<Boolean> isMarkedSince(long revision, String directory) {
+    Read lastWrite = Read.key(OwnKeys.LAST_WRITE);
+    Read mark = Read.key(OwnKeys.deleteMark(directory));
+    Read values = Read.prefix(directory).countOnly();
+    return transactions
+        .read(store.root(), Consistency.LOCAL, lastWrite, mark, values)
+        .compose(
+            found -> {
+              if (found.one(mark).modRevision() >= revision) {
+                return Future.succeededFuture(found.one(lastWrite).modRevision() >= revision);
+              }
+              String parent = OwnKeys.parentOf(directory);
+              return found.count(values) == 0 && OwnKeys.isValue(parent)
+                  ? isMarkedSince(revision, parent)
+                  : Future.succeededFuture(false);
+            });
   }
 
   private Future<?> mark(Write write) {
