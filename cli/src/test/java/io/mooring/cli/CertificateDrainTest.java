@@ -83,6 +83,8 @@ class CertificateDrainTest {
         .containsAllEntriesOf(Map.of("drain", true, "by", "ann", "reason", "disk"));
     assertThat(ann.output("services pay -n test")).contains("DRAINED");
 
+    ann.output("weight pay a 7 -n test");
+    root.output("put later write"); // the store's revision is no longer that of the control key
     JsonObject byKeys = new JsonObject(ann.output("weight pay a 7 -n test -w json"));
     JsonObject byApi = new JsonObject(root.output("weight pay a 7 -n test -w json --user root:p"));
     assertThat(byKeys.fieldNames()).isEqualTo(byApi.fieldNames());

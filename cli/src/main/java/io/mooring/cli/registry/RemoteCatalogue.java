@@ -77,7 +77,12 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
     long readAt = revision == 0 ? page.revision() : revision;
     while (true) {
       for (KeyValue found : page.keyValues()) {
-        index.put(found.key().toArray(), found.value().toArray(), found.lease(), readAt);
+        index.put(
+            found.key().toArray(),
+            found.value().toArray(),
+            found.lease(),
+            found.modRevision(),
+            readAt);
       }
       if (!page.hasMore()) {
         return readAt;

@@ -87,7 +87,7 @@ public final class CatalogueIndex {
    *
    * @param revision that of the resulting change; no lower than that of the change before
    */
-  void put(byte[] key, byte[] value, long leaseId, long modRevision, long revision) {
+  public void put(byte[] key, byte[] value, long leaseId, long modRevision, long revision) {
     Source source = sources.of(key);
     if (source == null || source.equals(Source.ALIVE)) {
       return;
