@@ -26,7 +26,7 @@ class LmdbErrorsTest {
     "MDB_MAP_FULL, -30792, FULL, map-bytes",
     "MDB_READERS_FULL, -30790, FULL, stop other programs",
     "ENOMEM, 12, IO, ulimit -v",
-    "EACCES, 13, IO, (13)"
+    "EACCES, 13, IO, Permission denied"
   })
   void aResultCodeHasItsKindAndAdvice(String name, int code, Kind kind, String advice)
       throws ReflectiveOperationException {
