@@ -100,9 +100,10 @@ final class Member implements AutoCloseable {
             "--initial-cluster-state",
             clusterState,
             "--heartbeat-interval",
-            "50",
-            "--election-timeout",
-            "500"));
+            "50"));
+    if (command.stream().noneMatch(flag -> flag.startsWith("--election-timeout"))) {
+      command.add("--election-timeout=500");
+    }
     process = ServerProcess.run(command, Map.of(), clientPort);
   }
 
