@@ -151,7 +151,7 @@ class EventLoopsIT {
             .toList();
     try (ServerCluster cluster = ServerCluster.startDirect(directory, programs);
         Puts puts = new Puts(cluster, 60_000)) {
-      puts.outgrowLog(0); // so each engine sends a snapshot and loads one
+      puts.outgrowLog(cluster.awaitLeader()); // so each engine sends a snapshot and loads one
       for (int member = 0; member < programs.size(); member++) {
         int leader = (member + 1) % programs.size();
         cluster.makeLeader(leader);

@@ -1,5 +1,7 @@
 package io.mooring.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
@@ -7,10 +9,8 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.awaitility.Awaitility;
 
 /** Sends single calls to the members of a cluster. Each call ends with an answer or a timeout. */
 public final class Puts implements AutoCloseable {
@@ -42,8 +42,7 @@ public final class Puts implements AutoCloseable {
   public void outgrowLog(int member) {
     String value = "v".repeat(LARGE_VALUE_BYTES);
     for (int i = 0; i < LARGE_VALUES; i++) {
-      String key = "large" + i % 4;
-      Awaitility.await().pollDelay(Duration.ZERO).until(() -> put(member, key, value), Reply::ok);
+      assertThat(put(member, "large" + i % 4, value)).matches(Reply::ok);
     }
   }
 
