@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param reason why it has its status; never a text of the probed server
  * @param restartCount how often a registration has started the time of {@code removeAfterMs} again.
  *     The member that keeps that time learns of the registration only by this number
+ * @param failedAtRevision a revision at which it was failing before its last recovery; 0 for none.
+ *     So a reader that has missed changes still learns of a short failure. See {@link #lastFailure}
  */
 public record HealthCheck(
     String id,
@@ -34,7 +36,8 @@ public record HealthCheck(
     long removeAfterMs,
     State state,
     String reason,
-    long restartCount) {
+    long restartCount,
+    long failedAtRevision) {
 
   static final int MAX_REASON_CHARS = 256;
   private static final long MAX_SECONDS = TimeUnit.DAYS.toSeconds(365);
@@ -89,7 +92,28 @@ public record HealthCheck(
       long removeAfterMs,
       State state,
       String reason) {
-    this(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, 0);
+    this(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, 0, 0);
+  }
+
+  /** Returns whether it keeps its instance out of service. */
+  public boolean isFailing() {
+    return state == State.CRITICAL || state == State.PENDING;
+  }
+
+  /**
+   * Returns {@link #failedAtRevision}, or 0 if that cannot be a revision of this store, as in a
+   * value that was copied from another cluster.
+   *
+   * @param modRevision that of the key which has the check
+   */
+  public long lastFailure(long modRevision) {
+    return failedAtRevision < modRevision ? failedAtRevision : 0;
+  }
+
+  /** Returns this check with another {@link #failedAtRevision}. */
+  public HealthCheck failedAt(long revision) {
+    return new HealthCheck(
+        id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, restartCount, revision);
   }
 
   /** Returns whether it will remove its instance, unless it recovers. */
@@ -100,18 +124,20 @@ public record HealthCheck(
   /** Returns this check as a registration stores it in place of an earlier one. */
   public HealthCheck replacing(HealthCheck earlier) {
     long count = earlier.restartCount + (leadsToRemoval() ? 1 : 0);
-    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, count);
+    return new HealthCheck(
+        id, probe, ttlSeconds, leaseId, removeAfterMs, state, reason, count, failedAtRevision);
   }
 
   /** Returns this check with another result. */
   public HealthCheck with(State next, String why) {
-    return new HealthCheck(id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount);
+    return new HealthCheck(
+        id, probe, ttlSeconds, leaseId, removeAfterMs, next, why, restartCount, failedAtRevision);
   }
 
   /** Returns this check on another lease. */
   public HealthCheck onLease(long lease) {
     return new HealthCheck(
-        id, probe, ttlSeconds, lease, removeAfterMs, state, reason, restartCount);
+        id, probe, ttlSeconds, lease, removeAfterMs, state, reason, restartCount, failedAtRevision);
   }
 
   /** Returns whether another check tests the same thing, so that its result holds for this one. */
@@ -120,6 +146,14 @@ public record HealthCheck(
         && (probe == null
             ? other.probe == null
             : other.probe != null && probe.url().equals(other.probe.url()));
+  }
+
+  /** Returns whether another check has the same definition, and was restarted as often. */
+  public boolean differsOnlyInResults(HealthCheck other) {
+    return with(other.state, other.reason)
+        .onLease(other.leaseId)
+        .failedAt(other.failedAtRevision)
+        .equals(other);
   }
 
   /** Returns the checks in the value of an instance. Whatever else is in that field is ignored. */
@@ -155,7 +189,8 @@ public record HealthCheck(
           FrameworkFields.number(json, "removeAfterMs", 0),
           state == null ? State.PENDING : state,
           stored.reason(),
-          FrameworkFields.number(json, "restarts", 0));
+          FrameworkFields.number(json, "restarts", 0),
+          FrameworkFields.number(json, "failedAtRevision", 0));
     } catch (IllegalArgumentException malformed) {
       return null;
     }
@@ -178,6 +213,9 @@ public record HealthCheck(
     }
     if (restartCount > 0) {
       json.put("restarts", restartCount);
+    }
+    if (failedAtRevision > 0) {
+      json.put("failedAtRevision", failedAtRevision);
     }
     return new InstanceRecord.Check(json).setResult(state.text(), reason);
   }

@@ -161,7 +161,7 @@ final class CheckSchedule {
   private CheckTask taskOf(
       InstanceName name, HealthCheck check, List<CheckTask> before, long nowNs) {
     for (CheckTask task : before) {
-      if (task.check.with(check.state(), check.reason()).onLease(check.leaseId()).equals(check)) {
+      if (task.check.differsOnlyInResults(check)) {
         before.remove(task);
         if (!task.isCritical()) {
           task.criticalSinceNs = nowNs;

@@ -11,7 +11,9 @@ import io.mooring.catalogue.store.Transaction;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceRecord;
 import io.vertx.core.json.JsonObject;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,8 +113,32 @@ final class InstanceKeys {
     if (!wanted.isEditable()) {
       return null;
     }
+    recordFailures(wanted);
     InstanceRecord value = wanted.stored(control());
     return isStored(value, wanted.leaseId()) ? null : replacement(wanted, value);
+  }
+
+  /**
+   * Gives each check its {@link HealthCheck#failedAtRevision}, whichever edit has made it. An
+   * instance of the Java client gets none, since that client must arrive at the same bytes.
+   */
+  private void recordFailures(Draft wanted) {
+    if (before == null || wanted.via().isEmpty()) {
+      return;
+    }
+    long modRevision = stored().modRevision();
+    Map<String, HealthCheck> earlierChecks = new HashMap<>();
+    before.checks().forEach(check -> earlierChecks.put(check.id(), check));
+    for (HealthCheck check : wanted.checks()) {
+      HealthCheck earlier = earlierChecks.get(check.id());
+      if (earlier != null) {
+        boolean recovers = earlier.isFailing() && !check.isFailing();
+        long revision = recovers ? modRevision : earlier.lastFailure(modRevision);
+        if (revision != check.failedAtRevision()) {
+          wanted.put(check.failedAt(revision));
+        }
+      }
+    }
   }
 
   private boolean isStored(InstanceRecord value, long leaseId) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Get;
+import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
@@ -35,6 +36,9 @@ class ConsulNodesIT {
   private static final String CATALOG = "catalog/register";
   private static final String SERVICE = "agent/service/register";
   private static final String CHECK = "agent/check/register";
+  private static final String BEAT = "{'Name':'beat','TTL':'300s','Status':'passing'}";
+  private static final String PAY = "{'Name':'pay','Check':{'TTL':'300s','Status':'passing'}}";
+  private static final String PAY_KEY = "/services/pay/pay@127.0.0.1";
   private static final String NODES = "/mooring/registry/nodes/";
 
   private static MooringCluster cluster;
@@ -386,7 +390,7 @@ class ConsulNodesIT {
     consul.put(CATALOG, "{'Node':'used','Address':'10.0.0.2','Service':{'Service':'db'}}");
     consul.put(CATALOG, "{'Node':'left','Address':'10.0.0.3','Service':{'Service':'db'}}");
     consul.put("catalog/deregister", "{'Node':'left','ServiceID':'db'}");
-    consul.put(CHECK, "{'Name':'beat','TTL':'300s','Status':'passing'}");
+    consul.put(CHECK, BEAT);
     cluster.followers().get(1).restart();
     await().ignoreExceptions().until(() -> other.list("catalog/nodes").size() == 4);
 
@@ -411,8 +415,8 @@ class ConsulNodesIT {
   @Test
   @Tag("long")
   void aSessionEndsWithItsCheckOrItsNode() {
-    consul.put(CHECK, "{'Name':'beat','TTL':'300s','Status':'passing'}");
-    consul.put(SERVICE, "{'Name':'pay','Check':{'TTL':'300s','Status':'passing'}}");
+    consul.put(CHECK, BEAT);
+    consul.put(SERVICE, PAY);
     consul.put(CATALOG, "{'Node':'n','Address':'10.0.0.2'}");
     String ofBeat = other.session("{'Checks':['serfHealth','beat'],'LockDelay':0}");
     String ofPay = other.session("{'ServiceChecks':[{'ID':'service:pay'}],'TTL':'100s'}");
@@ -433,6 +437,88 @@ class ConsulNodesIT {
     awaitSessions(plain, later);
     consul.put("session/destroy/" + later, "");
     assertThat(keys("/mooring/consul/depends/")).isEmpty();
+  }
+
+  /** Makes a check of a node and one of a service fail for a moment, each under a session. */
+  private void failBrieflyUnderSessions() {
+    consul.put(CHECK, BEAT);
+    consul.put(SERVICE, PAY);
+    for (String check : List.of("beat", "service:pay")) {
+      consul.session("{'Checks':['" + check + "']}");
+      consul.put("agent/check/fail/" + check, "");
+      consul.put("agent/check/pass/" + check, "");
+    }
+  }
+
+  @Test
+  void aShortFailureEndsASessionAmongMoreChangesThanTheCatalogueKeeps() {
+    failBrieflyUnderSessions();
+    String later = consul.session("{'Checks':['beat','service:pay']}");
+    consul.put(CHECK, BEAT);
+    consul.put(SERVICE, PAY);
+    String large = "{'Node':'n','Address':'10.0.0.%s','NodeMeta':{'a':'%s'}}";
+    IntStream.range(1, 6).forEach(i -> consul.put(CATALOG, large.formatted(i, "x".repeat(20_000))));
+
+    awaitSessions(later);
+  }
+
+  @Test
+  @Tag("long")
+  void aShortFailureEndsASessionUnderTheNextLeader() {
+    failBrieflyUnderSessions();
+    String later = consul.session("{'Checks':['beat','service:pay']}");
+    cluster.leader().kill();
+    cluster.leader(); // waits for the election
+
+    awaitSessions(later);
+  }
+
+  @Test
+  @Tag("long")
+  void aSessionEndsWithAProgramThatRestartsAtOnce() {
+    consul.put(SERVICE, PAY);
+    consul.session("{'Checks':['service:pay']}");
+    consul.put("agent/service/deregister/pay", "");
+    consul.put(SERVICE, "{'Name':'pay','Check':{'TTL':'300s'}}");
+    consul.put("agent/check/pass/service:pay", "");
+
+    awaitSessions(consul.session("{'Checks':['service:pay']}"));
+  }
+
+  @Test
+  void aRepeatedRegistrationKeepsTheLastFailureAndWritesNothing() {
+    consul.put(SERVICE, PAY);
+    consul.put("agent/check/fail/service:pay", "");
+    long failedAt = stored(keys("/mooring/registry/standby/").get(0)).modRevision();
+    consul.put("agent/check/pass/service:pay", "");
+    KeyValue recovered = stored(PAY_KEY);
+    assertThat(recovered.value().toString()).contains("\"failedAtRevision\":" + failedAt + ",");
+
+    consul.put(SERVICE, PAY);
+    assertThat(stored(PAY_KEY).modRevision()).isEqualTo(recovered.modRevision());
+  }
+
+  @Test
+  @Tag("long")
+  void aFailureThatWasCopiedFromAnotherClusterEndsNoSession() {
+    consul.put(SERVICE, PAY);
+    JsonObject copy = new JsonObject(stored(PAY_KEY).value().toString());
+    copy.getJsonArray("checks").getJsonObject(0).put("failedAtRevision", 1L << 40);
+    client.blocking().put(PAY_KEY, copy.encode());
+    String ofPay = consul.session("{'Checks':['service:pay']}");
+
+    consul.put(CHECK, BEAT);
+    consul.session("{'Checks':['beat']}");
+    consul.put("agent/check/deregister/beat", ""); // so the leader examines all sessions
+    awaitSessions(ofPay);
+
+    consul.put("agent/check/warn/service:pay", "");
+    assertThat(stored(PAY_KEY).value().toString()).doesNotContain("failedAtRevision");
+    awaitSessions(ofPay);
+  }
+
+  private static KeyValue stored(String key) {
+    return client.blocking().get(key).orElseThrow();
   }
 
   private void awaitSessions(String... ids) {

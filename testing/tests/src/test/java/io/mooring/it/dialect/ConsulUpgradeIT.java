@@ -41,6 +41,9 @@ class ConsulUpgradeIT {
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       cluster.makeLeader(PREVIOUS);
       previous.put("agent/service/register", "{'Name':'pay','ID':'a'}");
+      // The value gets a failedAtRevision, which the earlier release does not know.
+      present.put("agent/check/register", "{'Name':'ready','ServiceID':'a','TTL':'300s'}");
+      present.put("agent/check/pass/ready", "");
       present.put("catalog/register", "{'Node':'db','Address':'10.0.0.2','NodeMeta':{'a':'b'}}");
       present.put("agent/check/register", "{'Name':'beat','TTL':'300s','Status':'passing'}");
       String session = present.session("{'Checks':['beat']}");

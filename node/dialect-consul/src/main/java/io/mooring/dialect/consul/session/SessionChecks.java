@@ -6,7 +6,6 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Dependents;
 import io.mooring.catalogue.HealthCheck;
-import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
@@ -36,10 +35,8 @@ import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -48,10 +45,11 @@ import org.jspecify.annotations.Nullable;
  * Ties sessions to their checks and nodes. Such a session has the key {@link OwnKeys#dependencies},
  * and ends when one of its checks has been critical or is gone, or when its node is deregistered.
  *
- * <p>As a duty it reads those keys after a check has failed or gone, and otherwise nothing. It also
- * sees a check that has recovered since the last tick, unless the leader has changed in between.
- * What an incomplete catalogue lacks may only be left out, so it ends no session until the
- * namespace is complete again. Confined to its loop.
+ * <p>As a duty it reads those keys after a check has failed, recovered or gone, and otherwise
+ * nothing. It may miss changes, so it decides by what is stored: a check that has recovered names
+ * its {@linkplain HealthCheck#lastFailure last failure}. What an incomplete catalogue lacks may
+ * only be left out, so it ends no session until the namespace is complete again. Confined to its
+ * loop.
  */
 public final class SessionChecks implements LeaderTask.Duty {
 
@@ -112,8 +110,6 @@ public final class SessionChecks implements LeaderTask.Duty {
           : null;
     }
   }
-
-  private record CheckName(Agent agent, String id) {}
 
   /**
    * A dependency that is not met.
@@ -203,7 +199,7 @@ public final class SessionChecks implements LeaderTask.Duty {
               .toList();
       if (checks.isEmpty()) {
         problems.add(new Problem("Missing check '" + id + "' registration", true));
-      } else if (checks.stream().anyMatch(SessionChecks::fails)) {
+      } else if (checks.stream().anyMatch(HealthCheck::isFailing)) {
         problems.add(new Problem("Check '" + id + "' is in critical state", false));
       }
     }
@@ -214,10 +210,6 @@ public final class SessionChecks implements LeaderTask.Duty {
       Reading reading, InstanceName holder, String id) {
     Instance instance = reading.view().instance(holder);
     return instance != null && reading.selection().has(instance) ? instance.check(id) : null;
-  }
-
-  private static boolean fails(HealthCheck check) {
-    return check.state() == State.CRITICAL || check.state() == State.PENDING;
   }
 
   // The duty.
@@ -237,22 +229,22 @@ public final class SessionChecks implements LeaderTask.Duty {
       return Future.succeededFuture();
     }
     Promise<Void> done = Promise.promise();
-    examine(Keys.prefix(OwnKeys.DEPENDENCIES), failures, done);
+    examine(Keys.prefix(OwnKeys.DEPENDENCIES), done);
     return done.future().onFailure(cause -> start());
   }
 
-  private void examine(Keys rest, Failures failures, Promise<Void> done) {
+  private void examine(Keys rest, Promise<Void> done) {
     Read page = Read.of(rest).limit(SESSIONS_PER_STEP);
     store
         .transactions()
         .read(root(), Consistency.LOCAL, page)
-        .compose(found -> endFailed(found.all(page), failures).map(found))
+        .compose(found -> endFailed(found.all(page)).map(found))
         .onFailure(done::fail)
         .onSuccess(
             found -> {
               List<StoredKey> keys = found.all(page);
               if (found.hasMore(page)) {
-                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), failures, done));
+                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), done));
               } else {
                 done.complete();
               }
@@ -260,7 +252,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   /** It reads the catalogue after the keys, so that it knows the checks of the newest session. */
-  private Future<?> endFailed(List<StoredKey> keys, Failures failures) {
+  private Future<?> endFailed(List<StoredKey> keys) {
     if (keys.isEmpty()) {
       return Future.succeededFuture();
     }
@@ -270,13 +262,13 @@ public final class SessionChecks implements LeaderTask.Duty {
             reading ->
                 Future.join(
                     keys.stream()
-                        .filter(key -> mustEnd(key, reading, failures))
+                        .filter(key -> mustEnd(key, reading))
                         .map(key -> key.key().substring(OwnKeys.DEPENDENCIES.length()))
                         .map(id -> sessions.destroy(root(), id))
                         .toList()));
   }
 
-  private boolean mustEnd(StoredKey key, Reading reading, Failures failures) {
+  private boolean mustEnd(StoredKey key, Reading reading) {
     Dependencies needs = Dependencies.parse(key.json());
     List<Problem> problems = problemsOf(reading, needs);
     Namespace namespace = needs.agent.namespace();
@@ -285,21 +277,28 @@ public final class SessionChecks implements LeaderTask.Duty {
     }
     return !problems.isEmpty()
         || needs.checkIds.stream()
-            .anyMatch(id -> failures.revisionOf(needs.agent, id) > key.createRevision());
+            .anyMatch(id -> lastFailure(reading, needs.agent, id) > key.createRevision());
+  }
+
+  private long lastFailure(Reading reading, Agent agent, String checkId) {
+    long revision = 0;
+    for (InstanceName name : index.holders(reading, agent, LocalId.ofCheck(checkId))) {
+      Instance holder = reading.view().instance(name);
+      HealthCheck check = holder == null ? null : holder.check(checkId);
+      if (holder != null && check != null) {
+        revision = Math.max(revision, check.lastFailure(holder.modRevision()));
+      }
+    }
+    return revision;
   }
 
   private Requester root() {
     return store.root().withTimeout(ConsulApi.TIMEOUT_NS);
   }
 
-  /** The checks that have failed or gone since the last tick. */
+  /** Notes whether any check may have failed or gone since the last tick. */
   private static final class Failures implements CatalogueCursor.Follower {
-    private final Map<CheckName, Long> revisions = new HashMap<>();
     private boolean any;
-
-    long revisionOf(Agent agent, String checkId) {
-      return revisions.getOrDefault(new CheckName(agent, checkId), 0L);
-    }
 
     @Override
     public void reset(CatalogueView view) {
@@ -316,21 +315,11 @@ public final class SessionChecks implements LeaderTask.Duty {
       any |= after == null && change.service().ofNodes();
       for (HealthCheck was : before.checks()) {
         HealthCheck is = after == null ? null : after.check(was.id());
-        if (is == null) {
-          any = true; // another instance may have the check now
-        } else if (fails(is) && !fails(was)) {
-          any = true;
-          revisions.put(new CheckName(agentOf(change, before), was.id()), change.revision());
-        }
+        any |=
+            is == null
+                || (is.isFailing() && !was.isFailing())
+                || is.failedAtRevision() != was.failedAtRevision();
       }
-    }
-
-    private static Agent agentOf(Change change, Instance holder) {
-      String node =
-          change.service().ofNodes()
-              ? NodeRecord.nameOf(holder)
-              : ConsulDetails.of(holder).node().name();
-      return new Agent(change.service().namespace(), node);
     }
   }
 }
