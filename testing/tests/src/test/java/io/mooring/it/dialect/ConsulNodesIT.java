@@ -486,6 +486,19 @@ class ConsulNodesIT {
   }
 
   @Test
+  @Tag("long")
+  void aShortFailureEndsASessionAlthoughItsInstanceIsReplaced() {
+    failBrieflyUnderSessions();
+    awaitSessions(); // so the leader follows the changes from here on
+
+    consul.session("{'Checks':['service:pay']}");
+    consul.put("agent/check/fail/service:pay", "");
+    consul.put("agent/service/deregister/pay", "");
+    consul.put(SERVICE, PAY);
+    awaitSessions();
+  }
+
+  @Test
   void aRepeatedRegistrationKeepsTheLastFailureAndWritesNothing() {
     consul.put(SERVICE, PAY);
     consul.put("agent/check/fail/service:pay", "");

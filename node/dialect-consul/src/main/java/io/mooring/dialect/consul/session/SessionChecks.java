@@ -35,8 +35,10 @@ import io.vertx.core.Promise;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +48,13 @@ import org.jspecify.annotations.Nullable;
  * and ends when one of its checks has been critical or is gone, or when its node is deregistered.
  *
  * <p>As a duty it reads those keys after a check has failed, recovered or gone, and otherwise
- * nothing. It may miss changes, so it decides by what is stored: a check that has recovered names
- * its {@linkplain HealthCheck#lastFailure last failure}. What an incomplete catalogue lacks may
- * only be left out, so it ends no session until the namespace is complete again. Confined to its
- * loop.
+ * nothing. A check may fail and recover between two ticks. Then the check itself names its
+ * {@linkplain HealthCheck#lastFailure last failure}, which outlasts an election and a burst of
+ * changes. Only the catalogue's changes tell of it if the instance was replaced meanwhile, or
+ * written by a release that does not store it.
+ *
+ * <p>What an incomplete catalogue lacks may only be left out, so it ends no session until the
+ * namespace is complete again. Confined to its loop.
  */
 public final class SessionChecks implements LeaderTask.Duty {
 
@@ -110,6 +115,8 @@ public final class SessionChecks implements LeaderTask.Duty {
           : null;
     }
   }
+
+  private record CheckName(Agent agent, String id) {}
 
   /**
    * A dependency that is not met.
@@ -229,22 +236,22 @@ public final class SessionChecks implements LeaderTask.Duty {
       return Future.succeededFuture();
     }
     Promise<Void> done = Promise.promise();
-    examine(Keys.prefix(OwnKeys.DEPENDENCIES), done);
+    examine(Keys.prefix(OwnKeys.DEPENDENCIES), failures, done);
     return done.future().onFailure(cause -> start());
   }
 
-  private void examine(Keys rest, Promise<Void> done) {
+  private void examine(Keys rest, Failures failures, Promise<Void> done) {
     Read page = Read.of(rest).limit(SESSIONS_PER_STEP);
     store
         .transactions()
         .read(root(), Consistency.LOCAL, page)
-        .compose(found -> endFailed(found.all(page)).map(found))
+        .compose(found -> endFailed(found.all(page), failures).map(found))
         .onFailure(done::fail)
         .onSuccess(
             found -> {
               List<StoredKey> keys = found.all(page);
               if (found.hasMore(page)) {
-                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), done));
+                loop.execute(() -> examine(rest.after(keys.get(keys.size() - 1)), failures, done));
               } else {
                 done.complete();
               }
@@ -252,7 +259,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   }
 
   /** It reads the catalogue after the keys, so that it knows the checks of the newest session. */
-  private Future<?> endFailed(List<StoredKey> keys) {
+  private Future<?> endFailed(List<StoredKey> keys, Failures failures) {
     if (keys.isEmpty()) {
       return Future.succeededFuture();
     }
@@ -262,13 +269,13 @@ public final class SessionChecks implements LeaderTask.Duty {
             reading ->
                 Future.join(
                     keys.stream()
-                        .filter(key -> mustEnd(key, reading))
+                        .filter(key -> mustEnd(key, reading, failures))
                         .map(key -> key.key().substring(OwnKeys.DEPENDENCIES.length()))
                         .map(id -> sessions.destroy(root(), id))
                         .toList()));
   }
 
-  private boolean mustEnd(StoredKey key, Reading reading) {
+  private boolean mustEnd(StoredKey key, Reading reading, Failures failures) {
     Dependencies needs = Dependencies.parse(key.json());
     List<Problem> problems = problemsOf(reading, needs);
     Namespace namespace = needs.agent.namespace();
@@ -277,11 +284,11 @@ public final class SessionChecks implements LeaderTask.Duty {
     }
     return !problems.isEmpty()
         || needs.checkIds.stream()
-            .anyMatch(id -> lastFailure(reading, needs.agent, id) > key.createRevision());
+            .anyMatch(id -> lastFailure(reading, failures, needs.agent, id) > key.createRevision());
   }
 
-  private long lastFailure(Reading reading, Agent agent, String checkId) {
-    long revision = 0;
+  private long lastFailure(Reading reading, Failures seen, Agent agent, String checkId) {
+    long revision = seen.revisionOf(agent, checkId);
     for (InstanceName name : index.holders(reading, agent, LocalId.ofCheck(checkId))) {
       Instance holder = reading.view().instance(name);
       HealthCheck check = holder == null ? null : holder.check(checkId);
@@ -296,9 +303,14 @@ public final class SessionChecks implements LeaderTask.Duty {
     return store.root().withTimeout(ConsulApi.TIMEOUT_NS);
   }
 
-  /** Notes whether any check may have failed or gone since the last tick. */
+  /** The checks that have failed or gone since the last tick. */
   private static final class Failures implements CatalogueCursor.Follower {
+    private final Map<CheckName, Long> revisions = new HashMap<>();
     private boolean any;
+
+    long revisionOf(Agent agent, String checkId) {
+      return revisions.getOrDefault(new CheckName(agent, checkId), 0L);
+    }
 
     @Override
     public void reset(CatalogueView view) {
@@ -315,11 +327,23 @@ public final class SessionChecks implements LeaderTask.Duty {
       any |= after == null && change.service().ofNodes();
       for (HealthCheck was : before.checks()) {
         HealthCheck is = after == null ? null : after.check(was.id());
-        any |=
-            is == null
-                || (is.isFailing() && !was.isFailing())
-                || is.failedAtRevision() != was.failedAtRevision();
+        if (is == null) {
+          any = true; // another instance may have the check now
+        } else if (is.isFailing() && !was.isFailing()) {
+          any = true;
+          revisions.put(new CheckName(agentOf(change, before), was.id()), change.revision());
+        } else {
+          any |= is.failedAtRevision() != was.failedAtRevision();
+        }
       }
+    }
+
+    private static Agent agentOf(Change change, Instance holder) {
+      String node =
+          change.service().ofNodes()
+              ? NodeRecord.nameOf(holder)
+              : ConsulDetails.of(holder).node().name();
+      return new Agent(change.service().namespace(), node);
     }
   }
 }
