@@ -98,7 +98,6 @@ final class RocksSettings implements AutoCloseable {
   /** RocksDB rounds the share of each shard of its open files up, so shards must not be tiny. */
   private static final int MIN_SHARD_FILES = 256;
 
-  private static final long MAX_MANIFEST_BYTES = 4 * MIB;
   private static final long SYNC_EVERY_BYTES = MIB;
   private static final int CACHE_SHARD_BITS = 4;
 
@@ -115,7 +114,7 @@ final class RocksSettings implements AutoCloseable {
   RocksSettings(RocksTuning tuning, boolean create) {
     long cacheBytes = tuning.cacheBytes();
     cache = own(new LRUCache(cacheBytes, CACHE_SHARD_BITS));
-    dbOptions = own(new DBOptions());
+    dbOptions = own(replacingManifests());
     safety(dbOptions, create);
     dbOptions.setAllowMmapReads(tuning.mmapReads());
     pace(
@@ -161,6 +160,16 @@ final class RocksSettings implements AutoCloseable {
         .setAvoidFlushDuringShutdown(true);
   }
 
+  /**
+   * Makes each flush and compaction write a new manifest, which a rename then puts in use. A power
+   * loss may tear an append, and RocksDB opens no manifest with a torn record.
+   */
+  private static DBOptions replacingManifests() {
+    Properties named = new Properties();
+    named.setProperty("max_manifest_space_amp_pct", "0"); // RocksJava has no setter for it
+    return DBOptions.getDBOptionsFromProps(named).setMaxManifestFileSize(1);
+  }
+
   private static void pace(DBOptions options, int backgroundJobs, WriteBufferManager buffers) {
     int openFiles = openFiles();
     int shards = Math.max(1, openFiles / MIN_SHARD_FILES);
@@ -171,7 +180,7 @@ final class RocksSettings implements AutoCloseable {
         .setMaxOpenFiles(openFiles)
         .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
-        .setMaxManifestFileSize(MAX_MANIFEST_BYTES)
+
         // Each new write-ahead log would take 64 MiB at once, which a small disk may not have.
         .setAllowFAllocate(false)
         .setBytesPerSync(SYNC_EVERY_BYTES)

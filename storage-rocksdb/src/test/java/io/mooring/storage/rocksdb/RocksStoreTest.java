@@ -386,14 +386,13 @@ class RocksStoreTest {
   void aCutManifestIsRefusedInsteadOfLosingTheCommitsInBetween() throws IOException {
     put(Space.LATEST, "a", "1");
     store.sync();
-    Path manifest = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
-    byte[] earlier = Files.readAllBytes(manifest);
     put(Space.LATEST, "b", "2");
     store.sync();
     put(Space.LATEST, "c", "3");
     store.abandon();
+    Path manifest = manifest();
     byte[] whole = Files.readAllBytes(manifest);
-    Files.write(manifest, earlier);
+    Files.write(manifest, Arrays.copyOf(whole, whole.length - 1));
     assertThatThrownBy(this::open)
         .hasMessageContaining(manifest.getFileName() + " was cut from " + whole.length);
     Files.write(manifest, whole);
@@ -401,6 +400,51 @@ class RocksStoreTest {
     try (StoreView view = store.view()) {
       assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=2", "c=3");
     }
+  }
+
+  /** The mark may still be that of the manifest before. */
+  @Test
+  void aCutManifestIsRefusedWithoutItsMark() throws IOException {
+    for (String key : List.of("a", "b")) {
+      put(Space.LATEST, key, "1");
+      put(Space.META, "applied", key);
+      store.sync();
+    }
+    store.abandon();
+    Files.delete(directory.resolve(ManifestMark.FILE));
+    Path manifest = manifest();
+    byte[] whole = Files.readAllBytes(manifest);
+
+    for (int length = whole.length - 1; length >= 0; length -= 7) { // no record is shorter
+      Files.write(manifest, Arrays.copyOf(whole, length));
+      assertThatThrownBy(this::open, "cut to %s of %s bytes", length, whole.length)
+          .isInstanceOfSatisfying(
+              EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
+    }
+    Files.write(manifest, whole);
+    open();
+    try (StoreView view = store.view()) {
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=1");
+    }
+  }
+
+  /** A power loss may tear an append, and RocksDB opens no manifest with a torn record. */
+  @Test
+  void aManifestIsReplacedInsteadOfAppendedTo() throws Exception {
+    List<Path> manifests = new ArrayList<>(List.of(manifest()));
+    for (int i = 0; i < 3; i++) {
+      put(Space.LATEST, "a", Integer.toString(i));
+      store.sync();
+      manifests.add(manifest());
+    }
+    store.db().compactRange(store.family(Space.LATEST));
+    manifests.add(manifest());
+
+    assertThat(manifests).doesNotHaveDuplicates();
+  }
+
+  private Path manifest() throws IOException {
+    return directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
   }
 
   @Test

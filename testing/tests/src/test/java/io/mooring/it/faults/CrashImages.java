@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -36,6 +37,7 @@ final class CrashImages {
   private final Directory root = new Directory();
   private final Map<Long, Inode<?>> inodes = new HashMap<>();
   private final List<Long> changesOfNames = new ArrayList<>();
+  private final Map<Inode<?>, List<Long>> tearableWrites = new LinkedHashMap<>();
 
   /** Replays the calls below a directory that was empty before them. */
   CrashImages(Path recorded, List<Call> calls) throws IOException {
@@ -47,6 +49,11 @@ final class CrashImages {
   /** The positions at which a file or directory was created, renamed or removed. */
   List<Long> changesOfNames() {
     return changesOfNames;
+  }
+
+  /** By file, the positions of the writes that span sectors of a file which was durable before. */
+  List<List<Long>> tearableWrites() {
+    return List.copyOf(tearableWrites.values());
   }
 
   /**
@@ -80,6 +87,12 @@ final class CrashImages {
       case RENAME -> rename(call, call.paths().get(0), call.paths().get(1));
       case WRITE, SYNCED_WRITE, RESIZE -> {
         Change<Call> change = ((File) inodeOf(call)).add(call.position(), call);
+        boolean spansSectors = call.number() % SECTOR_BYTES + call.bytes().length > SECTOR_BYTES;
+        if (spansSectors && inodeOf(call).synced > 0) {
+          tearableWrites
+              .computeIfAbsent(inodeOf(call), file -> new ArrayList<>())
+              .add(call.position());
+        }
         if (call.kind() == Kind.SYNCED_WRITE) {
           change.syncedAt = call.position();
         }

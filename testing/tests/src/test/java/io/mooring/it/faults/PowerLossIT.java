@@ -69,7 +69,7 @@ class PowerLossIT {
   /** Enough for the member to delete the first segment of its log during the test. */
   private static final int PUTS_PER_START = 1_000;
 
-  /** Half of the images are from the few calls after a change to a directory. */
+  /** A third of the images are from the few calls after a change to a directory. */
   private static final int CALLS_AFTER_A_CHANGE = 4;
 
   private static final int KILLED = 137;
@@ -254,12 +254,17 @@ class PowerLossIT {
     assertSameFiles(image);
     List<Long> positions = calls.stream().map(Call::position).toList();
     for (int i = 0; i < count && failures.stream().noneMatch(enough); i++) {
-      int index = random.nextInt(calls.size());
-      if (i % 2 == 0) {
-        List<Long> changes = images.changesOfNames();
-        index = positions.indexOf(changes.get(random.nextInt(changes.size())));
-        index = Math.min(calls.size() - 1, index + random.nextInt(CALLS_AFTER_A_CHANGE));
-      }
+      int index =
+          switch (i % 3) {
+            case 0 ->
+                Math.min(
+                    calls.size() - 1,
+                    positions.indexOf(anyOf(images.changesOfNames()))
+                        + random.nextInt(CALLS_AFTER_A_CHANGE));
+            // By file, since the log's writes would hide the few of any other.
+            case 1 -> positions.indexOf(anyOf(anyOf(images.tearableWrites())));
+            default -> random.nextInt(calls.size());
+          };
       long position = positions.get(index);
       delete(image);
       images.write(image, position, random.nextInt(4) / 4.0, random);
@@ -272,6 +277,10 @@ class PowerLossIT {
       }
     }
     return failures;
+  }
+
+  private <T> T anyOf(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
   }
 
   private static RangeResponse readAll(RawClient client) {
