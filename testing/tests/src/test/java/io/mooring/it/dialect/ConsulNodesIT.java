@@ -106,6 +106,31 @@ class ConsulNodesIT {
     assertThat(keys("/")).isEmpty();
   }
 
+  /** Leaves the keys as a member does that fails between the two writes of a rename. */
+  private void interruptRename() {
+    consul.put(SERVICE, "{'ID':'pay','Name':'till'}");
+    KeyValue renamed = stored("/services/till/pay@127.0.0.1");
+    consul.put(SERVICE, "{'ID':'pay','Name':'pay'}");
+    client.blocking().put(renamed.key().toString(), renamed.value().toString());
+    assertThat(keys("/services/")).hasSize(2);
+    assertThat(consul.get("agent/services")).containsOnlyOnce("\"pay\":{");
+  }
+
+  @Test
+  void theNextWriteForItsIdCompletesAnInterruptedRename() {
+    interruptRename();
+    consul.put(SERVICE, "{'ID':'pay','Name':'till'}");
+    assertThat(keys("/services/")).containsExactly("/services/till/pay@127.0.0.1");
+
+    interruptRename();
+    consul.put("agent/service/deregister/pay", "");
+    assertThat(keys("/services/")).isEmpty();
+
+    interruptRename();
+    consul.put("catalog/deregister", "{'Node':'127.0.0.1'}");
+    assertThat(keys("/services/")).isEmpty();
+  }
+
   @Test
   void theCallersNodeAlwaysExists() {
     assertThat(consul.get("catalog/node/127.0.0.1")).contains("\"Services\":{}");

@@ -35,7 +35,11 @@ public final class AgentTable {
     }
   }
 
-  /** The id of a service, which one instance of an agent has, or of a check, which several may. */
+  /**
+   * The id of a service or of a check. Several instances of an agent may have it: they may share a
+   * check, and a service that is renamed keeps its former name until a second write, which may
+   * fail.
+   */
   public record LocalId(Kind kind, String text) {
 
     enum Kind {
@@ -54,18 +58,45 @@ public final class AgentTable {
 
   /** The instances of one agent. */
   private static final class Ids {
-    private final Map<String, InstanceName> services = new TreeMap<>();
-    private final Map<String, List<InstanceName>> checks = new HashMap<>();
+    private final Holders services = new Holders();
+    private final Holders checks = new Holders();
 
     /** That of the node, as its newest instance has it. */
     private String address = "";
 
     List<InstanceName> find(LocalId id) {
-      if (id.kind() == LocalId.Kind.CHECK) {
-        return List.copyOf(checks.getOrDefault(id.text(), List.of()));
+      return (id.kind() == LocalId.Kind.CHECK ? checks : services).of(id.text());
+    }
+  }
+
+  /** The instances by their ids of one kind. For each id, the one that was added last is first. */
+  private static final class Holders {
+    private final Map<String, List<InstanceName>> byId = new TreeMap<>();
+
+    List<InstanceName> of(String id) {
+      return List.copyOf(byId.getOrDefault(id, List.of()));
+    }
+
+    List<InstanceName> all() {
+      return byId.values().stream().flatMap(List::stream).toList();
+    }
+
+    boolean isEmpty() {
+      return byId.isEmpty();
+    }
+
+    void add(String id, InstanceName name) {
+      List<InstanceName> names = byId.computeIfAbsent(id, any -> new ArrayList<>(1));
+      if (!names.contains(name)) {
+        names.add(0, name);
       }
-      InstanceName name = services.get(id.text());
-      return name == null ? List.of() : List.of(name);
+    }
+
+    void remove(String id, InstanceName name) {
+      List<InstanceName> names = byId.get(id);
+      if (names != null && names.remove(name) && names.isEmpty()) {
+        byId.remove(id);
+      }
     }
   }
 
@@ -94,7 +125,7 @@ public final class AgentTable {
   /** Returns the instances of an agent, in the order of their ids. */
   public synchronized List<InstanceName> allOf(Agent agent) {
     Ids ids = agents.get(agent);
-    return ids == null ? List.of() : List.copyOf(ids.services.values());
+    return ids == null ? List.of() : ids.services.all();
   }
 
   /** Returns whether an agent has an instance. */
@@ -171,18 +202,13 @@ public final class AgentTable {
     InstanceName name = new InstanceName(service, instance.id());
     Agent agent = new Agent(service.namespace(), details.node().name());
     Ids ids = table.computeIfAbsent(agent, any -> new Ids());
-    ids.services.put(details.id(), name);
+    ids.services.add(details.id(), name);
     ids.address = details.node().address();
     for (HealthCheck check : instance.checks()) {
-      List<InstanceName> holders =
-          ids.checks.computeIfAbsent(check.id(), any -> new ArrayList<>(1));
-      if (!holders.contains(name)) {
-        holders.add(name);
-      }
+      ids.checks.add(check.id(), name);
     }
   }
 
-  /** A service id that another instance has taken meanwhile stays with that. */
   private void remove(ServiceName service, @Nullable Instance instance) {
     if (instance == null || !ConsulDetails.isConsuls(instance)) {
       return;
@@ -193,10 +219,7 @@ public final class AgentTable {
     Ids ids = agents.getOrDefault(agent, new Ids());
     ids.services.remove(details.id(), name);
     for (HealthCheck check : instance.checks()) {
-      List<InstanceName> holders = ids.checks.get(check.id());
-      if (holders != null && holders.remove(name) && holders.isEmpty()) {
-        ids.checks.remove(check.id());
-      }
+      ids.checks.remove(check.id(), name);
     }
     if (ids.services.isEmpty()) {
       agents.remove(agent);
