@@ -119,11 +119,11 @@ final class InstanceKeys {
   }
 
   /**
-   * Gives each check its {@link HealthCheck#failedAtRevision}, whichever edit has made it. An
-   * instance of the Java client gets none, since that client must arrive at the same bytes.
+   * Gives each check its {@link HealthCheck#failedAtRevision}, whichever edit has made it. Only the
+   * sessions of a dialect need it, so other values keep the bytes that their readers compare.
    */
   private void recordFailures(Draft wanted) {
-    if (before == null || wanted.via().isEmpty()) {
+    if (before == null || !Ownership.belongsToDialect(wanted)) {
       return;
     }
     long modRevision = stored().modRevision();

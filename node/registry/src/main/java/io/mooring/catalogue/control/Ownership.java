@@ -42,9 +42,13 @@ public final class Ownership {
     return stored.via().equals(door);
   }
 
+  static boolean belongsToDialect(Draft stored) {
+    return !stored.via().isEmpty() && !belongsTo(JSON_API, stored);
+  }
+
   /** Returns whether a member has granted an instance's lease. The JSON API takes the caller's. */
   static boolean hasOwnLease(Draft stored) {
-    return stored.leaseId() != 0 && !stored.via().isEmpty() && !belongsTo(JSON_API, stored);
+    return stored.leaseId() != 0 && belongsToDialect(stored);
   }
 
   static void checkMayReplace(String door, Draft stored) {
