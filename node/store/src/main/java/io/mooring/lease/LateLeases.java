@@ -56,8 +56,11 @@ final class LateLeases {
   /** Age at which the keys of a held lease are read again: its client may have taken a lock. */
   private static final long KEYS_MAX_AGE_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The longest that an {@link RunningOut#overdue overdue} lease waits for its keys. */
-  private static final long OVERDUE_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
+  /**
+   * The longest that a lease that was {@link RunningOut#noticedLate noticed late} waits for its
+   * keys.
+   */
+  private static final long KEYS_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Clock clock;
   private final DeadlineQueue queue;
@@ -97,8 +100,8 @@ final class LateLeases {
     /** Whether it was regular, and therefore counts in its groups. */
     boolean counted;
 
-    /** Whether it was past its deadline when it began to run out, as after a jump. */
-    boolean overdue;
+    /** Whether it had less than half of that quarter left at first sight, as after a jump. */
+    boolean noticedLate;
 
     /** Whether it has been held for its grace. */
     boolean inGrace;
@@ -246,7 +249,7 @@ final class LateLeases {
       return false;
     }
     RunningOut lease = new RunningOut(slot, nowNs);
-    lease.overdue = queue.deadlineNs(slot) - nowNs <= 0;
+    lease.noticedLate = queue.deadlineNs(slot) - nowNs < ttlNs(slot) / 8;
     lease.counted = queue.has(slot, Lessor.REGULAR);
     if (lease.counted) {
       lease.baseline = all.add(1);
@@ -375,9 +378,9 @@ final class LateLeases {
       return false;
     }
     RunningOut lease = runningOut(slot);
-    return lease.overdue
+    return lease.noticedLate
         && lease.kind == null
-        && nowNs - lease.beganNs < OVERDUE_WAIT_NS
+        && nowNs - lease.beganNs < KEYS_WAIT_NS
         && askPolicy(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
   }
 

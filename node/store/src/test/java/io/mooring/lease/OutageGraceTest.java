@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three members, of which the first two are simulated, and five leases with a TTL of 30 s. Each
@@ -210,6 +212,20 @@ class OutageGraceTest {
     assertThat(world.expired).hasSize(3);
     skip(120);
     assertThat(world.expired).hasSize(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-10, 0, 10, 30, 60, 100, 150, 1_000})
+  void skippedTimeThatEndsNearTheDeadlineKeepsTheGrace(int leftMs) {
+    world.unreachable.add(3L);
+    Future<Long> remainingNs = leases().remainingNs(world.client, INSTANCE);
+    run(1);
+    world.promisedUntilNs.clear(); // they were made by the loop's time, which does not jump
+    Future<Boolean> led = world.jump(remainingNs.result() - SECOND - leftMs * LeaseWorld.MS);
+    run(3);
+
+    assertThat(led.result()).isTrue();
+    assertThat(world.expired).containsExactlyInAnyOrder(PLAIN, MIXED, WITHOUT_KEYS);
   }
 
   private void skip(int seconds) {
