@@ -100,7 +100,7 @@ final class LateLeases {
     /** Whether it was regular, and therefore counts in its groups. */
     boolean counted;
 
-    /** Whether it had less than half of that quarter left at first sight, as after a jump. */
+    /** Whether less than an eighth of its TTL was left when it was noticed, as after a jump. */
     boolean noticedLate;
 
     /** Whether it has been held for its grace. */

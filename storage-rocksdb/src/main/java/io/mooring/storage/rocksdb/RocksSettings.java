@@ -180,7 +180,6 @@ final class RocksSettings implements AutoCloseable {
         .setMaxOpenFiles(openFiles)
         .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
-
         // Each new write-ahead log would take 64 MiB at once, which a small disk may not have.
         .setAllowFAllocate(false)
         .setBytesPerSync(SYNC_EVERY_BYTES)

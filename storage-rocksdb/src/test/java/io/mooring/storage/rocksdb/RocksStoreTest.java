@@ -381,7 +381,7 @@ class RocksStoreTest {
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
   }
 
-  /** RocksDB would replay the log of "c" over the state with "a", and delete the file of "b". */
+  /** The mark finds the cut before RocksDB reads the manifest. */
   @Test
   void aCutManifestIsRefusedInsteadOfLosingTheCommitsInBetween() throws IOException {
     put(Space.LATEST, "a", "1");

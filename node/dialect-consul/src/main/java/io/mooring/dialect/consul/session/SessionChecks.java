@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <p>As a duty it reads those keys after a check has failed, recovered or gone, and otherwise
  * nothing. A check may fail and recover between two ticks. Then the check itself names its
  * {@linkplain HealthCheck#lastFailure last failure}, which outlasts an election and a burst of
- * changes. Only the catalogue's changes tell of it if the instance was replaced meanwhile, or
- * written by a release that does not store it.
+ * changes. That record is missing if the instance was replaced meanwhile, or written by a release
+ * without it. So the failures among the catalogue's changes count, too.
  *
  * <p>What an incomplete catalogue lacks may only be left out, so it ends no session until the
  * namespace is complete again. Confined to its loop.
