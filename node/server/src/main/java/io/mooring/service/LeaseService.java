@@ -61,7 +61,7 @@ public final class LeaseService {
    * What the server decides about new leases.
    *
    * @param minTtlSeconds shorter TTLs are raised to this one
-   * @param ids for leases that clients grant without an id; must be unpredictable
+   * @param ids for leases that clients grant without an id; no other loop has the same sequence
    */
   public record Grants(long minTtlSeconds, Random ids) {}
 

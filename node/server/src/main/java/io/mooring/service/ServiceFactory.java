@@ -49,7 +49,8 @@ public final class ServiceFactory {
    * What the flags decide.
    *
    * @param minTtlSeconds see {@link LeaseService#minTtlSeconds}
-   * @param seeds gives each loop the seed of its lease ids
+   * @param seeds gives each loop the seed of its lease ids, a different one each time: loops with
+   *     one seed would choose the same ids at the same time
    */
   public record Settings(
       MemberInfo member,

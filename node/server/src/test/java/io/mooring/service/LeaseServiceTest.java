@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,51 @@ class LeaseServiceTest {
   @CsvSource({"100, 1000, 2", "900, 5000, 7", "300, 1500, 3", "500, 5000, 8", "10, 100, 1"})
   void theMinimumTtlCountsWholeHeartbeats(long heartbeatMs, long electionMs, long seconds) {
     assertThat(LeaseService.minTtlSeconds(heartbeatMs, electionMs)).isEqualTo(seconds);
+  }
+
+  /** Two connections are on two loops, which choose their ids before either grant is applied. */
+  @Test
+  void twoLoopsChooseDifferentIds(@TempDir Path directory) throws Exception {
+    try (MemberFixture member = new MemberFixture(directory)) {
+      assertThat(grantOnBothLoops(member)).doesNotHaveDuplicates();
+      assertThat(member.consensus.view().appliedIndex()).as("no grant was repeated").isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aGrantWhoseIdIsTakenMeanwhileGetsAnother(@TempDir Path directory) throws Exception {
+    List<Long> firstChoices; // the same in each fixture
+    try (MemberFixture member = new MemberFixture(directory.resolve("earlier"))) {
+      firstChoices = grantOnBothLoops(member);
+    }
+    try (MemberFixture member = new MemberFixture(directory.resolve("later"));
+        LockClient client = new LockClient(member.wire.port())) {
+      Runnable release = member.consensus.hold();
+      firstChoices.forEach(id -> propose(client, id));
+      LongSupplier withoutId = propose(client, 0);
+      release.run();
+
+      assertThat(withoutId.getAsLong()).isNotIn(firstChoices);
+      assertThat(member.consensus.view().appliedIndex()).as("one grant was repeated").isEqualTo(4);
+    }
+  }
+
+  private static List<Long> grantOnBothLoops(MemberFixture member) {
+    try (LockClient first = new LockClient(member.wire.port());
+        LockClient second = new LockClient(member.wire.port())) {
+      Runnable release = member.consensus.hold();
+      LongSupplier firstId = propose(first, 0);
+      LongSupplier secondId = propose(second, 0);
+      release.run();
+      return List.of(firstId.getAsLong(), secondId.getAsLong());
+    }
+  }
+
+  /** Has the member propose a grant, and returns what waits for the id of the lease. */
+  private static LongSupplier propose(LockClient client, long leaseId) {
+    var reply = client.grantLater(leaseId);
+    client.queue("any"); // a loop takes the calls of a connection in order
+    return () -> LockClient.get(reply).getID();
   }
 
   /** The lease gets a secret key while this member asks the leader for the remaining time. */

@@ -65,12 +65,16 @@ final class LockClient implements AutoCloseable {
 
   /** Grants a lease with a chosen id. */
   long grant(long leaseId) {
-    return get(call(
-            "/etcdserverpb.Lease/LeaseGrant",
-            LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(60).build(),
-            LeaseGrantResponse.getDefaultInstance(),
-            CallOptions.DEFAULT))
-        .getID();
+    return get(grantLater(leaseId)).getID();
+  }
+
+  /** Grants a lease without waiting for the reply; for the id 0, the member chooses one. */
+  Future<LeaseGrantResponse> grantLater(long leaseId) {
+    return call(
+        "/etcdserverpb.Lease/LeaseGrant",
+        LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(60).build(),
+        LeaseGrantResponse.getDefaultInstance(),
+        CallOptions.DEFAULT);
   }
 
   void revoke(long leaseId) {

@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 
 /**
@@ -125,7 +126,11 @@ public final class MemberFixture implements AutoCloseable {
     this.services =
         new ServiceFactory(
             new ServiceFactory.Settings(
-                INFO, ServiceLimits.DEFAULT, ELECTION_TIMEOUT_NS, 2, () -> 1),
+                INFO,
+                ServiceLimits.DEFAULT,
+                ELECTION_TIMEOUT_NS,
+                2,
+                new AtomicLong()::incrementAndGet),
             new ServiceFactory.Cluster(consensus, admission, peers, noExpiry()),
             new ServiceFactory.Store(
                 consensus::view, consensus::addEventSink, consensus.pins(), readers),
