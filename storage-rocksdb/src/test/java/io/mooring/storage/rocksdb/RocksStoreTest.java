@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
 
 class RocksStoreTest {
 
@@ -400,6 +403,48 @@ class RocksStoreTest {
     try (StoreView view = store.view()) {
       assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=2", "c=3");
     }
+  }
+
+  /** RocksDB itself would open the state before the cut, and delete the newer table files. */
+  @Test
+  void anAppendedManifestThatIsCutBetweenTwoFlushesIsRefused() throws Exception {
+    store.close();
+    byte[] beforeLastFlush = flushEachAppending("a", "b");
+    Path manifest = manifest();
+    byte[] whole = Files.readAllBytes(manifest);
+    assertThat(whole).startsWith(beforeLastFlush);
+
+    Files.write(manifest, beforeLastFlush);
+    assertThatThrownBy(this::open).hasMessageContaining(manifest.getFileName() + " was cut from");
+
+    Files.write(manifest, whole);
+    open();
+    try (StoreView view = store.view()) {
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=a", "b=b");
+    }
+  }
+
+  /** Writes keys as a release that appends to its manifest; returns that before the last flush. */
+  private byte[] flushEachAppending(String... keys) throws Exception {
+    List<ColumnFamilyHandle> families = new ArrayList<>();
+    byte[] before = {};
+    try (RocksSettings settings = new RocksSettings(RocksTuning.of(CACHE_BYTES), false);
+        NativePath path = NativePath.of(directory);
+        RocksDB db =
+            RocksDB.open(
+                settings.dbOptions().setMaxManifestFileSize(4 << 20),
+                path.name(),
+                settings.families(),
+                families)) {
+      for (String key : keys) {
+        before = Files.readAllBytes(manifest());
+        byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
+        db.put(families.get(1 + Space.LATEST.ordinal()), bytes, bytes);
+        db.flush(settings.flushOptions(), families);
+        new ManifestMark(directory).update(db);
+      }
+    }
+    return before;
   }
 
   /** The mark may still be that of the manifest before. */
