@@ -77,7 +77,7 @@ class LeaseServiceTest {
   /** Has the member propose a grant, and returns what waits for the id of the lease. */
   private static LongSupplier propose(LockClient client, long leaseId) {
     var reply = client.grantLater(leaseId);
-    client.queue("any"); // a loop takes the calls of a connection in order
+    client.flush();
     return () -> LockClient.get(reply).getID();
   }
 

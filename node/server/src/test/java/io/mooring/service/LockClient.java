@@ -3,6 +3,7 @@ package io.mooring.service;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
@@ -24,6 +25,7 @@ import io.mooring.api.v3lockpb.LockRequest;
 import io.mooring.api.v3lockpb.LockResponse;
 import io.mooring.api.v3lockpb.UnlockRequest;
 import io.mooring.api.v3lockpb.UnlockResponse;
+import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.WireFixture;
 import io.mooring.service.local.KeyQueue;
 import java.time.Duration;
@@ -56,6 +58,13 @@ final class LockClient implements AutoCloseable {
             .usePlaintext()
             .intercept(MetadataUtils.newAttachHeadersInterceptor(metadata))
             .build();
+    // Calls that have waited for the connection leave in any order.
+    MemberFixture.await(() -> channel.getState(true) == ConnectivityState.READY);
+  }
+
+  /** Waits until the member's loop has taken up this client's earlier calls and cancellations. */
+  void flush() {
+    queue("any");
   }
 
   /** Grants a lease. */

@@ -62,6 +62,7 @@ class LockRandomTest {
   private final class Contender {
 
     private LockClient connection = new LockClient(member.wire.port());
+    private LockClient otherConnection = new LockClient(member.wire.port());
     private long leaseId;
     private String name = "";
     private @Nullable Future<LockResponse> waiting;
@@ -110,7 +111,7 @@ class LockRandomTest {
       held = ByteString.EMPTY;
       switch (random.nextInt(4)) {
         case 0 -> observer.revoke(Long.parseLong(key.toStringUtf8().split("/")[1], 16));
-        case 1 -> repeatSomeCallsDuring(observer.unlockLater(key));
+        case 1 -> unlockWhileCallsAreRepeated(key);
         default -> observer.unlock(key);
       }
     }
@@ -118,6 +119,8 @@ class LockRandomTest {
     /** Ends a call that waits behind another client. Its key must disappear without any help. */
     private void disturb() {
       disturbed++;
+      awaitCallsQueued();
+      int queued = observer.queue(name).size();
       Future<LockResponse> ended = Check.present(waiting, "no call waits");
       waiting = null;
       switch (random.nextInt(3)) {
@@ -135,6 +138,8 @@ class LockRandomTest {
           }
         }
       }
+      // An unlock could overtake the cancellation, and hand the lock to a client that is gone.
+      observer.awaitQueue(name, queued - 1);
     }
 
     private void reconnect() {
@@ -145,18 +150,40 @@ class LockRandomTest {
     /** Gives up the call, and sends it again with the same lease over another connection. */
     private void repeat() {
       if (waiting != null && leaseId != 0 && waiting.cancel(true)) {
-        reconnect();
+        LockClient former = connection;
+        connection = otherConnection;
+        otherConnection = former;
         waiting = connection.lock(name, leaseId);
       }
+    }
+
+    void close() {
+      connection.close();
+      otherConnection.close();
     }
   }
 
   private final List<Contender> contenders = new ArrayList<>();
 
   /** While a lock changes hands, the server cannot know which calls their clients give up. */
-  private void repeatSomeCallsDuring(Future<?> unlocked) {
+  private void unlockWhileCallsAreRepeated(ByteString key) {
+    awaitCallsQueued(); // a call that arrives after its repetition may cost that its place
+    Future<?> unlocked = observer.unlockLater(key);
     contenders.stream().filter(one -> random.nextBoolean()).forEach(Contender::repeat);
     get(unlocked);
+    contenders.forEach(one -> one.otherConnection.flush());
+  }
+
+  /** Waits until each unanswered call watches two keys: its own, and the one before. */
+  private void awaitCallsQueued() {
+    MemberFixture.await(
+        () -> {
+          long unanswered =
+              contenders.stream()
+                  .filter(one -> one.waiting != null && !one.waiting.isDone())
+                  .count();
+          return member.hubs.stream().mapToInt(WatchHub::watcherCount).sum() == 2 * unanswered;
+        });
   }
 
   @ParameterizedTest
@@ -189,7 +216,7 @@ class LockRandomTest {
         .until(() -> member.hubs.stream().mapToInt(WatchHub::streamCount).sum() == 0);
     assertThat(locked).isGreaterThan(STEPS / 20);
     assertThat(disturbed).isGreaterThan(STEPS / 100);
-    contenders.forEach(one -> one.connection.close());
+    contenders.forEach(Contender::close);
     observer.close();
     member.close();
   }

@@ -198,7 +198,7 @@ class LockServiceTest {
     client.awaitQueue("a", 3);
     leaving.close();
     client.awaitQueue("a", 1);
-    assertThat(lost.isDone() && lostWithoutLease.isDone()).isTrue();
+    await(() -> lost.isDone() && lostWithoutLease.isDone());
     awaitWaiting(0);
   }
 
@@ -238,6 +238,76 @@ class LockServiceTest {
       await(() -> member.consensus.view().appliedIndex() >= applied + 4);
       assertThat(client.queue("a")).hasSize(1);
     }
+  }
+
+  /**
+   * The abandoned call was sent first, but a slow member has taken it up after the repeated one.
+   */
+  @Test
+  @Covers("P26")
+  void anAbandonedCallThatWroteLastLeavesTheKeyOfAHolder() {
+    ByteString first = get(client.lock("a", client.grant())).getKey();
+    long lease = client.grant();
+    Future<LockResponse> repeated = client.lock("a", lease);
+    awaitWaiting(1);
+    Future<?> abandoned = client.lock("a", lease);
+    awaitWaiting(2);
+
+    // In this order: the unlock, the reads of both calls, and the removal by the abandoned one.
+    long applied = member.consensus.view().appliedIndex();
+    Runnable releaseUnlock = member.consensus.hold();
+    Future<?> unlocked = client.unlockLater(first);
+    client.flush();
+    Runnable releaseReads = member.consensus.hold();
+    releaseUnlock.run();
+    get(unlocked);
+    awaitWaiting(0);
+    abandoned.cancel(true);
+    client.flush();
+    releaseReads.run();
+
+    ByteString held = get(repeated).getKey();
+    await(() -> member.consensus.view().appliedIndex() == applied + 2);
+    assertThat(client.queue("a")).extracting(KeyValue::getKey).containsExactly(held);
+  }
+
+  @Test
+  void aRepeatedCallThatEndsWhileItWaitsRemovesTheKey() {
+    ByteString held = get(client.lock("a", client.grant())).getKey();
+    long lease = client.grant();
+    Future<?> abandoned = client.lock("a", lease);
+    awaitWaiting(1);
+    Future<?> repeated = client.lock("a", lease);
+    awaitWaiting(2);
+
+    abandoned.cancel(true);
+    repeated.cancel(true);
+
+    client.awaitQueue("a", 1);
+    assertThat(holder("a")).isEqualTo(held.toStringUtf8());
+  }
+
+  @Test
+  void aHolderKeepsItsLockWhenItGivesUpAnotherCallForIt() {
+    long lease = client.grant();
+    ByteString held = get(client.lock("a", lease)).getKey();
+
+    // The call finds the key with its first transaction, and ends during the second, which writes.
+    long applied = member.consensus.view().appliedIndex();
+    long begun = member.stats.proposals();
+    Runnable releaseFirst = member.consensus.hold();
+    Future<?> again = client.lock("a", lease);
+    await(() -> member.stats.proposals() == begun + 1);
+    client.flush();
+    Runnable releaseSecond = member.consensus.hold();
+    releaseFirst.run();
+    await(() -> member.stats.proposals() == begun + 2);
+    again.cancel(true);
+    client.flush();
+    releaseSecond.run();
+
+    await(() -> member.consensus.view().appliedIndex() == applied + 3);
+    assertThat(client.queue("a")).extracting(KeyValue::getKey).containsExactly(held);
   }
 
   @Test

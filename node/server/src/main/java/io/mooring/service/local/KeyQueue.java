@@ -45,8 +45,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A call that ends without success removes its key. It must not do so if the client has sent the
  * request again meanwhile, perhaps to another member, and now owns the name with the same key.
  * Therefore each call writes the key, even if it exists, and removes it only if no later call has
- * written it. etcd does not write an existing key. Only if the write itself times out, its outcome
- * is unknown, and the key may stay until its lease ends.
+ * written it. etcd does not write an existing key. The calls may also arrive in the other order, so
+ * one that has found the key in place removes it only while an older key exists. The repeated call
+ * then fails, but no owner loses its name. If a write times out, its outcome is unknown, and the
+ * key may stay until its lease ends.
  *
  * <p>One for each client loop, and confined to it.
  */
@@ -235,9 +237,6 @@ public final class KeyQueue {
         createRevision = existing;
         enteredRevision = foundRevision;
         owned = owner.get(0).getCreateRevision() == existing;
-        if (owned) {
-          writtenRevision = 0; // the client owned the name before this call
-        }
       }
       if (replies.isClosed()) {
         remove();
@@ -364,16 +363,7 @@ public final class KeyQueue {
       if (leaseId != claim.leaseId()) {
         command.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId));
       } else if (writtenRevision != 0) {
-        command.setTxn(
-            TxnRequest.newBuilder()
-                .addCompare(
-                    Compare.newBuilder()
-                        .setKey(key)
-                        .setTarget(Compare.CompareTarget.MOD)
-                        .setModRevision(writtenRevision))
-                .addSuccess(
-                    RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))));
+        command.setTxn(writtenRevision == createRevision ? removal() : unlessOwner(removal()));
       } else {
         return;
       }
@@ -385,6 +375,35 @@ public final class KeyQueue {
                   call.loop().timer(RETRY_NS, this::remove);
                 }
               });
+    }
+
+    /** Deletes the key, unless another call has written it after this one. */
+    private TxnRequest removal() {
+      return TxnRequest.newBuilder()
+          .addCompare(
+              Compare.newBuilder()
+                  .setKey(key)
+                  .setTarget(Compare.CompareTarget.MOD)
+                  .setModRevision(writtenRevision))
+          .addSuccess(
+              RequestOp.newBuilder()
+                  .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)))
+          .build();
+    }
+
+    /** Runs a transaction only if the queue has an older key than this call's. */
+    private TxnRequest unlessOwner(TxnRequest request) {
+      Compare.Builder noneIsOlder =
+          Compare.newBuilder()
+              .setKey(claim.name().concat(SLASH))
+              .setRangeEnd(claim.name().concat(AFTER_SLASH))
+              .setTarget(Compare.CompareTarget.CREATE)
+              .setResult(Compare.CompareResult.GREATER)
+              .setCreateRevision(createRevision - 1);
+      return TxnRequest.newBuilder()
+          .addCompare(noneIsOlder)
+          .addFailure(RequestOp.newBuilder().setRequestTxn(request))
+          .build();
     }
   }
 
