@@ -141,15 +141,17 @@ final class BackupSave implements SnapshotDownload.Progress {
   }
 
   private void awaitActivity() throws InterruptedException {
+    // Read before the wait: a first message at its very end must not count as the last one.
+    boolean preparing = !receiving;
     long sliceNs = silence.toNanos() / NOTES;
     for (int waited = 1;
         !activity.tryAcquire(sliceNs, TimeUnit.NANOSECONDS) && !download.isWriting();
         waited++) {
-      if (waited % NOTES == 0 && (receiving || !responds())) {
+      if (waited % NOTES == 0 && !(preparing && responds())) {
         throw new StartException(
             "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");
       }
-      if (!receiving) {
+      if (preparing) {
         err.println("the member prepares the snapshot");
       }
     }
