@@ -36,10 +36,15 @@ class ThreadLoopTest {
     List<String> seen = new ArrayList<>();
     CountDownLatch done = new CountDownLatch(1);
     try (ThreadLoop loop = new ThreadLoop("test", fatal)) {
-      loop.timer(TimeUnit.MILLISECONDS.toNanos(30), done::countDown);
-      loop.timer(TimeUnit.MILLISECONDS.toNanos(10), () -> seen.add("b"));
-      loop.timer(0, () -> seen.add("a"));
-      loop.timer(TimeUnit.MILLISECONDS.toNanos(5), () -> seen.add("never")).cancel();
+      // On the loop, so that no timer runs before all are set.
+      loop.execute(
+          () -> {
+            loop.timer(TimeUnit.HOURS.toNanos(1), () -> seen.add("not yet"));
+            loop.timer(0, () -> seen.add("a"));
+            loop.timer(TimeUnit.MILLISECONDS.toNanos(5), () -> seen.add("never")).cancel();
+            loop.timer(TimeUnit.MILLISECONDS.toNanos(10), () -> seen.add("b"));
+            loop.timer(TimeUnit.MILLISECONDS.toNanos(30), done::countDown);
+          });
       assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
     }
     assertThat(seen).containsExactly("a", "b");

@@ -8,12 +8,14 @@ import io.mooring.base.CapturedLog;
 import io.mooring.net.tls.Tls;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
+import io.mooring.simulated.ConfigBuilder;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,13 +107,20 @@ class OneWayPeersTest {
 
   @Test
   void aRemovedMemberLosesItsReverseStream() {
-    Peer one = cluster.member(1, NOWHERE);
-    Peer two = cluster.member(2);
-    list(NOWHERE, two, one);
-    assertMessagesTravel(one, two);
-    two.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), Set.of(1L)));
-    awaitWarning("refused to send on a connection of member 1: member 1 was removed");
-    assertThat(one.network.connectedForNs(2)).isNegative();
+    // After this timeout a removed member loses its own stream, and offers no reverse one.
+    PeerConfig patient =
+        ConfigBuilder.from(PeerCluster.CONFIG)
+            .with(PeerConfig::linkTimeoutNs, TimeUnit.SECONDS.toNanos(30))
+            .build();
+    try (PeerCluster peers = new PeerCluster(patient)) {
+      Peer one = peers.member(1, NOWHERE);
+      Peer two = peers.member(2);
+      list(NOWHERE, two, one);
+      assertMessagesTravel(one, two);
+      two.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), Set.of(1L)));
+      awaitWarning("refused to send on a connection of member 1: member 1 was removed");
+      assertThat(one.network.connectedForNs(2)).isNegative();
+    }
   }
 
   @Test

@@ -257,9 +257,9 @@ class PeerNetworkTest {
   void aLinkReconnectsToAMemberThatComesBack() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
+    one.knowsReverseStreams = false;
     cluster.connect(one, two);
     connected(one, two);
-    one.knowsReverseStreams = false;
     two.stopListening();
     await().until(() -> one.unreachable.contains(2L));
     assertThat(one.network.connectedForNs(2)).isNegative();

@@ -119,10 +119,11 @@ class JetcdLockIT {
       get(elections.resign(first));
       assertThat(catchThrowable(() -> elections.proclaim(first, bytes("late")).get()))
           .hasCauseInstanceOf(NotLeaderException.class);
-      get(elections.resign(get(second).getLeader()));
+
       Awaitility.await()
           .atMost(LIMIT)
           .until(() -> leaders.values.equals(List.of("one", "two", "three")));
+      get(elections.resign(get(second).getLeader()));
     }
   }
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mooring.api.testing.Covers;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
@@ -62,9 +63,7 @@ class DangersIT {
             .flag(2, "health-check-networks", "")
             .flag(2, "listen-consul", "")
             .start()) {
-      while (!cluster.leader().equals(cluster.member(2))) {
-        cluster.leader().restart();
-      }
+      Leaders.moveTo(cluster, cluster.member(2));
       ClusterMember member = cluster.member(0);
       CatalogueClient api = new CatalogueClient(member.clientUrl().getPort());
       api.call(

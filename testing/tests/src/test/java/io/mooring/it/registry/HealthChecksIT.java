@@ -11,6 +11,7 @@ import io.mooring.client.MooringClient;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -92,7 +93,9 @@ class HealthChecksIT {
       status = () -> failures.getAndDecrement() > 0 ? 503 : 200;
       probes.set(0);
       cluster.advance(INTERVAL);
-      assertThat(probes).as("the leader, and a second member").hasValue(2);
+      assertThat(probes)
+          .as("the leader, a witness, and another if that is slow")
+          .hasValueBetween(2, 3);
       assertThat(revision(cluster)).isEqualTo(up);
 
       status = () -> 503;
@@ -124,9 +127,7 @@ class HealthChecksIT {
                 .flag(0, "health-check-networks", "127.0.0.1")
                 .start();
         MooringClient client = MooringClient.connect(cluster.clientUrls())) {
-      while (!cluster.leader().equals(cluster.member(0))) {
-        cluster.leader().restart();
-      }
+      Leaders.moveTo(cluster, cluster.member(0));
       register(cluster, probe());
       cluster.advance(Duration.ZERO);
       status = () -> 503;

@@ -13,6 +13,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.cli.process.NotifySocket;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
+import io.mooring.net.http.MemberFixture;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
@@ -162,12 +163,13 @@ class StopIT {
         RawClient client = new RawClient(server.clientPort())) {
       HalfCall call = new HalfCall(client, put("late"));
       WatchTape tape = WatchTape.ofAllKeys(client, 1);
+      tape.awaitRevision(3);
       server.sigterm();
-      // The watch stays open until the server has answered the pending call.
-      Awaitility.await().until(() -> server.output().contains("stopping"));
+      Awaitility.await().until(() -> !MemberFixture.accepts(server.clientPort()));
       try (RawClient other = new RawClient(server.clientPort(), 2_000)) {
         assertThat(other.call(PUT, put("new"), PutResponse.getDefaultInstance()).ok()).isFalse();
       }
+      // The watch stays open until the server has answered the pending call.
       assertThat(tape.fault()).isEmpty();
       assertThat(call.complete().get(5, TimeUnit.SECONDS)).isEqualTo(Status.OK);
       assertThat(server.awaitEnd()).isEqualTo(CLEAN_STATUS);

@@ -1,0 +1,29 @@
+package io.mooring.it.cluster;
+
+import io.mooring.client.MooringClient;
+import io.mooring.testkit.ClusterMember;
+import io.mooring.testkit.MooringCluster;
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import org.awaitility.Awaitility;
+
+/** Chooses the leader of a cluster of the test kit. */
+public final class Leaders {
+
+  private Leaders() {}
+
+  /** Moves the leadership to a member, and again if an election gets in the way. */
+  public static void moveTo(MooringCluster cluster, ClusterMember member) {
+    try (MooringClient client = MooringClient.connect(cluster.clientUrls())) {
+      Awaitility.await("the chosen member leads")
+          .atMost(Duration.ofMinutes(1))
+          .ignoreException(CompletionException.class)
+          .until(
+              () -> {
+                String leaderUrl = cluster.leader().clientUrl().toString();
+                client.cluster().moveLeader(leaderUrl, member.id()).join();
+                return cluster.leader().equals(member);
+              });
+    }
+  }
+}
