@@ -196,7 +196,11 @@ class LockRandomTest {
     for (int i = 0; i < CLIENTS; i++) {
       contenders.add(new Contender());
     }
-    for (int i = 0; i < STEPS; i++) {
+    // The order of the replies decides which steps are possible, so a run may need more of them.
+    for (int i = 0; i < STEPS || locked <= STEPS / 20 || disturbed <= STEPS / 100; i++) {
+      assertThat(i)
+          .as("steps for %s locks and %s disturbances", locked, disturbed)
+          .isLessThan(10 * STEPS);
       contenders.get(random.nextInt(CLIENTS)).step();
       if (i % 100 == 99) {
         compact();
@@ -214,8 +218,7 @@ class LockRandomTest {
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))
         .until(() -> member.hubs.stream().mapToInt(WatchHub::streamCount).sum() == 0);
-    assertThat(locked).isGreaterThan(STEPS / 20);
-    assertThat(disturbed).isGreaterThan(STEPS / 100);
+
     contenders.forEach(Contender::close);
     observer.close();
     member.close();

@@ -47,8 +47,10 @@ import org.jspecify.annotations.Nullable;
  * Therefore each call writes the key, even if it exists, and removes it only if no later call has
  * written it. etcd does not write an existing key. The calls may also arrive in the other order, so
  * one that has found the key in place removes it only while an older key exists. The repeated call
- * then fails, but no owner loses its name. If a write times out, its outcome is unknown, and the
- * key may stay until its lease ends.
+ * then fails, but no owner loses its name.
+ *
+ * <p>A key may thus stay until its lease ends: if its turn comes before such a call has removed it,
+ * or if its write times out with an unknown outcome.
  *
  * <p>One for each client loop, and confined to it.
  */
@@ -116,8 +118,8 @@ public final class KeyQueue {
   }
 
   /**
-   * Waits until a call owns a name, and answers it. The key is removed if the call ends in any
-   * other way.
+   * Waits until a call owns a name, and answers it. A call that ends in any other way removes its
+   * key where that is safe.
    *
    * @param answer makes the reply
    */
