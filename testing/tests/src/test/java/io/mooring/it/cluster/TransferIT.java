@@ -13,7 +13,10 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -63,17 +66,13 @@ class TransferIT {
       fill(cluster, leader);
 
       // The sender is killed too. The next leader then sends a snapshot of its own.
-      int sent = count(cluster, leader, SENDING);
-      cluster.restart(away);
-      Awaitility.await(SENDING)
-          .atMost(LIMIT)
-          .pollInterval(Duration.ofMillis(2))
-          .until(() -> count(cluster, leader, SENDING) > sent);
-      cluster.kill9(leader);
+      int sender = restartAndAwaitSender(cluster, away);
+      cluster.kill9(sender);
       int next = cluster.awaitLeader();
       assertSame(cluster, next, away);
-      cluster.restart(leader);
-      assertSame(cluster, next, leader);
+      cluster.restart(sender);
+      assertSame(cluster, next, sender);
+
       beginWithNothing(cluster, away);
     }
   }
@@ -102,6 +101,25 @@ class TransferIT {
       assertSame(cluster, leader, away);
       assertThat(count(cluster, away, MOMENTS.get(2))).isOne();
     }
+  }
+
+  /** Returns the member that begins to send a snapshot. Either of the others may lead by now. */
+  private static int restartAndAwaitSender(ServerCluster cluster, int away) {
+    Map<Integer, Integer> sentBefore = new HashMap<>();
+    for (int other : List.of((away + 1) % 3, (away + 2) % 3)) {
+      sentBefore.put(other, count(cluster, other, SENDING));
+    }
+    cluster.restart(away);
+    return Awaitility.await(SENDING)
+        .atMost(LIMIT)
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () ->
+                sentBefore.keySet().stream()
+                    .filter(other -> count(cluster, other, SENDING) > sentBefore.get(other))
+                    .findAny(),
+            Optional::isPresent)
+        .orElseThrow();
   }
 
   /** A member that has lost all its data rejoins under a new id. */
