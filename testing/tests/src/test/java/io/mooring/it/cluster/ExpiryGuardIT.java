@@ -31,15 +31,12 @@ class ExpiryGuardIT {
   private static final int LEASES = 1_500;
   private static final int TTL_SECONDS = 20;
 
-  /** An election ends a hold, so a short stall of the machine must not cause one. */
-  private static final String STEADY_LEADER = "--election-timeout=3000";
-
   @TempDir Path temp;
 
   @Test
   @Covers({"P17", "P18"})
   void lateInstancesKeepTheirLeasesAndTheDeadOneLosesIt() {
-    List<Program> programs = Program.mixed("--lease-expiry-guard=15", STEADY_LEADER);
+    List<Program> programs = Program.mixed("--lease-expiry-guard=15", Program.STEADY_LEADER);
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);
@@ -71,7 +68,7 @@ class ExpiryGuardIT {
   @Covers({"P17", "P18", "L11"})
   void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
     List<Program> programs =
-        Program.mixed("--lease-expiry-guard-prefixes=/services/*=50", STEADY_LEADER);
+        Program.mixed("--lease-expiry-guard-prefixes=/services/*=50", Program.STEADY_LEADER);
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);

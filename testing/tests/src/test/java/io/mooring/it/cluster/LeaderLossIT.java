@@ -93,7 +93,8 @@ class LeaderLossIT {
   @Test
   @Covers({"P23", "R15"})
   void aLeaderWhoseConnectionsAreClosedKeepsItsTerm() {
-    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), MEMBERS);
+    Program program = Program.mooring("lmdb", Program.STEADY_LEADER);
+    try (ServerCluster cluster = ServerCluster.start(temp, program, MEMBERS);
         Puts puts = new Puts(cluster, 10 * CALL_TIMEOUT_MS)) {
       int leader = cluster.awaitLeader();
       long term = cluster.term(leader);

@@ -16,6 +16,9 @@ import java.util.stream.Stream;
  */
 public record Program(String name, List<String> command) {
 
+  /** The flag for a test that any election fails: a short stall of the machine causes none. */
+  public static final String STEADY_LEADER = "--election-timeout=3000";
+
   /** Returns real etcd. Skips the test if etcd is not installed. */
   public static Program etcd() {
     String path = Tools.need("etcd", "etcd-server").toString();
