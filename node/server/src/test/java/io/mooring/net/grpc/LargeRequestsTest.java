@@ -151,7 +151,7 @@ class LargeRequestsTest {
     for (CompletableFuture<Status> call : sendLarge(MAX_WAITING, CallOptions.DEFAULT)) {
       assertThat(await(call).isOk()).isTrue();
     }
-    assertThat(mostHandled.get()).isBetween(1, ROOM);
+    assertThat(mostHandled.get()).isBetween(2, ROOM);
     Awaitility.await().until(() -> budget.usedBytes() == 0);
     assertThat(budget.waiting()).isZero();
   }

@@ -93,9 +93,7 @@ class HealthChecksIT {
       status = () -> failures.getAndDecrement() > 0 ? 503 : 200;
       probes.set(0);
       cluster.advance(INTERVAL);
-      assertThat(probes)
-          .as("the leader, a witness, and another if that is slow")
-          .hasValueBetween(2, 3);
+      assertThat(probes).as("the leader, and a second member").hasValue(2);
       assertThat(revision(cluster)).isEqualTo(up);
 
       status = () -> 503;
