@@ -62,7 +62,7 @@ final class LockClient implements AutoCloseable {
     MemberFixture.await(() -> channel.getState(true) == ConnectivityState.READY);
   }
 
-  /** Waits until the member's loop has taken up this client's earlier calls and cancellations. */
+  /** Waits until the member's loop has read this client's earlier calls and cancellations. */
   void flush() {
     queue("any");
   }

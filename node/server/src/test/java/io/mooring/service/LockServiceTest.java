@@ -240,9 +240,7 @@ class LockServiceTest {
     }
   }
 
-  /**
-   * The abandoned call was sent first, but a slow member has taken it up after the repeated one.
-   */
+  /** The abandoned call was sent first, but a slow member has read it after the repeated one. */
   @Test
   @Covers("P26")
   void anAbandonedCallThatWroteLastLeavesTheKeyOfAHolder() {

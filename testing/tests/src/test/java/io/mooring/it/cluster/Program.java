@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public record Program(String name, List<String> command) {
 
-  /** The flag for a test that any election fails: a short stall of the machine causes none. */
+  /** For tests that need one leader throughout: a short stall then causes no election. */
   public static final String STEADY_LEADER = "--election-timeout=3000";
 
   /** Returns real etcd. Skips the test if etcd is not installed. */
