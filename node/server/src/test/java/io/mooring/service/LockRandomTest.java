@@ -31,8 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Random clients lock, unlock, repeat calls, cancel, disconnect and lose their leases. A lock never
- * has two holders, each holder has a younger key than the one before, every waiting call ends, and
- * nothing is left in the store. {@code -Dlocks.steps=…} makes the runs longer.
+ * has two holders, each holder has a younger key and a higher fencing token than the one before,
+ * every waiting call ends, and nothing is left in the store. {@code -Dlocks.steps=…} makes the runs
+ * longer.
  */
 class LockRandomTest {
 
@@ -55,6 +56,11 @@ class LockRandomTest {
   private final Map<String, Contender> holders = new HashMap<>();
 
   private final Map<String, Long> lastCreateRevision = new HashMap<>();
+  private final Map<String, Long> lastToken = new HashMap<>();
+
+  /** A revision at which the last holder of each lock still had it. */
+  private final Map<String, Long> heldAt = new HashMap<>();
+
   private int locked;
   private int disturbed;
 
@@ -75,7 +81,7 @@ class LockRandomTest {
       }
       if (waiting != null) {
         if (waiting.isDone()) {
-          locked(get(waiting).getKey());
+          locked(get(waiting));
         } else if (isBehindAnother() && random.nextInt(6) == 0) {
           disturb();
         }
@@ -93,7 +99,8 @@ class LockRandomTest {
       return holders.get(name) != null;
     }
 
-    private void locked(ByteString key) {
+    private void locked(LockResponse response) {
+      ByteString key = response.getKey();
       waiting = null;
       held = key;
       assertThat(holders.put(name, this)).as("the other holder of " + name).isNull();
@@ -101,12 +108,21 @@ class LockRandomTest {
       assertThat(oldest.getKey()).isEqualTo(key);
       Long last = lastCreateRevision.put(name, oldest.getCreateRevision());
       assertThat(oldest.getCreateRevision()).isGreaterThan(last == null ? 0 : last);
+      long token = response.getHeader().getRevision();
+      Long lastHolders = lastToken.put(name, token);
+      assertThat(token)
+          .as("the fencing token")
+          .isGreaterThan(lastHolders == null ? 0 : lastHolders);
+      assertThat(token)
+          .as("a token from before the release")
+          .isGreaterThan(heldAt.getOrDefault(name, 0L));
       locked++;
     }
 
     private void release() {
       assertThat(observer.queue(name).get(0).getKey()).as("the holder's key").isEqualTo(held);
       holders.remove(name);
+      heldAt.put(name, member.consensus.view().revision());
       ByteString key = held;
       held = ByteString.EMPTY;
       switch (random.nextInt(4)) {
@@ -208,7 +224,7 @@ class LockRandomTest {
     }
     for (Contender one = unfinished(); one != null; one = unfinished()) {
       if (one.held.isEmpty()) {
-        one.locked(get(Check.present(one.waiting, "neither holds nor waits")).getKey());
+        one.locked(get(Check.present(one.waiting, "neither holds nor waits")));
       }
       one.release();
     }

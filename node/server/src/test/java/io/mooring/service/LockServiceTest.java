@@ -270,6 +270,28 @@ class LockServiceTest {
   }
 
   @Test
+  @Covers("P26")
+  void aRepeatedCallAnswersWithARevisionAtWhichItHoldsTheLock() {
+    ByteString first = get(client.lock("a", client.grant())).getKey();
+    long lease = client.grant();
+    var unused = client.lock("a", lease);
+    awaitWaiting(1);
+
+    // In this order: the repeated call finds its key, the unlock, and the call's write of the key.
+    long begun = member.stats.proposals();
+    Runnable release = member.consensus.hold();
+    Future<LockResponse> repeated = client.lock("a", lease);
+    await(() -> member.stats.proposals() == begun + 1);
+    long heldByFirst = member.consensus.view().revision();
+    Future<?> unlocked = client.unlockLater(first);
+    await(() -> member.stats.proposals() == begun + 2);
+    release.run();
+
+    get(unlocked);
+    assertThat(get(repeated).getHeader().getRevision()).isGreaterThan(heldByFirst);
+  }
+
+  @Test
   void aRepeatedCallThatEndsWhileItWaitsRemovesTheKey() {
     ByteString held = get(client.lock("a", client.grant())).getKey();
     long lease = client.grant();

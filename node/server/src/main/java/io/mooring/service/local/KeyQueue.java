@@ -89,7 +89,7 @@ public final class KeyQueue {
    * @param leaseId of the key
    * @param createRevision of the key; larger for each later owner
    * @param enteredRevision store revision when the call entered the queue
-   * @param ownedRevision store revision at which the key was found to be the oldest
+   * @param ownedRevision store revision at which the key was the oldest, and so a fencing token
    */
   public record Ownership(
       ByteString key,
@@ -186,9 +186,9 @@ public final class KeyQueue {
      * Creates the key, or writes it again if it exists.
      *
      * @param existing create revision of the key that exists; 0 if there should be none
-     * @param foundRevision store revision at which that key was found
+     * @param ownedRevision store revision at which that key was found to be the oldest; else 0
      */
-    private void writeKey(long existing, long foundRevision) {
+    private void writeKey(long existing, long ownedRevision) {
       if (replies.isClosed()) {
         remove();
         return;
@@ -210,34 +210,43 @@ public final class KeyQueue {
               .addSuccess(range(oldest(claim.name())))
               .addSuccess(RequestOp.newBuilder().setRequestPut(put))
               .addFailure(range(RangeRequest.newBuilder().setKey(key)))
+              .addFailure(range(oldest(claim.name())))
               .build();
       client
           .txn(session().context(), request)
           .onSuccess(
               response -> {
                 if (response.getSucceeded()) {
-                  entered(existing, foundRevision, response);
+                  entered(existing, ownedRevision, response);
                 } else {
-                  List<KeyValue> own = found(response, 0);
-                  writeKey(
-                      own.isEmpty() ? 0 : own.get(0).getCreateRevision(),
-                      response.getHeader().getRevision());
+                  writeAgain(response);
                 }
               })
           .onFailure(this::fail);
     }
 
-    private void entered(long existing, long foundRevision, TxnResponse response) {
+    /** Goes on after a write that has found the key other than expected. */
+    private void writeAgain(TxnResponse response) {
+      List<KeyValue> own = found(response, 0);
+      if (own.isEmpty()) {
+        writeKey(0, 0);
+      } else {
+        boolean owned = found(response, 1).get(0).getKey().equals(key);
+        writeKey(own.get(0).getCreateRevision(), owned ? response.getHeader().getRevision() : 0);
+      }
+    }
+
+    private void entered(long existing, long ownedRevision, TxnResponse response) {
       List<KeyValue> owner = found(response, 0);
       boolean owned;
       writtenRevision = response.getHeader().getRevision();
+      // An owner that asks again gets the revision before its write, since etcd writes nothing.
+      enteredRevision = ownedRevision != 0 ? ownedRevision : writtenRevision;
       if (existing == 0) {
         createRevision = writtenRevision;
-        enteredRevision = writtenRevision;
         owned = owner.isEmpty();
       } else {
         createRevision = existing;
-        enteredRevision = foundRevision;
         owned = owner.get(0).getCreateRevision() == existing;
       }
       if (replies.isClosed()) {
