@@ -245,7 +245,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: clients hold {{ $value | humanizePercentage }} of the {{ $labels.resource }} that {{ $labels.instance }} has for them'
-          description: 'At the limit the largest holder loses watchers and connections. The line "clients hold" in the log names it. Mend its leak, or raise the heap or max-connections.'
+          description: 'The largest holder gets no further watchers or connections, and large deletes may be refused. The line "clients hold" in the log names it. Mend its leak, or raise the heap or max-connections.'
       - alert: MooringProbesHeld
         expr: mooring_health_checks_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}

@@ -11,6 +11,7 @@ import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SampleFile;
 import io.mooring.base.Check;
+import io.mooring.base.Limits;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Dependents;
 import io.mooring.config.NodeConfig;
@@ -27,6 +28,7 @@ import io.mooring.member.datadir.DataDirectory;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
+import io.mooring.raft.RaftStatus;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
@@ -128,14 +130,23 @@ final class BackgroundTasks {
         new LeaseExpiry(
             loop, core.clock(), raft, admission, memberId, timing, core.apply().meter()::expiryNs);
     enableGuard(loop, leases);
-    Periodic shares =
-        new Periodic(loop, ClientShares.CHECK_NS, () -> core.shares().check(loop.nowNs()));
+    Periodic shares = new Periodic(loop, ClientShares.CHECK_NS, () -> checkMemory(loop.nowNs()));
     List<Task> always =
         List.of(
             new Task(shares::start, shares::stop),
             new Task(reporter::start, reporter::stop),
             new Task(core.disk()::start, core.disk()::stop)); // known before the first delete
     return new LeaseVerticle.Tasks(leases, always, whileServing);
+  }
+
+  private void checkMemory(long nowNs) {
+    RaftStatus raft = core.raft().status();
+    boolean followsLog =
+        raft.leaderId() != 0
+            && raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
+            && !core.snapshots().isReplacingState();
+    core.ledger().reclaim(followsLog, nowNs);
+    core.shares().check(nowNs);
   }
 
   /** A dialect turns the guard on for its grace after outages, which holds no other lease. */

@@ -110,9 +110,9 @@ public final class MemberCore {
             Version.ETCD_CLUSTER,
             Version.MOORING,
             storage.engineName());
-    quota = storage.quota(config.limits().quotaBytes());
     ledger = storage.memory().ledger();
     shares = new ClientShares(ledger, loops.connections()::maxConnections);
+    quota = storage.quota(config.limits().quotaBytes()).lentTo(shares);
     raft = new RaftVerticle(fatal, this::build);
     apply =
         new ApplyDriver(
@@ -121,6 +121,7 @@ public final class MemberCore {
         new ClusterCapacity(
             info.memberId(),
             MemoryUse.REVISION.limitBytes(host.resources().heapBytes()),
+            storage.memory()::unlentRevisionBytes,
             apply::view);
     disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());

@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.Estimate;
 import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.base.MemoryLedger;
@@ -113,9 +114,9 @@ final class MemberMemory {
         () ->
             Math.min(
                 revisionBytes,
-                largestWriteBytes + Estimate.mostHeapBytes(view.get().engine().base().state()));
+                largestWriteBytes + Estimate.reservedHeapBytes(view.get().engine().base().state()));
     if (!view.get().engine().base().heapResident()) {
-      ledger.lendIdle(MemoryUse.REVISION, largestRevision);
+      ledger.lendRevision(largestRevision, largestWriteBytes);
       return;
     }
     LongSupplier store = () -> view.get().engine().stats().heapBytes() + standbyBytes.getAsLong();
@@ -123,8 +124,16 @@ final class MemberMemory {
     // The tombstones with which a full store exceeds its account are the revision that was
     // expected.
     long bothBytes = ledger.account(MemoryUse.STORE).capacityBytes() + revisionBytes;
-    ledger.lendIdle(
-        MemoryUse.REVISION,
-        () -> Math.min(largestRevision.getAsLong(), Math.max(0, bothBytes - store.getAsLong())));
+    ledger.lendRevision(
+        () -> Math.min(largestRevision.getAsLong(), Math.max(0, bothBytes - store.getAsLong())),
+        largestWriteBytes);
+  }
+
+  /** Returns what clients have left for a revision; unlimited if they have borrowed none of it. */
+  long unlentRevisionBytes() {
+    long lentBytes = ledger.lentBytes(MemoryUse.REVISION);
+    return lentBytes == 0
+        ? ClusterCapacity.UNLIMITED
+        : ledger.account(MemoryUse.REVISION).capacityBytes() - lentBytes;
   }
 }

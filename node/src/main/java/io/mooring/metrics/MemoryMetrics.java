@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.ClientShares;
@@ -44,7 +45,7 @@ public final class MemoryMetrics {
         });
   }
 
-  /** Registers what clients hold for long. */
+  /** Registers what clients hold for long, and what they are refused. */
   public static void registerShares(Registrar metrics, ClientShares shares) {
     metrics.gauges(
         "mooring_client_share_held",
@@ -52,25 +53,43 @@ public final class MemoryMetrics {
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(shares.of(resource).usage().held(), resource.label());
+            series.show(shares.held(resource), resource.label());
           }
         });
     metrics.gauges(
         "mooring_client_share_capacity",
-        "What clients may hold before the largest holder gives way.",
+        "What all clients may hold; a large holder is refused earlier.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(shares.of(resource).usage().capacity(), resource.label());
+            series.show(shares.capacity(resource), resource.label());
+          }
+        });
+    metrics.counters(
+        "mooring_refusals_total",
+        "Requests of clients that were refused for lack of capacity.",
+        new String[] {"reason"},
+        series -> {
+          for (BackPressure.Reason reason : BackPressure.Reason.values()) {
+            series.show(shares.backPressure().refusals(reason), reason.label());
+          }
+        });
+    metrics.gauges(
+        "mooring_refused_client",
+        "Always 1. The address of the client that the log has last named for a reason; may be empty.",
+        new String[] {"reason", "address"},
+        series -> {
+          for (BackPressure.Reason reason : BackPressure.Reason.values()) {
+            series.show(1, reason.label(), shares.backPressure().loggedAddress(reason));
           }
         });
     metrics.counters(
         "mooring_client_share_evictions_total",
-        "Watchers, calls and connections that their holders have lost.",
+        "Always 0: a client keeps what it has been given.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
-            series.show(shares.of(resource).usage().evictions(), resource.label());
+            series.show(0, resource.label());
           }
         });
   }

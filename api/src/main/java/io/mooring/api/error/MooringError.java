@@ -13,10 +13,16 @@ public enum MooringError {
   TOO_MANY_LARGE_REQUESTS("mooring: too many large requests are waiting"),
   /** The member holds too many bytes of replies. The request may be repeated. */
   TOO_MANY_REPLY_BYTES("mooring: too many bytes of replies are in flight"),
+  /**
+   * The client gets no further watcher for now, and may ask again. This is the reason of a
+   * cancellation, or ends a stream without watchers with the status {@code UNAVAILABLE}.
+   */
+  TOO_MANY_WATCHERS("mvcc: too many watchers on this member"),
+
   /** A write does not fit the disk. The details begin with the kind of write. */
   NO_DISK_SPACE("mooring: too little disk space for this "),
-  /** Temporary files do not fit the disk. The details begin with their directory. */
-  NO_TEMPORARY_SPACE("mooring: too little space in "),
+  /** Temporary files do not fit their directory, or a store its heap. The details say which. */
+  TOO_LITTLE_SPACE("mooring: too little space in "),
   /** A message exceeds the member's limit. The text is that of gRPC for Go, so etcd has it too. */
   MESSAGE_TOO_LARGE("grpc: received message larger than max"),
   /** A compressed message exceeds that limit once it is decompressed. */

@@ -123,8 +123,9 @@ record Failure(
   private static Verdict judge(MooringError error) {
     return switch (error) {
       case MESSAGE_TOO_LARGE, DECOMPRESSED_TOO_LARGE -> Verdict.refused(Reason.INVALID_REQUEST);
-      case NO_DISK_SPACE, NO_TEMPORARY_SPACE -> Verdict.refused(Reason.NO_SPACE);
-      case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES -> Verdict.notApplied(Remedy.RETRY);
+      case NO_DISK_SPACE, TOO_LITTLE_SPACE -> Verdict.refused(Reason.NO_SPACE);
+      case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS ->
+          Verdict.notApplied(Remedy.RETRY);
     };
   }
 

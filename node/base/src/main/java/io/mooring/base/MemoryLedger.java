@@ -3,6 +3,7 @@ package io.mooring.base;
 import io.mooring.base.MemoryUse.Kind;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -15,8 +16,9 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>What is set aside for the store, for a revision and for the catalogue enlarges the pool while
- * these are small. As they grow, the pool shrinks, and with it {@link #lastingCapacityBytes}; the
- * fair shares of the clients follow that. The store never waits for its memory.
+ * these are small. As they grow, the pool shrinks, and with it {@link #lastingCapacityBytes}. But
+ * what clients have borrowed for long is never taken back: it is missing from the lender, which
+ * learns that from {@link #lentBytes} and refuses what no longer fits.
  *
  * <p>An account that needs more than its guaranteed part borrows from the pool, up to its limit.
  * When the pool is empty, the caches shrink. If that is not enough, the request is refused or
@@ -35,15 +37,26 @@ public final class MemoryLedger {
   /** A store above its limit still leaves a pool, or no client could delete from it. */
   private static final int MIN_POOL_HEAP_PART = 32;
 
-  /** A lender keeps this part of its limit, into which it grows until borrowers have given way. */
+  /** A lender keeps this part of its limit, into which it grows while caches shrink. */
   private static final int HEADROOM_PART = 16;
 
   /** What is held for long takes at most this part of the heap. */
   private static final int LASTING_HEAP_PART = 2;
 
-  // It leaves the smaller of these parts to transient accounts.
+  // Transient accounts keep min(heap / 16, pool / 4) of the pool.
   private static final int TRANSIENT_HEAP_PART = 16;
   private static final int TRANSIENT_POOL_PART = 4;
+
+  /** The largest holder leaves a seventh of what it has to the others; see {@code FairShares}. */
+  private static final double WITH_HEADROOM = 8.0 / 7;
+
+  /** One client can always hold the smaller of the pool and this part of the heap. */
+  private static final int LONE_CLIENT_HEAP_PART = 4;
+
+  /** Outlasts an election, after which the clients of a failed leader arrive all at once. */
+  private static final long LAG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long NEVER = Long.MIN_VALUE;
 
   /** An account that is set aside, and lends what it does not use. */
   private record Lender(MemoryUse use, LongSupplier usedBytes) {}
@@ -52,7 +65,18 @@ public final class MemoryLedger {
   private final long poolBytes;
   private final List<MemoryUse> uses = List.of(MemoryUse.values());
   private final List<MemoryAccount> accounts;
+  private final List<MemoryAccount> lastingAccounts;
+  private final long lastingGuaranteedBytes;
   private volatile List<Lender> lenders = List.of();
+
+  /** What clients cannot borrow of a revision's memory. */
+  private volatile long minRevisionBytes = Long.MAX_VALUE;
+
+  /** What clients hold for long, with their headroom. Their capacity does not fall below it. */
+  private volatile long promisedBytes;
+
+  private volatile boolean lendsMore = true;
+  private long followedNs = NEVER;
 
   /** Creates a ledger with the default limits. */
   public MemoryLedger(long heapBytes) {
@@ -70,6 +94,13 @@ public final class MemoryLedger {
         uses.stream()
             .map(use -> open(use, limitBytes.getOrDefault(use, use.limitBytes(heapBytes))))
             .toList();
+    this.lastingAccounts =
+        uses.stream()
+            .filter(use -> use.kind() == Kind.ESSENTIAL || use.kind() == Kind.LASTING)
+            .map(this::account)
+            .toList();
+    this.lastingGuaranteedBytes =
+        lastingAccounts.stream().mapToLong(MemoryAccount::guaranteedBytes).sum();
     long leftBytes = heapBytes - heapBytes / UNASSIGNED_HEAP_PART - guaranteedBytes();
     this.poolBytes = Math.max(leftBytes, heapBytes / MIN_POOL_HEAP_PART);
   }
@@ -112,6 +143,17 @@ public final class MemoryLedger {
     lenders = Stream.concat(lenders.stream(), Stream.of(new Lender(use, usedBytes))).toList();
   }
 
+  /**
+   * Lends the memory of a revision. Called while the member starts.
+   *
+   * @param neededBytes measures what the largest possible revision takes, as for {@link #lendIdle}
+   * @param minBytes stays with the revision however much clients hold
+   */
+  public void lendRevision(LongSupplier neededBytes, long minBytes) {
+    lendIdle(MemoryUse.REVISION, neededBytes);
+    minRevisionBytes = minBytes;
+  }
+
   /** Returns what an account holds. One that is set aside and not measured counts as full. */
   public long usedBytes(MemoryUse use) {
     for (Lender lender : lenders) {
@@ -124,23 +166,62 @@ public final class MemoryLedger {
 
   /** Returns what the essential and the lasting accounts may hold together at the moment. */
   public long lastingCapacityBytes() {
-    long bytes = currentPoolBytes();
+    long bytes = poolWithIdleBytes();
     long transientBytes = Math.min(heapBytes / TRANSIENT_HEAP_PART, bytes / TRANSIENT_POOL_PART);
-    return Math.min(heapBytes / LASTING_HEAP_PART, bytes - transientBytes);
+    long availableBytes = lendsMore ? bytes - transientBytes : 0;
+    // Even beside a large store, one client gets the pool, and the others their headroom.
+    long loneBytes = Math.min(Math.min(bytes, poolBytes), heapBytes / LONE_CLIENT_HEAP_PART);
+    long minBytes = Math.max(promisedBytes, (long) (WITH_HEADROOM * loneBytes));
+    return Math.min(Math.max(availableBytes, minBytes), maxLastingBytes());
+  }
+
+  /** What is held for long must still fit when the catalogue, which cannot refuse, is full. */
+  private long maxLastingBytes() {
+    long bytes = poolBytes + lastingGuaranteedBytes;
+    bytes += Math.max(0, account(MemoryUse.REVISION).limitBytes() - minRevisionBytes);
+    for (Lender lender : lenders) {
+      bytes += lender.use == MemoryUse.STORE ? account(lender.use).limitBytes() : 0;
+    }
+    return Math.min(bytes, heapBytes / LASTING_HEAP_PART);
+  }
+
+  /** Returns how much of the limit of a lender is missing, because clients hold it for long. */
+  public long lentBytes(MemoryUse use) {
+    long othersBytes = poolBytes;
+    for (Lender lender : lenders) {
+      othersBytes += lender.use == use ? 0 : Math.max(0, idleBytes(lender));
+    }
+    return Math.max(0, minPoolBytes() - othersBytes);
+  }
+
+  /** Returns the pool that covers what clients hold for long, and leaves some for the rest. */
+  private long minPoolBytes() {
+    long heldBytes = Math.max(promisedBytes, lastingBytes());
+    return Math.max(0, heldBytes - lastingGuaranteedBytes) + heapBytes / MIN_POOL_HEAP_PART;
   }
 
   /** Returns what the essential and the lasting accounts hold. */
   public long lastingBytes() {
     long bytes = 0;
-    for (int i = 0; i < uses.size(); i++) {
-      Kind kind = uses.get(i).kind();
-      bytes += kind == Kind.ESSENTIAL || kind == Kind.LASTING ? accounts.get(i).usedBytes() : 0;
+    for (int i = 0; i < lastingAccounts.size(); i++) {
+      bytes += lastingAccounts.get(i).usedBytes();
     }
     return bytes;
   }
 
-  /** Takes memory back from caches and slow readers, if the pool has shrunk below its loans. */
-  public void reclaim() {
+  /**
+   * Follows the lenders, several times a second: renews the promise to the clients, and takes
+   * memory back from caches and slow readers if the pool has shrunk below its loans. One thread.
+   *
+   * @param followsLog whether the member applies what the cluster commits. One that has not for a
+   *     while cannot know what its store will need when it catches up, and lends no more
+   */
+  public void reclaim(boolean followsLog, long nowNs) {
+    if (followsLog || followedNs == NEVER) {
+      followedNs = nowNs;
+    }
+    lendsMore = nowNs - followedNs < LAG_GRACE_NS;
+    promisedBytes = Math.min(lastingCapacityBytes(), (long) (WITH_HEADROOM * lastingBytes()));
     while (borrowedBytes() > currentPoolBytes()) {
       if (!shrinkCaches()) {
         reportShortage();
@@ -153,14 +234,29 @@ public final class MemoryLedger {
     return accounts.stream().mapToLong(MemoryAccount::borrowedBytes).sum();
   }
 
+  /** Returns the pool, with what clients have borrowed even of the memory that a revision needs. */
   private long currentPoolBytes() {
+    long bytes = poolWithIdleBytes();
+    long missingBytes = minPoolBytes() - bytes;
+    return missingBytes <= 0
+        ? bytes
+        : bytes
+            + Math.min(missingBytes, Math.max(0, usedBytes(MemoryUse.REVISION) - minRevisionBytes));
+  }
+
+  private long poolWithIdleBytes() {
     long bytes = poolBytes;
     for (Lender lender : lenders) {
-      long limitBytes = account(lender.use).limitBytes();
-      long idleBytes = limitBytes - lender.usedBytes.getAsLong();
-      bytes += idleBytes < 0 ? idleBytes : Math.max(0, idleBytes - limitBytes / HEADROOM_PART);
+      bytes += idleBytes(lender);
     }
     return Math.max(bytes, heapBytes / MIN_POOL_HEAP_PART);
+  }
+
+  /** Returns what a lender adds to the pool; less than 0 if it is above its limit. */
+  private long idleBytes(Lender lender) {
+    long limitBytes = account(lender.use).limitBytes();
+    long unusedBytes = limitBytes - lender.usedBytes.getAsLong();
+    return unusedBytes < 0 ? unusedBytes : Math.max(0, unusedBytes - limitBytes / HEADROOM_PART);
   }
 
   private boolean shrinkCaches() {

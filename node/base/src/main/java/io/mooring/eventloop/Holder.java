@@ -1,99 +1,164 @@
 package io.mooring.eventloop;
 
+import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.FairShares.Margin;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
+import io.mooring.eventloop.FairShares.Key;
+import io.mooring.eventloop.FairShares.Scope;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client as the {@link FairShares} know it: a user on a connection from an address.
- *
- * <p>Each method that takes something returns null for a refusal. If the client must give way
- * later, {@code evict} runs on {@code loop}, and closes what was taken.
+ * A client as the {@link ClientShares} know it: a connection from an address, perhaps with a user
+ * and a namespace. It keeps what it has acquired until it releases that, through the same holder.
+ * Any thread.
  */
-public final class Holder {
+public final class Holder implements BackPressure.Client {
 
-  /** The member itself. It has no share, and never gives way. */
-  public static final Holder MEMBER = new Holder(null, "", "", new Connection(0));
-
-  /** Compared by identity: connections over a Unix socket have no port. */
-  static final class Connection {
-    private final int port;
-
-    Connection(int port) {
-      this.port = port;
-    }
-  }
+  /** The member itself. It has no share: only the accounts limit it. */
+  public static final Holder MEMBER = new Holder(null, "", 0, 0, "", "");
 
   private final @Nullable ClientShares shares;
   private final String address;
-  private final Connection connection;
-  private volatile String user;
+  private final int port;
+  private final long connection;
+  private final String user;
+  private final String namespace;
 
-  Holder(@Nullable ClientShares shares, String user, String address, Connection connection) {
+  /** Made on first use, since most calls acquire nothing. */
+  private volatile @Nullable List<Key> keys;
+
+  /** The last result of {@link #as}, which the further calls of a connection reuse. */
+  private volatile @Nullable Holder lastLogin;
+
+  Holder(
+      @Nullable ClientShares shares,
+      String address,
+      int port,
+      long connection,
+      String user,
+      String namespace) {
     this.shares = shares;
-    this.user = user;
     this.address = address;
+    this.port = port;
     this.connection = connection;
+    this.user = user;
+    this.namespace = namespace;
   }
 
   /**
-   * Returns the holder of a call that has proved its user. The connection itself belongs to its
-   * first user; that of a proxy has further ones. Called on the connection's loop.
+   * Returns the holder of a call that has proved its user. The connection and its streams were
+   * admitted before any login, and go on counting for their address.
    */
   public Holder as(String name) {
     if (shares == null || name.isEmpty() || name.equals(user)) {
       return this;
     }
-    if (!user.isEmpty()) {
-      return new Holder(shares, name, address, connection);
+    Holder login = lastLogin;
+    if (login == null || !login.user.equals(name)) {
+      login = new Holder(shares, address, port, connection, name, namespace);
+      lastLogin = login;
     }
-    user = name;
-    for (Resource resource : Resource.values()) {
-      shares.of(resource).assignToUser(this);
-    }
-    return this;
+    return login;
   }
 
-  /** Takes memory of an account. */
-  public @Nullable Hold tryHold(MemoryAccount account, long bytes, Executor loop, Runnable evict) {
-    return tryHold(account, bytes, Margin.NONE, loop, evict);
+  /** Returns the holder of a request that also counts for a namespace of the registry. */
+  public Holder in(String name) {
+    return new Holder(shares, address, port, connection, user, name);
   }
 
-  /** Takes one of a resource that is counted. */
-  public @Nullable Hold tryHold(Resource resource, Executor loop, Runnable evict) {
+  /** Acquires memory of an account; false if that is refused. */
+  public boolean tryAcquire(MemoryAccount account, long bytes) {
+    return tryAcquire(account, bytes, Margin.NONE);
+  }
+
+  /** Acquires memory for a call, for which some is left when all else is refused. */
+  public boolean tryAcquire(MemoryAccount account, long bytes, Margin margin) {
     return shares == null
-        ? () -> {}
-        : shares.of(resource).tryHold(this, null, 1, Margin.NONE, loop, evict);
+        ? account.tryAcquire(bytes)
+        : shares.tryAcquire(this, account, bytes, margin);
   }
 
-  /** Takes memory for a call, for which some is left when all else is refused. */
-  public @Nullable Hold tryHold(
-      MemoryAccount account, long bytes, Margin margin, Executor loop, Runnable evict) {
-    if (shares != null) {
-      return shares.of(Resource.MEMORY).tryHold(this, account, bytes, margin, loop, evict);
+  /** Acquires memory for a reply, if that fits into a fraction of the account's capacity. */
+  public boolean tryAcquireReply(MemoryAccount account, long bytes, double fraction) {
+    return shares == null
+        ? account.tryAcquire(bytes, fraction)
+        : shares.tryAcquireReply(this, account, bytes, fraction);
+  }
+
+  public void release(MemoryAccount account, long bytes) {
+    if (shares != null && bytes > 0) {
+      shares.of(account).remove(this, bytes);
     }
-    AtomicLong heldBytes = new AtomicLong(bytes);
-    return account.tryAcquire(bytes) ? () -> account.release(heldBytes.getAndSet(0)) : null;
+    account.release(bytes);
   }
 
-  String user() {
-    return user;
+  /** Returns whether this connection holds any of an account; true for the member. */
+  public boolean holdsAny(MemoryAccount account) {
+    return shares == null || shares.of(account).hasShare(keys().get(0));
   }
 
-  String address() {
+  /** Acquires one of a resource that is counted; false if that is refused. */
+  public boolean tryAcquire(Resource resource) {
+    return shares == null || shares.tryAcquire(this, resource);
+  }
+
+  public void release(Resource resource) {
+    if (shares != null) {
+      shares.of(resource).remove(this, 1);
+    }
+  }
+
+  /** Records that a request of this client was refused, for the metrics and the log. */
+  public void refused(BackPressure.Reason reason) {
+    if (shares != null) {
+      shares.backPressure().record(reason, this);
+    }
+  }
+
+  /** Records the failure of a request, if it is a refusal; returns whether it is. */
+  public boolean recordIfRefused(Throwable failure) {
+    BackPressure.Reason reason = BackPressure.Reason.of(failure);
+    if (reason != null) {
+      refused(reason);
+    }
+    return reason != null;
+  }
+
+  @Override
+  public String address() {
     return address;
   }
 
-  Connection connection() {
-    return connection;
+  List<Key> keys() {
+    List<Key> known = keys;
+    if (known == null) {
+      known = new ArrayList<>(4);
+      known.add(new Key(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
+      known.add(new Key(Scope.ADDRESS, userAtAddress(), 0));
+      if (!user.isEmpty()) {
+        known.add(new Key(Scope.USER, "the user " + user, 0));
+      }
+      if (!namespace.isEmpty()) {
+        known.add(new Key(Scope.NAMESPACE, "the namespace " + namespace, 0));
+      }
+      keys = known;
+    }
+    return known;
+  }
+
+  private String userAtAddress() {
+    String from = address.isEmpty() ? "a Unix socket" : address;
+    return user.isEmpty() ? from : "the user " + user + " at " + from;
   }
 
   @Override
   public String toString() {
-    String from = address.isEmpty() ? "a Unix socket" : address + " (port " + connection.port + ")";
-    return user.isEmpty() ? from : "the user " + user + " at " + from;
+    if (!namespace.isEmpty()) {
+      return userAtAddress() + " in the namespace " + namespace;
+    }
+    return address.isEmpty() ? userAtAddress() : userAtAddress() + " (port " + port + ")";
   }
 }

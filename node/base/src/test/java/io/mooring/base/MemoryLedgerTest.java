@@ -113,11 +113,11 @@ class MemoryLedgerTest {
     }
     MemoryAccount replies = ledger.account(MemoryUse.REPLIES);
     assertThat(replies.tryAcquire(60 * MIB)).isTrue();
-    ledger.reclaim();
+    ledger.reclaim(true, 0);
     assertThat(replies.shortages()).isZero();
 
     revisionBytes.set(85 * MIB);
-    ledger.reclaim();
+    ledger.reclaim(true, 0);
 
     assertThat(cache.bytes()).isLessThan(MIB);
     assertThat(replies.shortages()).isOne();

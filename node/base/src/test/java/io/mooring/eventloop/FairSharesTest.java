@@ -6,208 +6,240 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.FairShares.Margin;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 
-/** Clients may hold 128 MiB, and 100 connections. */
+/** Beside a small store, clients may hold 96 MiB, and 110 connections. */
 @Covers("O24")
 class FairSharesTest {
 
   private static final long MIB = 1 << 20;
+  private static final long HEAP_BYTES = 192 * MIB;
+  private static final long CAPACITY_BYTES = 96 * MIB;
+  private static final long STEP_BYTES = 1 << 10;
 
-  private final MemoryLedger ledger = new MemoryLedger(256 * MIB);
+  private final MemoryLedger ledger = new MemoryLedger(HEAP_BYTES);
   private final MemoryAccount watchers = ledger.account(MemoryUse.WATCHERS);
-  private final ClientShares shares = new ClientShares(ledger, () -> 100);
+  private final MemoryAccount connections = ledger.account(MemoryUse.CONNECTIONS);
+  private final MemoryAccount calls = ledger.account(MemoryUse.CALLS);
+  private final MemoryAccount replies = ledger.account(MemoryUse.REPLIES);
+  private final ClientShares shares = new ClientShares(ledger, () -> 110);
   private final AtomicLong revisionBytes = new AtomicLong();
-  private final List<String> evicted = new ArrayList<>();
+  private final AtomicLong catalogueBytes = new AtomicLong();
 
   FairSharesTest() {
-    ledger.lendIdle(MemoryUse.REVISION, revisionBytes::get);
-    ledger.lendIdle(MemoryUse.CATALOGUE, () -> 0);
+    ledger.lendRevision(revisionBytes::get, 0);
+    ledger.lendIdle(MemoryUse.CATALOGUE, catalogueBytes::get);
   }
 
   private Holder from(String address) {
     return shares.connect(address, 7);
   }
 
-  private @Nullable Hold take(Holder holder, long bytes, String name) {
-    return holder.tryHold(watchers, bytes, Runnable::run, () -> evicted.add(name));
-  }
-
-  /** Takes mebibytes until one is refused, and returns their number. */
-  private int fill(Holder holder, String name) {
+  /** Returns how often a request succeeds before it is refused. */
+  private static int untilRefused(BooleanSupplier request) {
     int count = 0;
-    while (take(holder, MIB, name + count) != null) {
+    while (request.getAsBoolean()) {
       count++;
     }
     return count;
   }
 
-  private @Nullable Hold connect(String address, String name) {
-    return from(address).tryHold(Resource.CONNECTIONS, Runnable::run, () -> evicted.add(name));
+  /** Creates watchers until one is refused, and returns their size in MiB. */
+  private long fill(Holder holder) {
+    return Math.round(untilRefused(() -> holder.tryAcquire(watchers, STEP_BYTES)) / 1024.0);
+  }
+
+  private void growStoreAndCatalogue() {
+    ledger.reclaim(true, 0);
+    revisionBytes.set(MemoryUse.REVISION.limitBytes(HEAP_BYTES));
+    catalogueBytes.set(MemoryUse.CATALOGUE.limitBytes(HEAP_BYTES));
+    ledger.reclaim(true, 1);
   }
 
   @Test
-  void oneClientMayUseAllThatIsFreeAndThenLosesItsNewestToAnother() {
-    Holder leak = from("a");
-    assertThat(fill(leak, "leak")).isEqualTo(128);
-    assertThat(evicted).isEmpty();
+  void eachScopeIsRefusedBeforeTheOneAroundIt() {
+    long capacity = shares.capacity(Resource.MEMORY);
+    fill(from("a").as("shop"));
+    assertThat(watchers.usedBytes()).isCloseTo(capacity * 7 / 8, aStep());
+    assertThat(shares.largestHolder(Resource.MEMORY)).isEqualTo("the user shop at a (port 7)");
+    fill(from("a").as("shop"));
+    assertThat(watchers.usedBytes()).isCloseTo(capacity * 11 / 12, aStep());
+    fill(from("b").as("shop"));
+    assertThat(watchers.usedBytes()).isCloseTo(capacity * 15 / 16, aStep());
 
-    assertThat(take(from("b"), 2 * MIB, "other")).isNotNull();
+    assertThat(fill(from("c").as("shop"))).isZero();
+    assertThat(fill(from("a").as("pay"))).isEqualTo(5);
+    assertThat(watchers.refusals()).isEqualTo(5);
+  }
 
-    assertThat(evicted).containsExactly("leak127", "leak126");
-    assertThat(fill(leak, "again")).isZero();
-    assertThat(watchers.usedBytes()).isEqualTo(128 * MIB);
-    assertThat(watchers.refusals()).isEqualTo(2);
+  private static Offset<Long> aStep() {
+    return Offset.offset(2 * STEP_BYTES);
   }
 
   @Test
-  void sharesAreEqualByUserThenAddressThenConnection() {
-    fill(from("a").as("shop"), "shop");
+  void aLargeHolderStillGrowsBesideALeak() {
+    Holder apiServer = from("b");
+    assertThat(apiServer.tryAcquire(watchers, 30 * MIB)).isTrue();
 
-    assertThat(fill(from("a").as("pay"), "pay")).isEqualTo(64);
-    evicted.clear();
-    assertThat(fill(from("b").as("pay"), "pay")).isEqualTo(32);
-    assertThat(fill(from("b").as("pay"), "pay")).isEqualTo(16);
-    assertThat(evicted).hasSize(48).allMatch(name -> name.startsWith("pay"));
+    fill(from("a"));
+
+    assertThat(fill(apiServer)).isEqualTo(3);
   }
 
   @Test
-  void whatAConnectionHeldBeforeItsLoginGoesToItsFirstUser() {
-    Holder proxy = from("a");
-    fill(proxy, "early");
-    proxy.as("shop");
+  void aHostThatLeaksConnectionsStillGetsCallsAndWatchers() {
+    Holder neighbour = from("a");
+    untilRefused(() -> from("a").tryAcquire(connections, ClientShares.CONNECTION_BYTES));
 
-    assertThat(take(proxy.as("pay"), MIB, "pay")).isNotNull();
-
-    assertThat(evicted).containsExactly("early127");
-    FairShares.Usage usage = shares.of(Resource.MEMORY).usage();
-    assertThat(usage.largest()).isEqualTo("the user shop at a (port 7)");
-    assertThat(usage.heldByLargest()).isEqualTo(127 * MIB);
+    assertThat(neighbour.tryAcquire(calls, MIB, Margin.CALL)).isTrue();
+    assertThat(neighbour.tryAcquire(watchers, MIB)).isTrue();
+    assertThat(from("b").tryAcquire(connections, MIB)).isTrue();
   }
 
   @Test
-  void theLargestHolderCanStillMakeCallsAndThenRenewLeases() {
-    Holder leak = from("a");
-    fill(leak, "leak");
+  void smallClientsMayTakeAllAndStillMakeCallsAndThenRenewLeases() {
+    AtomicLong hosts = new AtomicLong();
+    untilRefused(() -> from("a" + hosts.incrementAndGet()).tryAcquire(watchers, 32 << 10));
+    assertThat(shares.capacity(Resource.MEMORY) - watchers.usedBytes()).isLessThan(32 << 10);
 
-    MemoryAccount calls = ledger.account(MemoryUse.CALLS);
-    assertThat(leak.tryHold(calls, 4 * MIB, Margin.CALL, Runnable::run, () -> {})).isNotNull();
-    assertThat(leak.tryHold(calls, MIB, Margin.CALL, Runnable::run, () -> {})).isNull();
-    assertThat(leak.tryHold(calls, MIB, Margin.RENEWAL, Runnable::run, () -> {})).isNotNull();
-    shares.check(0);
-    assertThat(evicted).isEmpty();
+    assertThat(from("a1").tryAcquire(calls, 2 * MIB, Margin.CALL)).isTrue();
+    assertThat(from("a2").tryAcquire(calls, MIB, Margin.CALL)).isFalse();
+    assertThat(from("a2").tryAcquire(calls, MIB, Margin.RENEWAL)).isTrue();
   }
 
   @Test
-  void leakedConnectionsGoBeforeOneThatRenewsLeases() {
-    IntStream.range(0, 99).forEach(i -> connect("a", "leak" + i));
-    Objects.requireNonNull(connect("a", "renewing")).spare();
+  void aLoneAddressGetsTheWholeLimitOfANumberAndOthersFindPlacesBesideIt() {
+    assertThat(untilRefused(() -> from("proxy").tryAcquire(Resource.CONNECTIONS))).isEqualTo(110);
 
-    assertThat(connect("a", "more")).isNull();
-    assertThat(connect("b", "other")).isNotNull();
-    assertThat(evicted).containsExactly("leak98");
+    AtomicLong hosts = new AtomicLong();
+    assertThat(
+            untilRefused(
+                () -> from("a" + hosts.incrementAndGet()).tryAcquire(Resource.CONNECTIONS)))
+        .isEqualTo(10);
   }
 
   @Test
-  void tooManyOrdinaryClientsDoNotDisplaceEachOther() {
-    for (int i = 0; i < 4_096; i++) {
-      assertThat(take(from("a" + i).as("fleet"), 32 << 10, "instance")).isNotNull();
+  void smallClientsDoNotExceedTheLimitOfANumber() {
+    AtomicLong hosts = new AtomicLong();
+    assertThat(
+            untilRefused(
+                () -> from("a" + hosts.incrementAndGet()).tryAcquire(Resource.CONNECTIONS)))
+        .isEqualTo(110);
+  }
+
+  @Test
+  @Covers("G9")
+  void aNamespaceLeavesBlockingQueriesToOthersBehindItsProxyAndOnItsHosts() {
+    Resource queries = Resource.WAITING_QUERIES;
+    List<Holder> blue = new ArrayList<>();
+    for (int hosts : new int[] {1, 1_000}) {
+      for (Holder next = from("a0").in("blue"); next.tryAcquire(queries); ) {
+        blue.add(next);
+        next = from("a" + blue.size() % hosts).in("blue");
+      }
+      assertThat(blue).hasSize((int) shares.capacity(queries));
+
+      Holder shop = from("a0").in("shop");
+      assertThat(shop.tryAcquire(queries)).isTrue();
+      shop.release(queries);
+      blue.forEach(holder -> holder.release(queries));
+      blue.clear();
     }
-
-    assertThat(take(from("late"), 8 << 10, "late")).isNull();
-    assertThat(evicted).isEmpty();
   }
 
   @Test
-  void aLeakGivesWayAlthoughAFleetOfSmallClientsHoldsMore() {
-    for (int i = 0; i < 2_560; i++) {
-      take(from("a" + i).as("fleet"), 32 << 10, "instance");
-    }
-    assertThat(fill(from("b"), "leak")).isEqualTo(48);
+  void unreadRepliesLeaveMemoryForTheRepliesAndWatchersOfOthers() {
+    Holder reader = from("a");
+    untilRefused(() -> reader.tryAcquireReply(replies, STEP_BYTES, 1));
 
-    assertThat(take(from("c"), MIB, "other")).isNotNull();
-    assertThat(evicted).containsExactly("leak47");
+    assertThat(replies.usedBytes()).isCloseTo(replies.capacityBytes() * 7 / 8, aStep());
+    assertThat(replies.shortages()).as("which closes slow readers").isPositive();
+    assertThat(from("a").tryAcquireReply(replies, MIB, 1)).isTrue();
+    assertThat(from("b").tryAcquire(watchers, MIB)).isTrue();
   }
 
   @Test
-  void aGrowingStoreTakesItsMemoryFromTheLargestHolder() {
-    take(from("b"), 10 * MIB, "other");
-    Holder large = from("a");
-    Objects.requireNonNull(take(large, MIB, "renewals")).spare();
-    fill(large, "large");
+  @Covers("J4")
+  void aGrowingStoreLeavesClientsWhatTheyHoldAndLearnsWhatIsMissing() {
+    Holder leak = from("a");
+    long leakedBytes = fill(leak) * MIB;
 
-    revisionBytes.set(85 * MIB);
-    shares.check(0);
+    growStoreAndCatalogue();
 
-    assertThat(ledger.lastingCapacityBytes()).isLessThan(60 * MIB);
-    assertThat(ledger.lastingCapacityBytes() - watchers.usedBytes()).isBetween(0L, MIB);
-    assertThat(evicted).allMatch(name -> name.startsWith("large"));
+    assertThat(fill(leak)).isZero();
+    assertThat(from("b").tryAcquire(watchers, MIB)).as("a newcomer").isTrue();
+    assertThat(ledger.account(MemoryUse.RAFT_INBOX).tryAcquire(4 * MIB)).as("writes").isTrue();
+    assertThat(ledger.lentBytes(MemoryUse.REVISION))
+        .isGreaterThan(leakedBytes - ledger.poolBytes());
+
+    leak.release(watchers, watchers.usedBytes() - MIB);
+    ledger.reclaim(true, 2);
+    assertThat(ledger.lentBytes(MemoryUse.REVISION)).isZero();
+    assertThat(shares.capacity(Resource.MEMORY)).isLessThan(CAPACITY_BYTES / 2);
   }
 
   @Test
-  void unreadRepliesDoNotCostAModestHolderItsWatchers() {
-    take(from("a"), 20 * MIB, "modest");
-    ledger.account(MemoryUse.REPLIES).acquire(200 * MIB);
+  void besideALargeStoreALoneClientGetsTheWholePool() {
+    growStoreAndCatalogue();
 
-    assertThat(take(from("b"), MIB, "other")).isNull();
-    assertThat(evicted).isEmpty();
-    assertThat(ledger.account(MemoryUse.REPLIES).shortages()).isPositive();
+    fill(from("a"));
+
+    assertThat(watchers.usedBytes()).isCloseTo(ledger.poolBytes(), aStep());
+    assertThat(from("b").tryAcquire(watchers, MIB)).isTrue();
   }
 
   @Test
-  void anEvictionIsDroppedIfItsOwnerHasClosedTheHoldMeanwhile() {
-    List<Runnable> loop = new ArrayList<>();
-    Hold all =
-        Objects.requireNonNull(
-            from("a").tryHold(watchers, 128 * MIB, loop::add, () -> evicted.add("all")));
-    take(from("b"), MIB, "other");
+  @Covers("J4")
+  void aMemberThatDoesNotFollowTheLogLendsNoMore() {
+    Holder client = from("a");
+    assertThat(client.tryAcquire(watchers, 56 * MIB)).isTrue();
+    ledger.reclaim(true, 0);
+    long capacity = shares.capacity(Resource.MEMORY);
 
-    all.close();
-    loop.get(0).run();
-
-    assertThat(evicted).isEmpty();
-    assertThat(watchers.usedBytes()).isEqualTo(MIB);
+    ledger.reclaim(false, TimeUnit.SECONDS.toNanos(3));
+    assertThat(shares.capacity(Resource.MEMORY)).as("in an election").isEqualTo(capacity);
+    ledger.reclaim(false, TimeUnit.SECONDS.toNanos(30));
+    assertThat(shares.capacity(Resource.MEMORY)).isCloseTo(64 * MIB, aStep());
+    ledger.reclaim(true, TimeUnit.SECONDS.toNanos(31));
+    assertThat(shares.capacity(Resource.MEMORY)).isEqualTo(capacity);
   }
 
   @Test
-  void loopsThatTakeAndEvictAtOnceStayWithinTheCapacityAndLeaveNothing() {
+  void loopsThatAcquireAtOnceStayWithinTheCapacityAndLeaveNothing() {
     IntStream.range(0, 4)
         .mapToObj(seed -> CompletableFuture.runAsync(() -> churn(new Random(seed))))
         .toList()
         .forEach(CompletableFuture::join);
 
-    assertThat(shares.of(Resource.MEMORY).usage().evictions()).isPositive();
-    assertThat(shares.of(Resource.MEMORY).usage().largest()).isEmpty();
+    assertThat(watchers.refusals()).isPositive();
+    assertThat(shares.held(Resource.MEMORY)).isZero();
     assertThat(watchers.usedBytes()).isZero();
   }
 
   private void churn(Random random) {
-    List<Hold> holds = new ArrayList<>();
-    Holder holder = from("a");
+    List<Runnable> releases = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
-      switch (random.nextInt(10)) {
-        case 0 -> holder = from("a" + random.nextInt(5));
-        case 1 -> holder = holder.as("user" + random.nextInt(3));
-        default -> {}
+      Holder holder = from("a" + random.nextInt(5)).as("user" + random.nextInt(3));
+      long bytes = 1 + random.nextLong(MIB);
+      if (holder.tryAcquire(watchers, bytes)) {
+        releases.add(() -> holder.release(watchers, bytes));
       }
-      Hold hold = holder.tryHold(watchers, 1 + random.nextLong(MIB), Runnable::run, () -> {});
-      if (hold != null) {
-        holds.add(hold);
-        holds.get(random.nextInt(holds.size())).spare();
-        holds.get(random.nextInt(holds.size())).close();
+      if (!releases.isEmpty() && random.nextBoolean()) {
+        releases.remove(random.nextInt(releases.size())).run();
       }
-      assertThat(watchers.usedBytes()).isLessThanOrEqualTo(128 * MIB);
+      assertThat(watchers.usedBytes()).isLessThanOrEqualTo(CAPACITY_BYTES);
     }
-    holds.forEach(Hold::close);
+    releases.forEach(Runnable::run);
   }
 }

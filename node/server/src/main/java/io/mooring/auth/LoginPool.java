@@ -1,6 +1,8 @@
 package io.mooring.auth;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
@@ -148,7 +150,7 @@ public final class LoginPool implements AutoCloseable {
   @SuppressWarnings("unchecked") // equal keys belong to work of the same kind
   <T> Future<T> run(Loop loop, long deadlineNs, String user, Object key, Supplier<T> work) {
     if (!memory.tryAcquire(CALLER_BYTES)) {
-      return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+      return Future.failedFuture(BackPressure.Reason.LOGINS.exception());
     }
     Promise<T> promise = loop.promise();
     Caller caller = new Caller(loop, deadlineNs, (Promise<Object>) promise);
@@ -169,7 +171,7 @@ public final class LoginPool implements AutoCloseable {
       return;
     }
     if (account.waiting.size() == Limits.PASSWORDS_PER_USER) {
-      fail(caller, EtcdError.TOO_MANY_REQUESTS);
+      fail(caller, BackPressure.Reason.LOGINS.exception());
       return;
     }
     task.callers.add(caller);
@@ -208,14 +210,14 @@ public final class LoginPool implements AutoCloseable {
   private boolean dropLate(Caller caller) {
     boolean late = caller.loop.nowNs() > caller.deadlineNs;
     if (late) {
-      fail(caller, EtcdError.DEADLINE_EXCEEDED);
+      fail(caller, EtcdError.DEADLINE_EXCEEDED.exception());
     }
     return late;
   }
 
-  private void fail(Caller caller, EtcdError error) {
+  private void fail(Caller caller, EtcdException error) {
     memory.release(CALLER_BYTES);
-    caller.promise.fail(error.exception());
+    caller.promise.fail(error);
   }
 
   /** Runs on a thread of the pool. */

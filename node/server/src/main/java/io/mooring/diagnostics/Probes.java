@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
@@ -151,7 +152,8 @@ public final class Probes {
         serializable
             ? Future.succeededFuture(consensus.view())
             : consensus.linearizable(loop, CallContext.NO_DEADLINE);
-    return view.compose(fresh -> reader.read(TEST_READ, 0, fresh, CallContext.NO_DEADLINE))
+    return view.compose(
+            fresh -> reader.read(TEST_READ, 0, fresh, CallContext.NO_DEADLINE, Holder.MEMBER))
         .map(
             reply -> {
               reply.close();

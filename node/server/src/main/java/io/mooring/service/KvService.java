@@ -126,7 +126,7 @@ public final class KvService {
       CallContext context, TxnRequest request, View view, long beganNs) {
     long readNs = context.loop().nowNs();
     return reader
-        .read(request, view, context.deadlineNs())
+        .read(request, view, context.deadlineNs(), context.holder())
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
@@ -167,7 +167,12 @@ public final class KvService {
       CallContext context, RangeRequest request, View view, long beganNs) {
     long readNs = context.loop().nowNs();
     return reader
-        .read(RangeQuery.of(request), request.getRevision(), view, context.deadlineNs())
+        .read(
+            RangeQuery.of(request),
+            request.getRevision(),
+            view,
+            context.deadlineNs(),
+            context.holder())
         .onComplete(
             reply -> {
               long nowNs = context.loop().nowNs();
@@ -189,7 +194,11 @@ public final class KvService {
         .compose(
             view ->
                 reader.stream(
-                    RangeQuery.of(request), request.getRevision(), view, limits.maxRequestBytes()))
+                    RangeQuery.of(request),
+                    request.getRevision(),
+                    view,
+                    limits.maxRequestBytes(),
+                    context.holder()))
         .onSuccess(
             range -> {
               replies.onClose(range::close);

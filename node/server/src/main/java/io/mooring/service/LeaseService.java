@@ -178,7 +178,7 @@ public final class LeaseService {
         .compose(
             allowed ->
                 reader.appendKeys(
-                    view, id, proposer.beginReply(response.build(), view.revision())));
+                    view, id, proposer.beginReply(context, response.build(), view.revision())));
   }
 
   private Future<ReplyBuffer> reply(MessageLite response, View view) {

@@ -7,9 +7,11 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.audit.Auditor;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.TxnShape;
@@ -32,8 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Proposer {
 
-  /** Once replies hold this part of their memory, a write with a large reply does not begin. */
+  // Once replies hold this part of their memory, a write with a large reply does not begin: that of
+  // a client with replies of its own, and that of any client. One address cannot reach the second.
   static final double SCARCE_FRACTION = 0.75;
+  private static final double FULL_FRACTION = 0.93;
 
   /**
    * etcd measures a request together with its own header, which has 13 or 14 bytes depending on the
@@ -120,7 +124,7 @@ public final class Proposer {
       return submit(context, command.build());
     }
     if (consensus.backlogged()) {
-      return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+      return refuseForBacklog(context);
     }
     return access
         .authenticate(context)
@@ -132,9 +136,16 @@ public final class Proposer {
   }
 
   private Future<Outcome> submit(CallContext context, Command built) {
-    WireError refusal = refuse(built);
-    if (refusal != null) {
-      return Future.failedFuture(refusal.exception());
+    // Consensus has a larger limit of its own, which also holds for what the member proposes.
+    if (built.getSerializedSize() + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
+      // etcd reports a backlog before the size. Consensus does so for commands that fit.
+      return consensus.backlogged()
+          ? refuseForBacklog(context)
+          : Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception());
+    }
+    if (returnsManyValues(built) && isReplyMemoryScarce(context.holder())) {
+      context.holder().refused(BackPressure.Reason.REPLIES);
+      return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
     }
     if (context.isAbandoned()) { // while its token was checked
       return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
@@ -176,24 +187,18 @@ public final class Proposer {
       long tookNs = call.loop().nowNs() - beganNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
       stats.slow().write(command, tookNs, this, result);
-      return outcomeOf(result);
+      return outcomeOf(call, result);
     }
   }
 
-  /**
-   * Checks a client's limits. Consensus has a larger limit of its own, which also holds for what
-   * the member itself proposes.
-   *
-   * @return why the command must not be proposed, or null
-   */
-  private @Nullable WireError refuse(Command command) {
-    if (command.getSerializedSize() + ETCD_HEADER_BYTES > limits.maxRequestBytes()) {
-      // etcd reports a backlog before the size. Consensus does so for commands that fit.
-      return consensus.backlogged() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE;
-    }
-    return returnsManyValues(command) && budget.exceeds(SCARCE_FRACTION)
-        ? ReplyBuffer.REFUSAL
-        : null;
+  private static Future<Outcome> refuseForBacklog(CallContext context) {
+    context.holder().refused(BackPressure.Reason.APPLY_LAG);
+    return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+  }
+
+  private boolean isReplyMemoryScarce(Holder client) {
+    return budget.exceeds(SCARCE_FRACTION)
+        && (client.holdsAny(budget) || budget.exceeds(FULL_FRACTION));
   }
 
   /** Other commands return one value or none, and must succeed whatever is being read. */
@@ -203,12 +208,15 @@ public final class Proposer {
         : TxnShape.showsManyValues(command.getTxn());
   }
 
-  private Future<Outcome> outcomeOf(AsyncResult<Outcome> result) {
+  private Future<Outcome> outcomeOf(CallContext call, AsyncResult<Outcome> result) {
     stats.proposalEnded();
     Outcome outcome = result.result();
     if (outcome == null) {
       stats.proposalFailed();
-      return Future.failedFuture(result.cause());
+      // Recorded here, since callers may repeat or translate it. It goes on without its reason.
+      boolean refused = call.holder().recordIfRefused(result.cause());
+      return Future.failedFuture(
+          refused ? EtcdError.TOO_MANY_REQUESTS.exception() : result.cause());
     }
     WireError refusal = outcome.refusal();
     return refusal == null
@@ -232,8 +240,8 @@ public final class Proposer {
   }
 
   /** Encodes the first fields of the response to a read; nothing is reserved for it yet. */
-  ReplyBuffer beginReply(MessageLite response, long revision) {
-    return ReplyBuffer.toRead(headers.encode(response, revision), budget);
+  ReplyBuffer beginReply(CallContext context, MessageLite response, long revision) {
+    return ReplyBuffer.toRead(headers.encode(response, revision), budget, context.holder());
   }
 
   /**

@@ -1,8 +1,11 @@
 package io.mooring.service;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
@@ -36,6 +39,10 @@ import java.util.concurrent.TimeUnit;
  * One for each client loop.
  */
 public final class WatchService {
+
+  /** Ends a stream whose first watcher is refused. */
+  public static final WireError TOO_MANY_WATCHERS =
+      new TransportError(Code.UNAVAILABLE, MooringError.TOO_MANY_WATCHERS.error().text());
 
   private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
 
@@ -162,7 +169,7 @@ public final class WatchService {
         case PROGRESS_REQUEST -> session.requestProgress();
         case REQUESTUNION_NOT_SET -> {} // ignored, as in etcd
       }
-      if (!paused && !takesRequests()) {
+      if (!paused && !replies.isClosed() && !takesRequests()) {
         paused = true;
         replies.pauseRequests();
       }
@@ -182,7 +189,7 @@ public final class WatchService {
               request.getProgressNotify(),
               request.getFragment());
       if (!access.enabled()) {
-        session.create(spec, context.holder());
+        createOrRefuse(spec);
         return;
       }
       Future<Caller> allowed = access.callerWith(context, consensus.view(), Access.reading(range));
@@ -198,14 +205,29 @@ public final class WatchService {
             }
             if (done.succeeded()) {
               user = done.result().user();
-              session.create(spec, context.holder());
+              createOrRefuse(spec);
             } else {
               session.reject(refusalText(done.cause()));
             }
-            if (waits && !paused) {
+            if (waits && !paused && !replies.isClosed()) {
               replies.resumeRequests();
             }
           });
+    }
+
+    /**
+     * etcd's Go client gives up a watcher that is rejected, but opens a failed stream again,
+     * perhaps to another member. So a stream fails unless that would interrupt its other watchers.
+     */
+    private void createOrRefuse(WatchSpec spec) {
+      if (session.tryCreate(spec, context.holder())) {
+        return;
+      }
+      if (session.watcherCount() == 0) {
+        replies.fail(TOO_MANY_WATCHERS);
+      } else {
+        session.reject(TOO_MANY_WATCHERS.text());
+      }
     }
 
     private void cancelDenied() {

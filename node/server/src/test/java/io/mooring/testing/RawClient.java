@@ -2,6 +2,7 @@ package io.mooring.testing;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.grpc.Attributes;
 import io.grpc.CallCredentials;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -23,6 +24,8 @@ import io.mooring.api.etcdserverpb.ResponseHeader;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.netty.handler.ssl.SslContext;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.Iterator;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +66,20 @@ public final class RawClient implements AutoCloseable {
 
   private RawClient(int port, long timeoutMs, ClientInterceptor... interceptors) {
     this(NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext(), timeoutMs, interceptors);
+  }
+
+  /** Creates a client that connects from an address of the loopback network, such as 127.0.0.2. */
+  public static RawClient from(String address, int port, long timeoutMs) {
+    NettyChannelBuilder.LocalSocketPicker source =
+        new NettyChannelBuilder.LocalSocketPicker() {
+          @Override
+          public SocketAddress createSocketAddress(SocketAddress remote, Attributes attributes) {
+            return new InetSocketAddress(address, 0);
+          }
+        };
+    return new RawClient(
+        NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().localSocketPicker(source),
+        timeoutMs);
   }
 
   /** Creates a client that connects with TLS. */
@@ -151,7 +168,15 @@ public final class RawClient implements AutoCloseable {
   /** Starts a unary call without sending its request, so that the server waits for it. */
   public <Q extends Message, R extends Message> ClientCall<Q, R> open(
       String path, Q request, R reply) {
-    return channel.newCall(method(MethodType.UNARY, path, request, reply), CallOptions.DEFAULT);
+    return channel.newCall(method(MethodType.UNARY, path, request, reply), options);
+  }
+
+  /** Starts a unary call with a deadline of its own. */
+  public <Q extends Message, R extends Message> void send(
+      String path, Q request, R reply, long deadlineMs, StreamObserver<R> outcome) {
+    CallOptions limited = options.withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method(MethodType.UNARY, path, request, reply), limited), request, outcome);
   }
 
   /** Opens a watch stream. */

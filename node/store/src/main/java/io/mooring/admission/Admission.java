@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
@@ -146,7 +147,7 @@ public final class Admission implements Proposals {
           .propose(loop, SpaceAlarms.command(member.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
           .onComplete(done -> raising = false);
     }
-    return claim == Reserve.Claim.NONE ? EtcdError.NO_SPACE : null;
+    return claim == Reserve.Claim.NONE ? quota.refusal(consensus.view()) : null;
   }
 
   @Override
@@ -235,7 +236,7 @@ public final class Admission implements Proposals {
         return enterWindow();
       }
       if (!member.transactionMemory.tryAcquireOrFirst(bytes)) {
-        return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+        return Future.failedFuture(BackPressure.Reason.TRANSACTIONS.exception());
       }
       return Future.succeededFuture(this)
           .compose(Candidate::enterWindow)
@@ -259,7 +260,7 @@ public final class Admission implements Proposals {
       if (leasesDue
           || footprint.isUnbounded()
           || command.hasCompaction()
-          || ((smallest.diskFull() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
+          || ((smallest.countsEachDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
         return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
       }
       return send();
@@ -278,10 +279,14 @@ public final class Admission implements Proposals {
     }
 
     private Future<Outcome> judge(View view) {
+      if (capacity.smallest().heapShort()) {
+        capacity.measureHeap();
+      }
       Smallest smallest = capacity.smallest();
       EngineState state = view.engine().base().state();
-      long safeBytes =
+      long leaseBytes =
           leasesDue ? FullLeases.largeBytes(smallest) : FullLeases.limitBytes(smallest);
+      long safeBytes = Math.min(leaseBytes, smallest.deleteBytes());
       boolean heapAtRisk = !command.hasCompaction() && Estimate.mostHeapBytes(state) > safeBytes;
       boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
       if (!(heapAtRisk || diskAtRisk) || !isPermitted(view)) {
@@ -307,7 +312,7 @@ public final class Admission implements Proposals {
       Refusals refusals = new Refusals(member.id, smallest);
       try (Snapshot snapshot = view.engine().snapshot()) {
         Estimate estimate =
-            new Estimate(snapshot, smallest, smallest.revisionBytes(), diskBytes).add(footprint);
+            new Estimate(snapshot, smallest, smallest.deleteBytes(), diskBytes).add(footprint);
         if (command.hasCompaction()) {
           estimate.addCompaction(command.getCompaction().getRevision());
         }

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,11 +49,12 @@ public final class ClusterCapacity {
           .setCopiesBelow(Long.MAX_VALUE)
           .build();
 
-  /** Even the fullest heap takes a delete of this size. */
-  private static final long MIN_REVISION_BYTES = 1 << 20;
+  /** A revision of this size fits whatever clients hold. */
+  private static final long SMALL_REVISION_BYTES = 1 << 20;
 
   private final long memberId;
   private final long revisionBytes;
+  private final LongSupplier unlentBytes;
   private final Supplier<View> view;
 
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
@@ -66,7 +68,10 @@ public final class ClusterCapacity {
   /**
    * The limits of all members together; {@link MemberCapacity} explains the figures.
    *
+   * @param revisionBytes the limit of a revision while all of its memory is free
    * @param heapMemberId the member with the smallest heap
+   * @param deleteBytes what a revision may take now
+   * @param deleteMemberId the member that has the least left for a revision
    * @param diskMemberId the member with the fullest disk
    * @param diskIndex the last entry that both that disk and this member's show
    */
@@ -74,11 +79,24 @@ public final class ClusterCapacity {
       long revisionBytes,
       boolean limitsDeletes,
       long heapMemberId,
+      long deleteBytes,
+      long deleteMemberId,
       long diskBytes,
       boolean diskFull,
       long copiesBelow,
       long diskMemberId,
-      long diskIndex) {}
+      long diskIndex) {
+
+    /** Whether clients, or a store on the heap, hold memory that a revision could have. */
+    boolean heapShort() {
+      return deleteBytes < revisionBytes;
+    }
+
+    /** Whether even the deletes of single keys count. */
+    boolean countsEachDelete() {
+      return diskFull || (heapShort() && deleteBytes < SMALL_REVISION_BYTES);
+    }
+  }
 
   /** Disk space for one command. */
   static final class Reservation {
@@ -107,11 +125,15 @@ public final class ClusterCapacity {
    * Begins with this member alone, and an unlimited disk.
    *
    * @param revisionBytes heap that the changes of one revision may take on this member
+   * @param unlentBytes what its clients have left of that; {@link #UNLIMITED} if they have borrowed
+   *     nothing
    * @param view the newest view of this member
    */
-  public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
+  public ClusterCapacity(
+      long memberId, long revisionBytes, LongSupplier unlentBytes, Supplier<View> view) {
     this.memberId = memberId;
     this.revisionBytes = revisionBytes;
+    this.unlentBytes = unlentBytes;
     this.view = view;
     reports.put(memberId, ownReport(UNLIMITED, false, 0));
     smallest = new AtomicReference<>(combine());
@@ -130,20 +152,31 @@ public final class ClusterCapacity {
     update();
   }
 
+  /** Measures this member's heap again, since deletes may follow each other faster than reports. */
+  void measureHeap() {
+    reports.computeIfPresent(
+        memberId,
+        (id, old) ->
+            ownReport(
+                old.capacity.getDiskBytes(),
+                old.capacity.getDiskFull(),
+                old.capacity.getDiskIndex()));
+    update();
+  }
+
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
     MvccEngine engine = view.get().engine().base();
     // Deleting all keys may double a store on the heap. One that is too large for that limits
     // deletes like a store on disk, to the heap that it has left.
     long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
-    long leftBytes = HeapLimit.PROCESS.maxBytes() - storeBytes;
-    boolean oversized = storeBytes > leftBytes;
+    long leftBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
+    long unlent = Math.max(SMALL_REVISION_BYTES, unlentBytes.getAsLong());
+    long freeBytes = storeBytes > leftBytes ? Math.min(unlent, Math.max(1, leftBytes)) : unlent;
     MemberCapacity.Builder own =
         MemberCapacity.newBuilder()
-            .setRevisionBytes(
-                oversized
-                    ? Math.min(revisionBytes, Math.max(MIN_REVISION_BYTES, leftBytes))
-                    : revisionBytes)
-            .setHeapResident(engine.heapResident() && !oversized)
+            .setRevisionLimitBytes(revisionBytes)
+            .setRevisionBytes(Math.min(revisionBytes, freeBytes))
+            .setHeapResident(engine.heapResident() && freeBytes == UNLIMITED)
             .setDiskBytes(diskBytes)
             .setDiskFull(full)
             .setDiskIndex(appliedIndex)
@@ -188,13 +221,20 @@ public final class ClusterCapacity {
     }
     long heapBytes = revisionBytes;
     long heapId = memberId;
+    long deleteBytes = revisionBytes;
+    long deleteId = memberId;
     boolean limitsDeletes = false;
     for (Map.Entry<Long, Report> each : reports.entrySet()) {
       MemberCapacity capacity = each.getValue().capacity;
       limitsDeletes |= !capacity.getHeapResident();
-      if (capacity.getRevisionBytes() < heapBytes) {
-        heapBytes = capacity.getRevisionBytes();
+      long limitBytes = Math.max(capacity.getRevisionLimitBytes(), capacity.getRevisionBytes());
+      if (limitBytes < heapBytes) {
+        heapBytes = limitBytes;
         heapId = each.getKey();
+      }
+      if (capacity.getRevisionBytes() < deleteBytes) {
+        deleteBytes = capacity.getRevisionBytes();
+        deleteId = each.getKey();
       }
       if (measurements.get() - each.getValue().atMeasurement < REPORT_LIFETIME) {
         disks.put(each.getKey(), capacity);
@@ -218,6 +258,8 @@ public final class ClusterCapacity {
         heapBytes,
         limitsDeletes,
         heapId,
+        deleteBytes,
+        deleteId,
         fullest.getDiskBytes(),
         full,
         copiesBelow,

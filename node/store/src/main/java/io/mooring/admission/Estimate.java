@@ -47,6 +47,9 @@ public final class Estimate {
 
   private static final int ROW_BYTES = 160;
 
+  /** The mean length of keys that a member reserves memory for. */
+  private static final int RESERVED_KEY_BYTES = 128;
+
   private final Snapshot snapshot;
   private final Smallest smallest;
   private final long maxHeapBytes;
@@ -72,9 +75,21 @@ public final class Estimate {
   }
 
   /** Heap that no command exceeds, apart from the size of its request. Reads nothing. */
-  public static long mostHeapBytes(EngineState state) {
-    return state.keyCount() * (Footprint.CHANGE_BYTES + ATTACHMENT_BYTES)
-        + 2 * state.logicalBytes();
+  static long mostHeapBytes(EngineState state) {
+    return heapOfDeletes(state.keyCount(), state.logicalBytes());
+  }
+
+  /**
+   * Heap to keep from clients for deleting all keys; values and history take none. A command that
+   * needs more is measured against what the clients have left. Reads nothing.
+   */
+  public static long reservedHeapBytes(EngineState state) {
+    long keyBytes = Math.min(state.logicalBytes(), state.keyCount() * RESERVED_KEY_BYTES);
+    return heapOfDeletes(state.keyCount(), keyBytes);
+  }
+
+  private static long heapOfDeletes(long keyCount, long keyBytes) {
+    return keyCount * (Footprint.CHANGE_BYTES + ATTACHMENT_BYTES) + 2 * keyBytes;
   }
 
   /** Disk space that no command exceeds. Reads nothing. */

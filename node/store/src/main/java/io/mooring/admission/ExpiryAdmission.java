@@ -7,6 +7,7 @@ import io.mooring.admission.ClusterCapacity.Smallest;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
@@ -24,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the expiry of those leases whose deletes fit the disk. The others are postponed and come
- * due again, so one large lease does not keep the rest alive. The heap needs no check: {@link
- * FullLeases} gives no lease more keys than its expiry can delete.
+ * Proposes the expiry of those leases whose deletes fit. The others are postponed and come due
+ * again, so one large lease does not keep the rest alive. The heap needs a check only while it is
+ * short: {@link FullLeases} gives no lease more keys than its expiry can delete otherwise.
  *
  * <p>Only a leader proposes an expiry, and it must not wait for a further round (P22). So this
  * class uses the member's own view, not a linearizable one. Confined to one loop.
@@ -61,7 +62,10 @@ final class ExpiryAdmission implements Proposals {
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
     View view = consensus.view();
     Smallest smallest = capacity.smallest();
-    if (Estimate.mostDiskBytes(view.engine().base().state()) <= smallest.diskBytes()) {
+    EngineState state = view.engine().base().state();
+    boolean diskAtRisk = Estimate.mostDiskBytes(state) > smallest.diskBytes();
+    boolean heapAtRisk = Estimate.mostHeapBytes(state) > heapBytesOfLease(smallest);
+    if (!diskAtRisk && !heapAtRisk) {
       return consensus.propose(loop, command, deadlineNs);
     }
     if (loop.nowNs() - postponedNs >= POSTPONED_NS) {
@@ -69,7 +73,7 @@ final class ExpiryAdmission implements Proposals {
     }
     List<Long> candidates = new ArrayList<>(command.getExpireLeases().getIdsList());
     candidates.removeAll(postponed);
-    long diskBytes = capacity.availableDiskBytes();
+    long diskBytes = diskAtRisk ? capacity.availableDiskBytes() : UNLIMITED;
     return readers
         .submit(
             loop, () -> measure(view, smallest, candidates, diskBytes), EtcdError.TOO_MANY_REQUESTS)
@@ -77,9 +81,14 @@ final class ExpiryAdmission implements Proposals {
             fitting -> proposeFitting(loop, command, fitting, deadlineNs),
             // Busy readers must not keep leases alive on a disk that has space (P22).
             cause ->
-                smallest.diskFull()
+                smallest.diskFull() || heapAtRisk
                     ? Future.failedFuture(cause)
                     : consensus.propose(loop, command, deadlineNs));
+  }
+
+  /** The machine expires a large lease in an entry of its own, so each one may take all. */
+  private static long heapBytesOfLease(Smallest smallest) {
+    return smallest.heapShort() ? smallest.deleteBytes() : UNLIMITED;
   }
 
   /** Runs on a reader thread. */
@@ -88,10 +97,11 @@ final class ExpiryAdmission implements Proposals {
     long usedBytes = 0;
     try (Snapshot snapshot = view.engine().snapshot()) {
       for (long id : ids) {
-        Estimate lease = new Estimate(snapshot, smallest, UNLIMITED, diskBytes - usedBytes);
+        Estimate lease =
+            new Estimate(snapshot, smallest, heapBytesOfLease(smallest), diskBytes - usedBytes);
         if (lease.addLease(id).fits()) {
           fitting.add(id);
-          usedBytes += lease.diskBytes();
+          usedBytes += diskBytes == UNLIMITED ? 0 : lease.diskBytes();
         }
       }
     }
@@ -132,8 +142,9 @@ final class ExpiryAdmission implements Proposals {
     if (first) {
       postponedNs = loop.nowNs();
       LOG.warn(
-          "{} expired leases keep their keys: the disk has too little space to delete them;"
-              + " compact to the newest revision, delete their keys in parts, or free space",
+          "{} expired leases keep their keys: the disk has too little space to delete them, or the"
+              + " heap too little free memory; compact to the newest revision, delete their keys"
+              + " in parts, or free space",
           postponed.size());
     }
   }

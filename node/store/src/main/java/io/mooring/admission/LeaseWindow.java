@@ -1,6 +1,6 @@
 package io.mooring.admission;
 
-import io.mooring.api.error.EtcdError;
+import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -65,7 +65,7 @@ final class LeaseWindow {
         .compose(
             entered ->
                 loop.nowNs() - arrivedNs > MAX_WAIT_NS
-                    ? Future.<T>failedFuture(EtcdError.TOO_MANY_REQUESTS.exception())
+                    ? Future.<T>failedFuture(BackPressure.Reason.LARGE_LEASE.exception())
                     : write.get())
         // In a new turn, so that a long line of refusals does not hold the loop.
         .andThen(done -> loop.execute(() -> leave(place)));

@@ -18,17 +18,21 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
 
   EtcdException tooManyKeys(Command command, long keys) {
     return ofHeap(
-        "the request changes too many keys at once for this member's heap; "
+        smallest.deleteMemberId(),
+        "the request changes too many keys at once for this member's heap"
+            + (smallest.heapShort() ? ", of which clients or the store hold much; " : "; ")
+            + (smallest.heapShort() && keys == 0 ? "compact to the newest revision, then " : "")
             + (command.hasLeaseRevoke()
                 ? "delete the keys of the lease first, in ranges of"
                 : "split it into requests of")
             + " at most "
-            + keys
+            + Math.max(1, keys)
             + " keys");
   }
 
   EtcdException tooLarge(long maxBytes) {
     return ofHeap(
+        smallest.heapMemberId(),
         "the request is too large for this member's heap; write at most "
             + Math.max(maxBytes, Limits.REQUEST_BYTES)
             + " bytes at once");
@@ -36,6 +40,7 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
 
   EtcdException leaseFull(long leaseId) {
     return ofHeap(
+        smallest.heapMemberId(),
         String.format(
                 Locale.ROOT,
                 "lease %016x has as many keys as this member's heap can delete",
@@ -44,10 +49,9 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
   }
 
   /** Not RESOURCE_EXHAUSTED, after which clients repeat the same request. */
-  private EtcdException ofHeap(String reason) {
+  private EtcdException ofHeap(long smallestId, String reason) {
     String text = "mooring: " + reason + ", or raise -Xmx on all members";
-    return new TransportError(Code.FAILED_PRECONDITION, text + limitOf(smallest.heapMemberId()))
-        .exception();
+    return new TransportError(Code.FAILED_PRECONDITION, text + limitOf(smallestId)).exception();
   }
 
   EtcdException tooLittleDisk(Command command, long keys, long limitBytes) {

@@ -1,24 +1,37 @@
 package io.mooring.admission;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.base.Limits;
+import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
+import io.mooring.eventloop.ClientShares;
 import io.mooring.machine.View;
 import io.mooring.read.StoreFigures;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The space that this member's store may use.
  *
  * <p>A quota set by the user counts live bytes, which are keys and values alone, on every engine.
  * An engine that keeps its data on the heap also has a limit of heap, overhead included, which no
- * setting raises. The store is full when it reaches either.
+ * setting raises. The store is full when it reaches either. What clients have borrowed of that heap
+ * counts as used.
  *
  * @param liveBytes the user's quota; 0 for none
  * @param heapBytes the limit of heap; 0 for none
+ * @param clients may borrow of the heap; null if none do
  */
-public record SpaceQuota(long liveBytes, long heapBytes) {
+public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares clients) {
 
   /** No quota. */
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
+
+  public SpaceQuota(long liveBytes, long heapBytes) {
+    this(liveBytes, heapBytes, null);
+  }
 
   /**
    * Returns the quota in force.
@@ -27,6 +40,10 @@ public record SpaceQuota(long liveBytes, long heapBytes) {
    */
   public static SpaceQuota of(long setBytes, EngineProvider engine, Resources resources) {
     return new SpaceQuota(Math.max(0, setBytes), engine.defaultQuotaBytes(resources.heapBytes()));
+  }
+
+  public SpaceQuota lentTo(ClientShares borrowers) {
+    return new SpaceQuota(liveBytes, heapBytes, borrowers);
   }
 
   /** Returns the lower of the limits; 0 if there is none. */
@@ -41,10 +58,31 @@ public record SpaceQuota(long liveBytes, long heapBytes) {
     if (heapBytes == 0) {
       return StoreFigures.liveBytes(view);
     }
-    long freeBytes = heapBytes - view.engine().stats().heapBytes();
+    long freeBytes = freeHeapBytes(view);
     if (liveBytes > 0) {
       freeBytes = Math.min(freeBytes, liveBytes - StoreFigures.liveBytes(view));
     }
     return bytes() - freeBytes;
+  }
+
+  private long freeHeapBytes(View view) {
+    return heapBytes - lentBytes() - view.engine().stats().heapBytes();
+  }
+
+  private long lentBytes() {
+    return clients == null || heapBytes == 0 ? 0 : clients.ledger().lentBytes(MemoryUse.STORE);
+  }
+
+  /** Returns the error for a write that finds no space. It names a client that is the cause. */
+  WireError refusal(View view) {
+    long lentBytes = lentBytes();
+    if (clients == null || lentBytes == 0 || freeHeapBytes(view) > Limits.REQUEST_BYTES) {
+      return EtcdError.NO_SPACE;
+    }
+    return MooringError.TOO_LITTLE_SPACE.error(
+        "the heap for the engine memory: clients hold "
+            + (lentBytes >> 20)
+            + " MiB of it, and the largest holder is "
+            + clients.largestHolder(ClientShares.Resource.MEMORY));
   }
 }

@@ -153,7 +153,7 @@ final class RevisionSorter implements AutoCloseable {
 
   private FileChannel openFile() throws IOException {
     if (Files.getFileStore(directory).getUsableSpace() - memory.position() < RESERVED_DISK_BYTES) {
-      throw MooringError.NO_TEMPORARY_SPACE
+      throw MooringError.TOO_LITTLE_SPACE
           .error(directory + " to sort the keys of the store")
           .exception();
     }

@@ -7,6 +7,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
@@ -38,7 +39,7 @@ public final class StoreScans {
   private static final long CLOSE_AGAIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Answers a call that finds no place, or whose view a compaction has just passed. */
-  private static final WireError REFUSAL = EtcdError.TOO_MANY_REQUESTS;
+  private static final BackPressure.Reason REFUSAL = BackPressure.Reason.STORE_SCANS;
 
   private final ReaderPool readers;
   private final PinRegistry pins;
@@ -85,7 +86,7 @@ public final class StoreScans {
         RangeQuery.refuseRevision(revision, view.revision(), view.compactRevision());
     PinnedHistory history = refusal == null ? open(loop, view, "HashKV") : null;
     if (history == null) {
-      return Future.failedFuture((refusal == null ? REFUSAL : refusal).exception());
+      return Future.failedFuture(refusal == null ? REFUSAL.exception() : refusal.exception());
     }
     long atRevision = revision == 0 ? view.revision() : revision;
     KvHash.Scan scan = new KvHash.Scan(history, atRevision, memoryBytes, directory);
@@ -161,7 +162,7 @@ public final class StoreScans {
     }
     ReaderPool waiting = readers::offerCold; // there may be only two of the others
     return waiting
-        .submit(loop, () -> defragment(view.engine()), REFUSAL)
+        .submit(loop, () -> defragment(view.engine()), EtcdError.TOO_MANY_REQUESTS)
         .andThen(done -> running.decrementAndGet())
         .mapEmpty();
   }

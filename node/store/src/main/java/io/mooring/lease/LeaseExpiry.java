@@ -5,6 +5,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.apply.LeaseDelta;
 import io.mooring.apply.LeaseSink;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
@@ -226,7 +227,7 @@ public final class LeaseExpiry implements LeaseSink {
     Reply<long[]> reply = Reply.on(caller);
     long timeoutNs = loop.nowNs() + timing.requestTimeoutNs();
     if (!requests.offer(new Request(kind, ids, clock.nowNs(), timeoutNs, reply))) {
-      reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
+      reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
     }
     return reply.promise().future();
   }
@@ -463,7 +464,7 @@ public final class LeaseExpiry implements LeaseSink {
   private void onRequests(List<Request> turn) {
     waiting.addAll(turn);
     while (waiting.size() > timing.maxWaiting()) {
-      replies.fail(waiting.removeLast().reply, EtcdError.TOO_MANY_REQUESTS.exception());
+      replies.fail(waiting.removeLast().reply, BackPressure.Reason.RENEWALS.exception());
     }
     replies.flush();
     proveIfRequestsWait();

@@ -2,6 +2,7 @@ package io.mooring.lease;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.lease.LeaseTable;
@@ -29,7 +30,7 @@ final class RevocationWaiters {
 
   void add(long leaseId, long term, long deadlineNs, Reply<Long> reply) {
     if (count == capacity) {
-      replies.fail(reply, EtcdError.TOO_MANY_REQUESTS.exception());
+      replies.fail(reply, BackPressure.Reason.RENEWALS.exception());
       return;
     }
     count++;

@@ -1,7 +1,9 @@
 package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
@@ -52,7 +54,7 @@ final class ProposalInbox {
    * @param applyGap entries that are committed and not applied here
    * @return null when the write was enqueued; the reply completes later
    */
-  @Nullable EtcdError offer(
+  @Nullable EtcdException offer(
       Command command,
       long remainingNs,
       Reply<Outcome> reply,
@@ -60,33 +62,33 @@ final class ProposalInbox {
       long applyGap) {
     boolean isPrivileged = isPrivileged(command) || (write != null && write.isPrivileged());
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
-      return EtcdError.TOO_MANY_REQUESTS;
+      return BackPressure.Reason.APPLY_LAG.exception();
     }
-    long nowNs = loop.nowNs();
-    if (write != null && !isPrivileged && !window.admits(ordinary.size(), nowNs)) {
-      return EtcdError.TOO_MANY_REQUESTS;
-    }
-    int bytes = CommandCodec.HEADER_BYTES + command.getSerializedSize();
-    if (bytes > config.maxEntryBytes()) {
-      return EtcdError.REQUEST_TOO_LARGE;
-    }
-    if (isPrivileged) {
-      memory.acquire(bytes);
-    } else if (!memory.tryAcquireOrFirst(bytes)) {
-      return EtcdError.TOO_MANY_REQUESTS;
-    }
-    byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
-    MembershipChange change = MembershipChange.of(command);
     // As in etcd, a change of members waits for as long as its client does.
+    MembershipChange change = MembershipChange.of(command);
     long timeoutNs =
         change != null || command.hasUpdateMember()
             ? remainingNs
             : Math.min(remainingNs, config.requestTimeoutNs());
+    if (write != null && !isPrivileged && !window.admits(ordinary.size(), timeoutNs)) {
+      return BackPressure.Reason.DEADLINE.exception();
+    }
+    int bytes = CommandCodec.HEADER_BYTES + command.getSerializedSize();
+    if (bytes > config.maxEntryBytes()) {
+      return EtcdError.REQUEST_TOO_LARGE.exception();
+    }
+    if (isPrivileged) {
+      memory.acquire(bytes);
+    } else if (!memory.tryAcquireOrFirst(bytes)) {
+      return BackPressure.Reason.WRITE_MEMORY.exception();
+    }
+    byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
+    long nowNs = loop.nowNs();
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {
       memory.release(bytes);
-      return EtcdError.TOO_MANY_REQUESTS;
+      return BackPressure.Reason.WAITING_WRITES.exception();
     }
     return null;
   }

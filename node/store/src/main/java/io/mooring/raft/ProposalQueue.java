@@ -2,6 +2,7 @@ package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Reply;
@@ -70,6 +71,10 @@ final class ProposalQueue {
   private final ArrayDeque<Applying> applying = new ArrayDeque<>();
   private long sequence;
 
+  // How far the log has got with the writes of this member, also with those that have timed out.
+  private final ArrayDeque<Progress> committedProgress = new ArrayDeque<>();
+  private long appliedSequence;
+
   /** Whether the leader has refused held writes for now, so that they wait for {@link #retry}. */
   private boolean paused;
 
@@ -92,12 +97,16 @@ final class ProposalQueue {
   /** A write that apply will answer, unless its deadline passes first. */
   private record Applying(long index, Waiting waiting) {}
 
+  /** The last write of this member in a batch of committed entries. */
+  private record Progress(long index, long sequence) {}
+
   ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
     this.heldMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
     // Begins at random, so that a late refusal for a former process of this member matches nothing.
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
+    this.appliedSequence = sequence;
   }
 
   WriteWindow window() {
@@ -107,23 +116,23 @@ final class ProposalQueue {
   /** Adds the writes of a turn; those above a bound are refused. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
-      if (tryAcquire(proposal)) {
+      if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
+        refuse(proposal, BackPressure.Reason.WAITING_WRITES.exception());
+      } else if (tryAcquire(proposal)) {
         (proposal.change() == null ? held : heldChanges).add(proposal);
       } else {
-        refuse(proposal, EtcdError.TOO_MANY_REQUESTS.exception());
+        refuse(proposal, BackPressure.Reason.WRITE_MEMORY.exception());
       }
     }
     publishPending();
   }
 
   private void publishPending() {
-    window.setPending(held.size() + inLog.size() + applying.size());
+    window.setQueue(
+        held.size() + inLog.size() + applying.size(), held.size() + sequence - appliedSequence);
   }
 
   private boolean tryAcquire(Proposal proposal) {
-    if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
-      return false;
-    }
     if (proposal.privileged()) {
       heldMemory.acquire(proposal.entry().length);
       return true;
@@ -251,7 +260,7 @@ final class ProposalQueue {
   private static EtcdException error(Refusal refusal) {
     return switch (refusal) {
       case TOO_LARGE -> EtcdError.REQUEST_TOO_LARGE.exception();
-      case FULL -> EtcdError.TOO_MANY_REQUESTS.exception();
+      case FULL -> BackPressure.Reason.UNCOMMITTED.exception();
       case CHANGE_INVALID, NOT_VOTER -> EtcdError.NOT_ENOUGH_STARTED.exception();
       case NO_LEADER, NOT_LEADER, IN_TRANSFER, CHANGE_PENDING -> EtcdError.NO_LEADER.exception();
     };
@@ -264,6 +273,8 @@ final class ProposalQueue {
    */
   Committed committed(List<Entry> entries, long nowNs, long logWriteNs) {
     List<@Nullable Reply<Outcome>> callers = new ArrayList<>(entries.size());
+    long ownIndex = 0;
+    long ownSequence = 0;
     for (Entry entry : entries) {
       if (entry.term() > committedTerm) {
         committedTerm = entry.term();
@@ -273,13 +284,18 @@ final class ProposalQueue {
       Waiting waiting = null;
       if (command != null
           && CommandEntry.isFrom(command, config.core().memberId(), config.processEpoch())) {
-        waiting = removeFromLog(CommandEntry.sequence(command));
+        ownIndex = entry.index();
+        ownSequence = CommandEntry.sequence(command);
+        waiting = removeFromLog(ownSequence);
       }
       callers.add(waiting == null ? null : waiting.reply());
       if (waiting != null) {
         waiting.committed(nowNs, logWriteNs);
         applying.add(new Applying(entry.index(), waiting));
       }
+    }
+    if (ownIndex != 0) {
+      committedProgress.add(new Progress(ownIndex, ownSequence));
     }
     return new Committed(entries, callers);
   }
@@ -359,12 +375,16 @@ final class ProposalQueue {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
         first = applying.peek()) {
-      Waiting done = applying.remove().waiting;
-      window.applied(
-          nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
+      window.ended(nowNs - applying.remove().waiting.beganNs());
     }
-    window.adjust(nowNs);
+    long before = appliedSequence;
+    while (!committedProgress.isEmpty() && committedProgress.element().index <= index) {
+      appliedSequence = Math.max(appliedSequence, committedProgress.remove().sequence);
+    }
     publishPending();
+    if (appliedSequence > before) {
+      window.completed(appliedSequence - before, nowNs);
+    }
   }
 
   /**
@@ -408,7 +428,7 @@ final class ProposalQueue {
   private boolean expireProposed(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
     boolean expired = expire(waiting, nowNs, reason);
     if (expired) {
-      window.expired(waiting.deadlineNs() - waiting.beganNs());
+      window.ended(nowNs - waiting.beganNs());
     }
     return expired;
   }

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.CoalescingTask;
@@ -220,13 +221,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private Future<Outcome> offer(
       Loop caller, Command command, long deadlineNs, @Nullable ClientWrite write) {
     Reply<Outcome> reply = Reply.on(caller);
-    EtcdError refusal =
+    EtcdException refusal =
         stopRequested
-            ? EtcdError.STOPPED
+            ? EtcdError.STOPPED.exception()
             : proposalInbox.offer(
                 command, remainingNs(caller, deadlineNs), reply, write, applyGap());
     if (refusal != null) {
-      reply.promise().fail(refusal.exception());
+      reply.promise().fail(refusal);
     }
     return reply.promise().future();
   }
@@ -258,7 +259,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     Reply<View> reply = Reply.on(caller);
     if (!readInbox.offer(
         new ReadQueue.Read(reply, loop.nowNs() + timeoutNs, timeoutError), caller)) {
-      reply.promise().fail(EtcdError.TOO_MANY_REQUESTS.exception());
+      reply.promise().fail(BackPressure.Reason.READ_INDEX.exception());
     }
     return reply.promise().future();
   }
@@ -274,7 +275,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     if (stopRequested) {
       promise.fail(EtcdError.STOPPED.exception());
     } else if (!readInbox.offer(read)) {
-      promise.fail(EtcdError.TOO_MANY_REQUESTS.exception());
+      promise.fail(BackPressure.Reason.READ_INDEX.exception());
     }
     return promise.future();
   }

@@ -1,6 +1,7 @@
 package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Reply;
 import io.mooring.eventloop.ReplyBatch;
 import io.mooring.machine.View;
@@ -79,7 +80,7 @@ final class ReadQueue {
         unanswered++;
         waiting.add(read);
       } else {
-        replies.fail(read.reply, EtcdError.TOO_MANY_REQUESTS.exception());
+        replies.fail(read.reply, BackPressure.Reason.READ_INDEX.exception());
       }
     }
   }

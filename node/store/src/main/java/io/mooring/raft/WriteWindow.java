@@ -3,126 +3,97 @@ package io.mooring.raft;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the writes under way while their clients run out of time (O14, O15). A write in the log
- * cannot be withdrawn. So a queue that is longer than the clients' timeout does all its work for
- * calls that have ended, and their retries keep it that long.
+ * Refuses a write that would miss its own deadline behind those that wait (O14, O15). A write in
+ * the log cannot be withdrawn. So a queue that is longer than the clients' timeout does all its
+ * work for calls that have ended, and their retries keep it that long.
  *
- * <p>A write is <i>slow</i> after a quarter of its timeout, and <i>late</i> after half of it or
- * when its client has left. The window has no limit until most writes of an interval are slow, and
- * so many wait that a new one would be late. Then it admits as many writes as the member completes
- * in a quarter of that timeout (Little's law). It opens again when it has refused none for a while.
+ * <p>The window measures how long the queue takes for each write, and knows nothing of the
+ * deadlines of the writes in it. So impatient clients keep the queue short for themselves, and a
+ * patient one is admitted behind them.
  *
  * <p>Confined to the raft loop, except for {@link #admits}.
  */
 final class WriteWindow {
 
-  /** Enough to fill batches, whatever the clients' timeouts are. */
+  /** Enough to fill batches, whatever the clients' timeouts are. No shorter queue is measured. */
   static final int MIN_WRITES = 64;
 
-  private static final int OPEN = Integer.MAX_VALUE;
-  private static final int TARGET_TIMEOUT_PART = 4;
-  private static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long CALM_NS = TimeUnit.SECONDS.toNanos(3);
+  /** The rest of a timeout is for the ways to and from the member, and for the estimate's error. */
+  private static final double USABLE_TIMEOUT_FRACTION = 0.75;
 
-  private volatile int limit = OPEN;
-  private volatile int pending;
+  /**
+   * While writes take less of a timeout, the estimate does not count: a longer queue makes larger
+   * batches, so the member may be much faster than it has had to be so far.
+   */
+  private static final double SLOW_TIMEOUT_FRACTION = 0.25;
 
-  /** When writes were last late or refused. */
-  private volatile long overloadedNs;
+  private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private long targetNs;
+  // What admits reads. The times are 0 until the queue has been long for two intervals.
+  private volatile int awaited;
+  private volatile long queued;
+  private volatile long writeNs;
+  private volatile long latencyNs;
 
-  // The current interval. While the window is open, one begins with a slow write.
+  // The current interval.
   private boolean measuring;
   private long beganNs;
-  private int completed;
-  private int expired;
-  private int slow;
-  private boolean anyLate;
-  private long slowTimeoutsNs;
+  private long completed;
+  private long slowestNs;
 
-  /** Returns whether a further write may follow those that still wait for the raft loop. */
-  boolean admits(int waiting, long nowNs) {
-    if (limit == OPEN || pending + waiting < limit || isCalm(nowNs)) {
-      return true;
-    }
-    overloadedNs = nowNs;
-    return false;
+  private long previousWriteNs;
+
+  /**
+   * Returns whether a further write would end in time.
+   *
+   * @param arriving writes before it that the raft loop has not taken yet
+   */
+  boolean admits(int arriving, long timeoutNs) {
+    return latencyNs <= SLOW_TIMEOUT_FRACTION * timeoutNs
+        || awaited + arriving <= MIN_WRITES
+        || (queued + arriving) * writeNs <= USABLE_TIMEOUT_FRACTION * timeoutNs;
   }
 
-  private boolean isCalm(long nowNs) {
-    return nowNs - overloadedNs > CALM_NS;
+  /**
+   * Takes the length of the queue.
+   *
+   * @param awaitedWrites those whose callers wait
+   * @param queuedWrites also those that have timed out in the log, or were lost on their way to it
+   */
+  void setQueue(int awaitedWrites, long queuedWrites) {
+    awaited = awaitedWrites;
+    queued = queuedWrites;
   }
 
-  /** Takes the number of writes that the raft loop has. */
-  void setPending(int writes) {
-    pending = writes;
+  /** Takes the time after which a write was applied, or has timed out. */
+  void ended(long tookNs) {
+    slowestNs = Math.max(slowestNs, tookNs);
   }
 
-  /** Counts a write that was applied. {@link #adjust} follows after the last of a batch. */
-  void applied(long tookNs, long timeoutNs, boolean abandoned) {
-    completed++;
-    // A call that has failed at once counts as abandoned, too.
-    boolean left = abandoned && tookNs > MIN_INTERVAL_NS;
-    anyLate |= left || tookNs > timeoutNs / 2;
-    if (left || tookNs > timeoutNs / TARGET_TIMEOUT_PART) {
-      slow++;
-      slowTimeoutsNs += left ? Math.min(tookNs, timeoutNs) : timeoutNs;
-    }
-  }
-
-  /** Counts a write whose deadline has passed in the log. */
-  void expired(long timeoutNs) {
-    expired++;
-    slow++;
-    anyLate = true;
-    slowTimeoutsNs += timeoutNs;
-  }
-
-  /** Called only when entries were applied, since an outage is no overload. */
-  void adjust(long nowNs) {
-    long elapsedNs = nowNs - beganNs;
-    if (!measuring) {
-      beginInterval(slow > 0, nowNs);
-    } else if (completed + expired > 0
-        && elapsedNs >= (limit == OPEN ? MIN_INTERVAL_NS : targetNs)) {
-      resize(elapsedNs, nowNs);
-      beginInterval(limit != OPEN, nowNs);
+  /** Counts writes that have left the queue, after {@link #setQueue}. */
+  void completed(long writes, long nowNs) {
+    completed += writes;
+    if (queued <= MIN_WRITES) {
+      measuring = false;
+      previousWriteNs = 0;
+      writeNs = 0;
+      latencyNs = 0;
+    } else if (!measuring) {
+      beginInterval(nowNs); // only now, since the outage that may have come before is no overload
+    } else if (nowNs - beganNs >= INTERVAL_NS) {
+      // The better of two intervals, so that one stall does not make the member look slow.
+      long measuredNs = (nowNs - beganNs) / completed;
+      writeNs = Math.min(measuredNs, previousWriteNs);
+      previousWriteNs = measuredNs;
+      latencyNs = slowestNs;
+      beginInterval(nowNs);
     }
   }
 
-  private void resize(long elapsedNs, long nowNs) {
-    if (isOverloaded(elapsedNs)) {
-      long wantedNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_PART);
-      // A write whose client has left shows only an upper bound of its timeout.
-      targetNs = limit == OPEN ? wantedNs : Math.min(targetNs, wantedNs);
-      overloadedNs = nowNs;
-    } else if (limit == OPEN || isCalm(nowNs)) {
-      limit = OPEN;
-      return;
-    }
-    double fitting = (double) completed * targetNs / elapsedNs;
-    // Fewer writes with none late mean a lack of CPU time or of demand, and no long queue.
-    if (limit == OPEN || anyLate || fitting > limit) {
-      limit = (int) Math.max(MIN_WRITES, limit == OPEN ? fitting : (limit + fitting) / 2);
-    }
-  }
-
-  private boolean isOverloaded(long elapsedNs) {
-    long queued = (long) pending + expired; // an expired write stays in the log
-    double waitNs = (double) queued * elapsedNs / Math.max(1, completed);
-    return 2 * slow > completed + expired
-        && queued > MIN_WRITES
-        && waitNs > slowTimeoutsNs / 2.0 / slow;
-  }
-
-  private void beginInterval(boolean measure, long nowNs) {
-    measuring = measure;
+  private void beginInterval(long nowNs) {
+    measuring = true;
     beganNs = nowNs;
     completed = 0;
-    expired = 0;
-    slow = 0;
-    anyLate = false;
-    slowTimeoutsNs = 0;
+    slowestNs = 0;
   }
 }

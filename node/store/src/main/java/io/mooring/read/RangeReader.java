@@ -9,10 +9,12 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Peek;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
@@ -93,7 +95,8 @@ public final class RangeReader {
    * @param view at least as fresh as the request demands
    * @param deadlineNs on the clock of the client loop; {@link Long#MAX_VALUE} for none
    */
-  record Request(RangeQuery query, long requestedRevision, View view, long deadlineNs) {
+  record Request(
+      RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
 
     /** The main revision to read at. */
     long atRevision() {
@@ -147,16 +150,17 @@ public final class RangeReader {
    * @param view at least as fresh as the request demands
    * @param deadlineNs on the loop's clock; {@link Long#MAX_VALUE} for none. A read that still waits
    *     for a reader thread by then fails without being read
+   * @param client its share covers the reply
    * @return the encoded {@code RangeResponse}; the caller owns it
    */
   public Future<ReplyBuffer> read(
-      RangeQuery query, long requestedRevision, View view, long deadlineNs) {
+      RangeQuery query, long requestedRevision, View view, long deadlineNs, Holder client) {
     WireError refusal =
         RangeQuery.refuseRevision(requestedRevision, view.revision(), view.compactRevision());
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    Request request = new Request(query, requestedRevision, view, deadlineNs);
+    Request request = new Request(query, requestedRevision, view, deadlineNs, client);
     if (query.keys().point()) {
       return readPoint(request);
     }
@@ -230,7 +234,7 @@ public final class RangeReader {
 
   private void send(List<StoreRead> some) {
     if (!readers.offer(new ReadTask(some))) {
-      some.forEach(read -> read.promise.fail(EtcdError.TOO_MANY_REQUESTS.exception()));
+      some.forEach(read -> read.promise.fail(BackPressure.Reason.READERS.exception()));
     }
   }
 
@@ -321,7 +325,7 @@ public final class RangeReader {
         return promise.future();
       }
       reply.close();
-      return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+      return Future.failedFuture(BackPressure.Reason.READERS.exception());
     } finally {
       if (!handedOver) {
         scan.close();
@@ -394,7 +398,7 @@ public final class RangeReader {
 
   private ReplyBuffer begin(Request request, int firstChunkBytes) {
     WireBuffer bytes = new WireBuffer(firstChunkBytes, chunks);
-    ReplyBuffer reply = ReplyBuffer.toRead(bytes, budget);
+    ReplyBuffer reply = ReplyBuffer.toRead(bytes, budget, request.client());
     headers.write(reply.bytes(), request.view().revision());
     return reply;
   }
@@ -424,32 +428,37 @@ public final class RangeReader {
     if (request.requestedRevision() > 0 || newer.revision() <= request.view().revision()) {
       return Future.failedFuture(EtcdError.COMPACTED.exception());
     }
-    return read(request.query(), request.requestedRevision(), newer, request.deadlineNs());
+    return read(
+        request.query(),
+        request.requestedRevision(),
+        newer,
+        request.deadlineNs(),
+        request.client());
   }
 
   /**
    * Reads a valid transaction that only reads.
    *
    * @param view at least as fresh as the request demands
-   * @param deadlineNs as in {@link #read(RangeQuery, long, View, long)}
+   * @param deadlineNs as in {@link #read(RangeQuery, long, View, long, Holder)}
    * @return the encoded {@code TxnResponse}; the caller owns it
    */
-  public Future<ReplyBuffer> read(TxnRequest request, View view, long deadlineNs) {
+  public Future<ReplyBuffer> read(TxnRequest request, View view, long deadlineNs, Holder client) {
     return onReader(
             () -> {
               refuseIfExpired(deadlineNs);
-              return readTxn(request, view);
+              return readTxn(request, view, client);
             })
         .recover(
             cause -> {
               View newer = newestView.get();
               return cause == COMPACTED_DURING_READ && newer.revision() > view.revision()
-                  ? read(request, newer, deadlineNs)
+                  ? read(request, newer, deadlineNs, client)
                   : Future.failedFuture(cause);
             });
   }
 
-  private ReplyBuffer readTxn(TxnRequest request, View view) {
+  private ReplyBuffer readTxn(TxnRequest request, View view, Holder client) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long compactRevision = snapshot.state().compactRevision();
       if (compactRevision > view.revision()) {
@@ -461,7 +470,7 @@ public final class RangeReader {
       if (reads == null) {
         throw Check.present(result.refusal(), "result with neither form").exception();
       }
-      ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(POINT_CHUNK_BYTES), budget);
+      ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(POINT_CHUNK_BYTES), budget, client);
       return encode(reply, view.revision(), reads, snapshot, ReplyBuffer.REFUSAL);
     }
   }
@@ -525,20 +534,20 @@ public final class RangeReader {
    * @return the range; the caller closes it
    */
   public Future<StreamedRange> stream(
-      RangeQuery query, long requestedRevision, View view, int chunkBytes) {
+      RangeQuery query, long requestedRevision, View view, int chunkBytes, Holder client) {
     WireError refusal =
         RangeQuery.refuseRevision(requestedRevision, view.revision(), view.compactRevision());
     if (refusal != null) {
       return Future.failedFuture(refusal.exception());
     }
-    Request request = new Request(query, requestedRevision, view, Long.MAX_VALUE);
+    Request request = new Request(query, requestedRevision, view, Long.MAX_VALUE, client);
     long pinUntilNs = loop.nowNs() + StreamedRange.PIN_NS;
     PinRegistry.Pin pin =
         pins.tryPin(view.engine(), request.atRevision(), "range stream", pinUntilNs);
     if (pin == null) {
       View newer = newestView.get();
       return requestedRevision <= 0 && newer.revision() > view.revision()
-          ? stream(query, requestedRevision, newer, chunkBytes)
+          ? stream(query, requestedRevision, newer, chunkBytes, client)
           : Future.failedFuture(EtcdError.COMPACTED.exception());
     }
     return Future.succeededFuture(

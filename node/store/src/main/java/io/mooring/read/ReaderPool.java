@@ -1,7 +1,9 @@
 package io.mooring.read;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.storage.MvccEngine;
+import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -47,6 +49,12 @@ public interface ReaderPool {
                 promise.fail(e); // errors too, or the client would wait for ever
               }
             });
-    return accepted ? promise.future() : Future.failedFuture(queueFull.exception());
+    if (accepted) {
+      return promise.future();
+    }
+    return Future.failedFuture(
+        queueFull == EtcdError.TOO_MANY_REQUESTS
+            ? BackPressure.Reason.READERS.exception()
+            : queueFull.exception());
   }
 }

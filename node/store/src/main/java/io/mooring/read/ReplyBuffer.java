@@ -6,8 +6,11 @@ import io.mooring.api.error.MooringError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeResponse;
+import io.mooring.base.BackPressure;
+import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.mvcc.RangeResult;
 import io.mooring.machine.mvcc.RangeSink;
 import java.nio.ByteBuffer;
@@ -15,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One encoded reply message on its way from a reader or a service to the socket, together with the
- * memory that it holds. One eighth of that account is kept for the replies to writes, so that reads
- * alone cannot use up what a write needs for its reply.
+ * memory that it holds. The reply to a read counts for its {@link Holder}. A sixteenth of the
+ * account is kept for the replies to writes, so that reads alone cannot use up what a write needs
+ * for its reply.
  *
  * <p>A large range is encoded piece by piece, and {@link #reserve()} extends the share as the reply
  * grows. Stored key-values are already encoded, so a {@code RangeResponse} is their concatenation:
@@ -46,13 +50,13 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   public static final int FREE_BYTES = 4 << 10;
 
   /** The part of the account that reads may use. */
-  static final double READS_FRACTION = 7.0 / 8;
+  static final double READS_FRACTION = 15.0 / 16;
 
   private WireBuffer bytes;
   private final @Nullable MemoryAccount budget;
 
-  /** Whether the reply answers a write, which may use more of the budget than a read. */
-  private final boolean ofWrite;
+  /** Null if the reply answers a write, which is applied and may use all of the budget. */
+  private final @Nullable Holder reader;
 
   private @Nullable Runnable onClose;
   private long reservedBytes;
@@ -61,11 +65,11 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   private ReplyBuffer(
       WireBuffer bytes,
       @Nullable MemoryAccount budget,
-      boolean ofWrite,
+      @Nullable Holder reader,
       @Nullable Runnable onClose) {
     this.bytes = bytes;
     this.budget = budget;
-    this.ofWrite = ofWrite;
+    this.reader = reader;
     this.onClose = onClose;
   }
 
@@ -73,12 +77,12 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   public static ReplyBuffer of(MessageLite message) {
     WireBuffer bytes = new WireBuffer(message.getSerializedSize());
     bytes.message(message);
-    return new ReplyBuffer(bytes, null, false, null);
+    return new ReplyBuffer(bytes, null, null, null);
   }
 
   /** Takes over an encoded message that takes no part in the budget. */
   public static ReplyBuffer of(WireBuffer bytes) {
-    return new ReplyBuffer(bytes, null, false, null);
+    return new ReplyBuffer(bytes, null, null, null);
   }
 
   /**
@@ -87,17 +91,17 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    * @param onClose runs once, on any thread, when the bytes have been written or never will be
    */
   public static ReplyBuffer of(WireBuffer bytes, Runnable onClose) {
-    return new ReplyBuffer(bytes, null, false, onClose);
+    return new ReplyBuffer(bytes, null, null, onClose);
   }
 
   /** Takes over what is encoded of the reply to a read; nothing is reserved yet. */
-  public static ReplyBuffer toRead(WireBuffer bytes, MemoryAccount budget) {
-    return new ReplyBuffer(bytes, budget, false, null);
+  public static ReplyBuffer toRead(WireBuffer bytes, MemoryAccount budget, Holder reader) {
+    return new ReplyBuffer(bytes, budget, reader, null);
   }
 
   /** Takes over what is encoded of the reply to a write; nothing is reserved yet. */
   public static ReplyBuffer toWrite(WireBuffer bytes, MemoryAccount budget) {
-    return new ReplyBuffer(bytes, budget, true, null);
+    return new ReplyBuffer(bytes, budget, null, null);
   }
 
   /** The encoded message. */
@@ -154,15 +158,26 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     if (budget == null || totalBytes <= FREE_BYTES || missingBytes <= 0) {
       return true;
     }
-    boolean reserved = budget.tryAcquire(missingBytes, ofWrite ? 1 : READS_FRACTION);
+    boolean reserved =
+        reader == null ? budget.tryAcquire(missingBytes) : tryAcquire(budget, reader, missingBytes);
     if (reserved) {
       reservedBytes = totalBytes;
     }
     return reserved;
   }
 
-  /** Counts the whole reply even if the budget is exceeded: this answer must not be refused. */
+  /** Acquires memory for a read, or records its refusal. */
+  static boolean tryAcquire(MemoryAccount budget, Holder reader, long bytes) {
+    boolean acquired = reader.tryAcquireReply(budget, bytes, READS_FRACTION);
+    if (!acquired) {
+      reader.refused(BackPressure.Reason.REPLIES);
+    }
+    return acquired;
+  }
+
+  /** Counts the whole reply to a write even if the budget is exceeded: it must not be refused. */
   public void reserveAlways() {
+    Check.that(reader == null, "the reply to a read can be refused");
     long missingBytes = bytes.size() - reservedBytes;
     if (budget != null && bytes.size() > FREE_BYTES && missingBytes > 0) {
       budget.acquire(missingBytes);
@@ -196,7 +211,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
     if (budget != null && reservedBytes > 0) {
       long returnedBytes = reservedBytes;
       reservedBytes = 0;
-      budget.release(returnedBytes);
+      (reader == null ? Holder.MEMBER : reader).release(budget, returnedBytes);
     }
     if (onClose != null) {
       Runnable action = onClose;

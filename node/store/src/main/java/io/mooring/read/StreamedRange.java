@@ -110,7 +110,7 @@ public final class StreamedRange implements AutoCloseable {
     if (!pinned) {
       pin.close();
     }
-    ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(FIRST_BYTES), budget);
+    ReplyBuffer reply = ReplyBuffer.toRead(new WireBuffer(FIRST_BYTES), budget, request.client());
     try (Snapshot snapshot = request.view().engine().snapshot()) {
       boolean compacted = snapshot.state().compactRevision() > atRevision;
       if (compacted && (!pinned || pin.broken())) {
@@ -168,13 +168,13 @@ public final class StreamedRange implements AutoCloseable {
    * @return false when the budget has too little left
    */
   private boolean hold(long bytes) {
-    budget.release(heldBytes.getAndSet(0));
-    if (bytes == 0 || !budget.tryAcquire(bytes, ReplyBuffer.READS_FRACTION)) {
+    request.client().release(budget, heldBytes.getAndSet(0));
+    if (bytes == 0 || !ReplyBuffer.tryAcquire(budget, request.client(), bytes)) {
       return bytes == 0;
     }
     heldBytes.addAndGet(bytes);
     if (closed) {
-      budget.release(heldBytes.getAndSet(0));
+      request.client().release(budget, heldBytes.getAndSet(0));
     }
     return true;
   }

@@ -487,7 +487,7 @@ public final class WatchHub implements EventSink {
   /** Removes a watcher that is about to close. */
   void watcherClosing(Watcher watcher) {
     removeFromTree(watcher);
-    watcher.memory().close();
+    watcher.holder().release(limits.watcherMemory(), watcher.spec().heapBytes());
     watcherCount.decrementAndGet();
     if (watcher.spec().prevKv()) {
       prevKvCount.decrementAndGet();

@@ -1,15 +1,15 @@
 package io.mooring.watch;
 
+import io.mooring.api.error.MooringError;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Hold;
 import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.mvcc.KeyRange;
 import it.unimi.dsi.fastutil.longs.Long2ObjectLinkedOpenHashMap;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,10 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchSession {
 
-  private static final String TOO_MANY = "mvcc: too many watchers on this member";
-
   private final WatchHub hub;
-  private final Executor loop;
   private final Outbox outbox;
   private final WatchResponses responses;
   private final Long2ObjectLinkedOpenHashMap<Watcher> watchers =
@@ -42,7 +39,6 @@ public final class WatchSession {
   WatchSession(
       WatchHub hub, WatchStream stream, WatchResponses responses, long progressIntervalNs) {
     this.hub = hub;
-    this.loop = hub.loop()::execute;
     this.outbox = new Outbox(hub, stream, responses, this::drained);
     this.responses = responses;
     this.progressIntervalNs = progressIntervalNs;
@@ -50,40 +46,35 @@ public final class WatchSession {
 
   /** Creates a watcher of the member itself. */
   public void create(WatchSpec spec) {
-    create(spec, Holder.MEMBER);
+    if (!tryCreate(spec, Holder.MEMBER)) {
+      reject(MooringError.TOO_MANY_WATCHERS.error().text());
+    }
   }
 
   /**
-   * Creates a watcher, or refuses it with a reason for the client. The stream stays open in both
-   * cases. The response is written before any event.
+   * Creates a watcher, or rejects an invalid one with a reason for the client. The stream stays
+   * open in both cases. The response is written before any event.
    *
-   * <p>A holder that must give way loses single watchers, and keeps its stream. After a reset,
-   * etcd's Go client would create all watchers again, and lose arbitrary ones.
+   * @return false if the holder gets no memory for it; then nothing is written
    */
-  public void create(WatchSpec spec, Holder holder) {
+  public boolean tryCreate(WatchSpec spec, Holder holder) {
     Check.that(!closed, "a watcher was created on a closed stream");
     String refusal = refusal(spec);
     if (refusal != null) {
       reject(refusal);
-      return;
+      return true;
+    }
+    if (!holder.tryAcquire(hub.limits().watcherMemory(), spec.heapBytes())) {
+      holder.refused(BackPressure.Reason.WATCHERS);
+      return false;
     }
     long id = spec.watchId() == 0 ? nextFreeId() : spec.watchId();
-    Hold memory =
-        holder.tryHold(
-            hub.limits().watcherMemory(),
-            spec.heapBytes(),
-            loop,
-            () -> cancel(watchers.get(id), TOO_MANY));
-    if (memory == null) {
-      reject(TOO_MANY);
-      return;
-    }
     if (spec.watchId() == 0) {
       nextId++;
     }
     long current = hub.currentRevision();
     long start = spec.startRevision();
-    Watcher watcher = new Watcher(this, id, spec, memory, start == 0 ? current + 1 : start);
+    Watcher watcher = new Watcher(this, id, spec, holder, start == 0 ? current + 1 : start);
     watchers.put(id, watcher);
     hub.watcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
@@ -98,6 +89,7 @@ public final class WatchSession {
     if (spec.progressNotify() && progressTimer == null) {
       progressTimer = hub.loop().timer(progressIntervalNs, this::notifyProgress);
     }
+    return true;
   }
 
   private @Nullable String refusal(WatchSpec spec) {

@@ -25,8 +25,8 @@ public record WatchSpec(
     boolean progressNotify,
     boolean fragment) {
 
-  /** Heap of a watcher without its keys: the object and its entries in session, tree and shares. */
-  private static final int WATCHER_BYTES = 530;
+  /** Heap of a watcher without its keys: the object and its entries in session and tree. */
+  private static final int WATCHER_BYTES = 450;
 
   /** Returns the heap that a watcher takes. */
   long heapBytes() {

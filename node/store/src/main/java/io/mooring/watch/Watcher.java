@@ -2,7 +2,7 @@ package io.mooring.watch;
 
 import io.mooring.apply.ChangeEvent;
 import io.mooring.base.Check;
-import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.Holder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ final class Watcher {
   private final WatchSession session;
   private final long id;
   private final WatchSpec spec;
-  private final Hold memory;
+  private final Holder holder;
   private final ArrayList<SharedEvent> pending = new ArrayList<>(1);
   private State state = State.CLOSED;
   private long minRevision;
@@ -54,8 +54,8 @@ final class Watcher {
   private KeyRangeTree.@Nullable Entry<Watcher> treeEntry;
   private CatchUp.@Nullable Group group;
 
-  Watcher(WatchSession session, long id, WatchSpec spec, Hold memory, long minRevision) {
-    this.memory = memory;
+  Watcher(WatchSession session, long id, WatchSpec spec, Holder holder, long minRevision) {
+    this.holder = holder;
     this.session = session;
     this.id = id;
     this.spec = spec;
@@ -74,8 +74,8 @@ final class Watcher {
     return spec;
   }
 
-  Hold memory() {
-    return memory;
+  Holder holder() {
+    return holder;
   }
 
   State state() {

@@ -44,6 +44,7 @@ abstract class AdmissionFixture implements Consensus {
   Machine machine;
   ClusterCapacity capacity;
   Admission admission;
+  long unlentBytes = ClusterCapacity.UNLIMITED;
   int measurements;
   int linearizableReads;
   private MvccEngine engine;
@@ -66,7 +67,7 @@ abstract class AdmissionFixture implements Consensus {
     engine = opened;
     machine = Machine.restore(engine);
     apply(Commands.found(MEMBER, OTHER_MEMBER));
-    capacity = new ClusterCapacity(MEMBER, revisionBytes, this::view);
+    capacity = new ClusterCapacity(MEMBER, revisionBytes, () -> unlentBytes, this::view);
     admission =
         new Admission(
             new Admission.Shared(

@@ -13,6 +13,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
@@ -134,6 +135,75 @@ class HeapAdmissionTest extends AdmissionFixture {
     }
     assertThat(check(deletePrefix("a/")))
         .contains("at most " + LIMIT_KEYS / 2 + " keys", "the limit is that of member 2");
+  }
+
+  private void lendAllBut(long bytes) {
+    unlentBytes = bytes;
+    capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
+  }
+
+  /** The clients of the other member have left a quarter of its memory for a revision. */
+  private void reportBorrowed() {
+    capacity.reported(
+        OTHER_MEMBER, capacity.own().toBuilder().setRevisionBytes(LIMIT_BYTES / 4).build());
+  }
+
+  @Test
+  @Covers({"M16", "O24"})
+  void whileClientsHoldTheMemoryALargeDeleteIsRefusedAndNoPut() {
+    apply(grant(7, 60));
+    fill("a/", LIMIT_KEYS, 10, 0);
+    reportBorrowed();
+
+    assertThat(check(deletePrefix("a/")))
+        .contains("clients or the store hold", "at most " + LIMIT_KEYS / 4 + " keys", "member 2");
+    assertThat(check(deletePrefix("a/00"))).isEqualTo(ALLOWED);
+    for (int i = 0; i < LEASED_KEYS / 2; i++) {
+      Command leased = put(key("b/", i), new byte[0], 7);
+      assertThat(check(leased)).isEqualTo(ALLOWED);
+      apply(leased);
+    }
+
+    capacity.reported(OTHER_MEMBER, capacity.own());
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  @Covers({"M16", "O24"})
+  void whileClientsHoldTheMemoryOnlyALargeLeaseWaitsForItsExpiry() {
+    apply(grant(7, 60));
+    apply(grant(8, 60));
+    fill("a/", (int) LEASED_KEYS / 2, 10, 7);
+    fill("b/", 10, 10, 8);
+    reportBorrowed();
+
+    assertThat(check(expiry(7))).isNotEqualTo(ALLOWED);
+    assertThat(check(expiry(8))).isEqualTo(ALLOWED);
+
+    capacity.reported(OTHER_MEMBER, capacity.own());
+    assertThat(check(expiry(7))).isEqualTo(ALLOWED);
+  }
+
+  private static Command expiry(long leaseId) {
+    return Command.newBuilder().setExpireLeases(ExpireLeases.newBuilder().addIds(leaseId)).build();
+  }
+
+  @Test
+  void olderMembersAreToldWhatClientsHaveLeft() {
+    capacity = new ClusterCapacity(MEMBER, 64 << 20, () -> unlentBytes, this::view);
+
+    lendAllBut(16 << 20);
+
+    assertThat(capacity.own().getRevisionBytes()).isEqualTo(16 << 20);
+    assertThat(capacity.own().getRevisionLimitBytes()).isEqualTo(64 << 20);
+  }
+
+  @Test
+  void valuesAndHistoryReserveNoMemory() {
+    for (int i = 0; i < 30; i++) {
+      apply(put("report", new byte[100_000], 0));
+    }
+    assertThat(Estimate.reservedHeapBytes(view().engine().state())).isLessThan(1_000);
   }
 
   @Test

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.testing.Covers;
 import java.util.ArrayDeque;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The window before a simulated log that applies 100 writes every 10 ms. */
 @Covers({"O14", "O15"})
@@ -16,74 +14,93 @@ class WriteWindowTest {
   private static final long SECOND_NS = 100 * TICK_NS;
   private static final int CAPACITY = 100;
 
+  private static final class Client {
+    final long timeoutNs;
+    int answered;
+    int refused;
+
+    Client(long timeoutNs) {
+      this.timeoutNs = timeoutNs;
+    }
+  }
+
+  private record Write(Client client, long arrivedNs) {}
+
   private final WriteWindow window = new WriteWindow();
-  private final ArrayDeque<Long> arrivalsNs = new ArrayDeque<>();
+  private final ArrayDeque<Write> log = new ArrayDeque<>();
+  private final Client client = new Client(SECOND_NS);
   private long nowNs;
 
-  // After the first a client leaves; the second is what the member knows.
-  private long patienceNs = SECOND_NS;
-  private long timeoutNs = SECOND_NS;
+  private void apply(int capacity) {
+    nowNs += TICK_NS;
+    int completed = 0;
+    for (; completed < capacity && !log.isEmpty(); completed++) {
+      Write write = log.remove();
+      long tookNs = nowNs - write.arrivedNs;
+      window.ended(Math.min(tookNs, write.client.timeoutNs));
+      write.client.answered += tookNs > write.client.timeoutNs ? 0 : 1;
+    }
+    window.setQueue(log.size(), log.size());
+    if (completed > 0) {
+      window.completed(completed, nowNs);
+    }
+  }
 
-  private int answered;
-  private int refused;
-
-  private void run(int ticks, int arrivals, int capacity) {
-    for (int tick = 0; tick < ticks; tick++) {
-      nowNs += TICK_NS;
-      for (int i = 0; i < capacity && !arrivalsNs.isEmpty(); i++) {
-        long tookNs = nowNs - arrivalsNs.remove();
-        if (tookNs > timeoutNs) {
-          window.expired(timeoutNs);
-        } else {
-          window.applied(tookNs, timeoutNs, tookNs > patienceNs);
-        }
-        answered += tookNs > patienceNs ? 0 : 1;
-      }
-      if (capacity > 0) {
-        window.adjust(nowNs);
-      }
-      for (int i = 0; i < arrivals; i++) {
-        window.setPending(arrivalsNs.size());
-        if (window.admits(0, nowNs)) {
-          arrivalsNs.add(nowNs);
-        } else {
-          refused++;
-        }
+  private void send(Client sender, int writes) {
+    for (int i = 0; i < writes; i++) {
+      if (window.admits(0, sender.timeoutNs)) {
+        log.add(new Write(sender, nowNs));
+        window.setQueue(log.size(), log.size());
+      } else {
+        sender.refused++;
       }
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void underOverloadAndRetriesTheLogWorksForClientsThatStillWait(boolean sendsDeadline) {
-    timeoutNs = sendsDeadline ? SECOND_NS : 7 * SECOND_NS;
+  private void run(int ticks, int arrivals, int capacity) {
+    for (int tick = 0; tick < ticks; tick++) {
+      apply(capacity);
+      send(client, arrivals);
+    }
+  }
 
+  @Test
+  void underOverloadAndRetriesTheLogWorksForClientsThatStillWait() {
     run(300, 2 * CAPACITY, CAPACITY);
     run(1_700, 5 * CAPACITY, CAPACITY);
-    assertThat(answered).isGreaterThan(2_000 * CAPACITY * 85 / 100);
+    assertThat(client.answered).isGreaterThan(2_000 * CAPACITY * 85 / 100);
 
-    refused = 0;
+    client.refused = 0;
     run(400, CAPACITY / 2, CAPACITY);
     run(1, 100 * CAPACITY, CAPACITY);
-    assertThat(refused).as("afterwards, even of a burst").isZero();
+    assertThat(client.refused).as("afterwards, even of a burst").isZero();
   }
 
   @Test
   void atTwiceTheCapacityItClosesBeforeAnyWriteTimesOut() {
     run(500, 2 * CAPACITY, CAPACITY);
-
-    assertThat(answered).as("all ticks but the first are full").isEqualTo(499 * CAPACITY);
+    assertThat(client.answered).as("all ticks but the first are full").isEqualTo(499 * CAPACITY);
   }
 
   @Test
-  void aLongQueueOfPatientClientsIsNotRefused() {
-    patienceNs = 7 * SECOND_NS;
-    timeoutNs = patienceNs;
+  void aPatientClientIsAdmittedWhileAnImpatientOneIsRefused() {
+    Client impatient = new Client(SECOND_NS / 5);
+    Client patient = new Client(7 * SECOND_NS);
+    for (int tick = 0; tick < 1_000; tick++) {
+      apply(CAPACITY);
+      send(impatient, 3 * CAPACITY);
+      send(patient, 1);
+    }
+    assertThat(patient.refused).isZero();
+    assertThat(impatient.refused).isPositive();
+    assertThat(impatient.answered).isGreaterThan(1_000 * CAPACITY * 85 / 100);
+  }
 
-    run(1, 300 * CAPACITY, CAPACITY);
+  @Test
+  void aLongQueueThatEndsInTimeIsNotRefused() {
+    run(1, 70 * CAPACITY, CAPACITY);
     run(1_000, CAPACITY, CAPACITY);
-
-    assertThat(refused).isZero();
+    assertThat(client.refused).isZero();
   }
 
   @Test
@@ -93,17 +110,23 @@ class WriteWindowTest {
       run(80, 0, 0);
       run(1, 0, CAPACITY);
     }
-
     run(1, 10 * CAPACITY, CAPACITY);
-
-    assertThat(refused).isZero();
+    assertThat(client.refused).isZero();
   }
 
   @Test
   void anElectionUnderOrdinaryLoadIsNoOverload() {
     run(90, CAPACITY / 5, 0);
     run(500, CAPACITY / 5, CAPACITY);
+    assertThat(client.refused).isZero();
+  }
 
-    assertThat(refused).isZero();
+  @Test
+  void oneStallOfAFullPipelineIsNoOverload() {
+    run(1, 10 * CAPACITY, CAPACITY);
+    run(100, CAPACITY, CAPACITY);
+    run(80, 0, 0);
+    run(100, CAPACITY, CAPACITY);
+    assertThat(client.refused).isZero();
   }
 }

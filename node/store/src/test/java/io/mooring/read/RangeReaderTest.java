@@ -18,6 +18,7 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -91,9 +92,12 @@ class RangeReaderTest {
       fill(engine);
       View view = onDisk(engine);
       RangeReader reader = reader(view);
-      Future<ReplyBuffer> all = reader.read(range("k", "l"), 0, view, Long.MAX_VALUE);
-      Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
-      Future<ReplyBuffer> one = reader.read(range("k0010", ""), 0, view, Long.MAX_VALUE);
+      Future<ReplyBuffer> all =
+          reader.read(range("k", "l"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+      Future<ReplyBuffer> few =
+          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
+      Future<ReplyBuffer> one =
+          reader.read(range("k0010", ""), 0, view, Long.MAX_VALUE, Holder.MEMBER);
       scheduler.runReady();
       assertThat(tasks).hasSize(1);
 
@@ -122,9 +126,14 @@ class RangeReaderTest {
       for (int i = 0; i < 42; i++) {
         replies.add(
             reader.read(
-                range(String.format(Locale.ROOT, "k%04d", i), ""), 0, view, Long.MAX_VALUE));
+                range(String.format(Locale.ROOT, "k%04d", i), ""),
+                0,
+                view,
+                Long.MAX_VALUE,
+                Holder.MEMBER));
       }
-      Future<ReplyBuffer> few = reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE);
+      Future<ReplyBuffer> few =
+          reader.read(range("k0010", "k0020"), 0, view, Long.MAX_VALUE, Holder.MEMBER);
       scheduler.runReady();
 
       assertThat(tasks).as("six for the keys, one for the range").hasSize(7);
@@ -156,7 +165,8 @@ class RangeReaderTest {
                 .setRangeEnd(ByteString.copyFromUtf8("k0100"));
         txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
       }
-      Future<ReplyBuffer> reply = reader(view).read(txn.build(), view, Long.MAX_VALUE);
+      Future<ReplyBuffer> reply =
+          reader(view).read(txn.build(), view, Long.MAX_VALUE, Holder.MEMBER);
       tasks.remove().run();
       scheduler.runReady();
       WireBuffer bytes = reply.result().bytes();
@@ -178,8 +188,10 @@ class RangeReaderTest {
       putAndCompact(engine, 'n', 3);
       RangeReader reader = reader(onDisk(engine));
 
-      Future<ReplyBuffer> newest = reader.read(range("n", rangeEnd), 0, old, Long.MAX_VALUE);
-      Future<ReplyBuffer> named = reader.read(range("n", rangeEnd), 2, old, Long.MAX_VALUE);
+      Future<ReplyBuffer> newest =
+          reader.read(range("n", rangeEnd), 0, old, Long.MAX_VALUE, Holder.MEMBER);
+      Future<ReplyBuffer> named =
+          reader.read(range("n", rangeEnd), 2, old, Long.MAX_VALUE, Holder.MEMBER);
       runAllTasks();
 
       RangeResponse response = RangeResponse.parseFrom(newest.result().bytes().toByteArray());
@@ -199,7 +211,8 @@ class RangeReaderTest {
       TxnRequest txn =
           TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get)).build();
 
-      Future<ReplyBuffer> reply = reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE);
+      Future<ReplyBuffer> reply =
+          reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE, Holder.MEMBER);
       runAllTasks();
 
       TxnResponse response = TxnResponse.parseFrom(reply.result().bytes().toByteArray());
@@ -216,8 +229,8 @@ class RangeReaderTest {
       putAndCompact(engine, 'n', 3);
       RangeReader reader = reader(View.of(engine));
 
-      Future<StreamedRange> newest = reader.stream(range("a", "z"), 0, old, 1_000);
-      Future<StreamedRange> named = reader.stream(range("a", "z"), 2, old, 1_000);
+      Future<StreamedRange> newest = reader.stream(range("a", "z"), 0, old, 1_000, Holder.MEMBER);
+      Future<StreamedRange> named = reader.stream(range("a", "z"), 2, old, 1_000, Holder.MEMBER);
 
       assertThat(named.cause()).hasMessage(EtcdError.COMPACTED.text());
       assertThat(pins.lowest()).isEqualTo(3);

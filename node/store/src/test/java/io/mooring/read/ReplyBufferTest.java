@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
+import io.mooring.eventloop.Holder;
 import org.junit.jupiter.api.Test;
 
 class ReplyBufferTest {
@@ -11,12 +12,12 @@ class ReplyBufferTest {
   @Test
   void readsCannotUseTheShareOfWrites() {
     MemoryAccount replies = new MemoryAccount(80_000);
-    try (ReplyBuffer read = ReplyBuffer.toRead(new WireBuffer(16), replies);
+    try (ReplyBuffer read = ReplyBuffer.toRead(new WireBuffer(16), replies, Holder.MEMBER);
         ReplyBuffer write = ReplyBuffer.toWrite(new WireBuffer(16), replies)) {
-      assertThat(read.reserve(70_000)).isTrue();
-      assertThat(read.reserve(70_001)).isFalse();
-      assertThat(write.reserve(10_000)).isTrue();
-      assertThat(write.reserve(10_001)).isFalse();
+      assertThat(read.reserve(75_000)).isTrue();
+      assertThat(read.reserve(75_001)).isFalse();
+      assertThat(write.reserve(5_000)).isTrue();
+      assertThat(write.reserve(5_001)).isFalse();
     }
     assertThat(replies.usedBytes()).isZero();
   }

@@ -19,6 +19,7 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.Holder;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
@@ -106,7 +107,7 @@ class StreamedRangeTest {
             new HeaderWriter(1, 2, () -> 1),
             () -> view,
             pins);
-    return reader.stream(ALL, 0, view, chunkBytes).result();
+    return reader.stream(ALL, 0, view, chunkBytes, Holder.MEMBER).result();
   }
 
   private List<KeyValue> rest(StreamedRange range, long nowNs, LongPredicate continueAfter)

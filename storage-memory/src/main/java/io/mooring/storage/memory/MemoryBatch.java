@@ -41,6 +41,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   private long rows;
   private long tableRows;
   private long tableBytes;
+  private long tombstoneBytes;
   private boolean ended;
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // generic arrays cannot be created otherwise
@@ -57,6 +58,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     rows = base.heap().rows();
     tableRows = base.heap().tableRows();
     tableBytes = base.heap().tableBytes();
+    tombstoneBytes = base.heap().tombstoneBytes();
   }
 
   @Override
@@ -149,17 +151,26 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     rows++;
     logicalBytes += row.logicalBytes();
     writtenBytes += row.logicalBytes();
+    tombstoneBytes += row.tombstone() ? row.heapBytes() : 0;
     if (loading() || !row.tombstone()) {
       checkHeap();
     }
   }
 
-  /** Every load and every replay passes here. A delete is not refused, since it leads to space. */
+  /**
+   * Every load and every replay passes here. A delete is not refused, since it leads to space. So
+   * tombstones do not count against the limit, or a store that was emptied would not load again.
+   */
   private void checkHeap() {
-    long bytes = new Root.HeapUse(rows, tableRows, tableBytes).bytes(logicalBytes);
-    if (bytes > HeapLimit.PROCESS.maxBytes()) {
+    long bytes = heapUse().bytes(logicalBytes);
+    if (bytes - tombstoneBytes > HeapLimit.PROCESS.maxBytes()
+        || (loading() && bytes > HeapLimit.PROCESS.maxLoadedBytes())) {
       throw HeapLimit.PROCESS.exceededBy(bytes);
     }
+  }
+
+  private Root.HeapUse heapUse() {
+    return new Root.HeapUse(rows, tableRows, tableBytes, tombstoneBytes);
   }
 
   @Override
@@ -225,7 +236,7 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
             live.freeze(),
             dead.freeze(),
             history.window(),
-            new Root.HeapUse(rows, tableRows, tableBytes),
+            heapUse(),
             base.loggedBytes() + writtenBytes + entries * ENTRY_OVERHEAD_BYTES,
             frozenTables(),
             epoch);

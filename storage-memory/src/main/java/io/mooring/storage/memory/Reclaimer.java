@@ -87,6 +87,7 @@ final class Reclaimer {
     TreeEditor<LinkedRow> dead = root.dead().edit();
     long freedBytes = 0;
     long freedRows = 0;
+    long freedTombstoneBytes = 0;
     int sliceEnd = Math.min(window.size(), position + SLICE_ROWS);
     boolean done = sliceEnd == window.size();
     while (position < sliceEnd) {
@@ -103,6 +104,7 @@ final class Reclaimer {
       }
       if (row.tombstone() && row.main < passRevision) {
         freedBytes += row.logicalBytes();
+        freedTombstoneBytes += row.heapBytes();
         freedRows++;
         if (dead.get(row.key) == row) {
           dead.remove(row.key);
@@ -122,7 +124,7 @@ final class Reclaimer {
         root.live(),
         dead.freeze(),
         kept,
-        root.heap().withoutRows(freedRows),
+        root.heap().withoutRows(freedRows, freedTombstoneBytes),
         root.loggedBytes(),
         root.tables(),
         root.epoch());

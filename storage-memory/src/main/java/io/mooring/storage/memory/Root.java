@@ -57,10 +57,11 @@ record Root(
    * @param rows number of changes that are kept
    * @param tableRows number of rows in the small tables
    * @param tableBytes keys and values of those rows
+   * @param tombstoneBytes the part of the heap use that tombstones have
    */
-  record HeapUse(long rows, long tableRows, long tableBytes) {
+  record HeapUse(long rows, long tableRows, long tableBytes, long tombstoneBytes) {
 
-    static final HeapUse NONE = new HeapUse(0, 0, 0);
+    static final HeapUse NONE = new HeapUse(0, 0, 0, 0);
 
     /**
      * The heap use of the whole store.
@@ -71,8 +72,9 @@ record Root(
       return HeapLimit.storeBytes(logicalBytes + tableBytes, rows, tableRows);
     }
 
-    HeapUse withoutRows(long freedRows) {
-      return new HeapUse(rows - freedRows, tableRows, tableBytes);
+    HeapUse withoutRows(long freedRows, long freedTombstoneBytes) {
+      return new HeapUse(
+          rows - freedRows, tableRows, tableBytes, tombstoneBytes - freedTombstoneBytes);
     }
   }
 }

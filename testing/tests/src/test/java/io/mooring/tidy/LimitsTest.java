@@ -2,6 +2,7 @@ package io.mooring.tidy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.base.BackPressure;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -114,6 +116,15 @@ class LimitsTest {
   void theSizesOfTheManualFollowFromTheLedger() {
     List<MemoryLedger> ledgers =
         Stream.of(256L << 20, 1L << 30, 4L << 30).map(MemoryLedger::new).toList();
+    AtomicLong keptBytes = new AtomicLong(Long.MAX_VALUE);
+    AtomicLong catalogueBytes = new AtomicLong(Long.MAX_VALUE);
+    for (MemoryLedger ledger : ledgers) {
+      long revisionLimit = ledger.usedBytes(MemoryUse.REVISION);
+      long catalogueLimit = ledger.usedBytes(MemoryUse.CATALOGUE);
+      ledger.lendRevision(
+          () -> Math.min(revisionLimit, keptBytes.get()), 3L * Limits.REQUEST_BYTES);
+      ledger.lendIdle(MemoryUse.CATALOGUE, () -> Math.min(catalogueLimit, catalogueBytes.get()));
+    }
     String page = Sources.read(Sources.root().resolve("docs/reference/sizing.md"));
     assertThat(page)
         .contains(
@@ -125,17 +136,26 @@ class LimitsTest {
                 "clients, beside a large store and a full catalogue",
                 ledgers,
                 MemoryLedger::lastingCapacityBytes));
-    ledgers.forEach(ledger -> ledger.lendIdle(MemoryUse.CATALOGUE, () -> 0));
+    catalogueBytes.set(0);
     assertThat(page)
         .contains(
             cells("clients, beside a large store", ledgers, MemoryLedger::lastingCapacityBytes));
-    ledgers.forEach(ledger -> ledger.lendIdle(MemoryUse.REVISION, () -> 0));
+    keptBytes.set(0);
     assertThat(page)
         .contains(
             cells(
                 "clients, beside a small store and catalogue",
                 ledgers,
                 MemoryLedger::lastingCapacityBytes));
+  }
+
+  @Test
+  void thePageHasEachReasonOfARefusal() {
+    String page = Sources.read(Sources.root().resolve("docs/reference/limits.md"));
+    String table = page.substring(page.indexOf("### Refusals"), page.indexOf("### How clients"));
+    for (BackPressure.Reason reason : BackPressure.Reason.values()) {
+      assertThat(table).contains("`" + reason.label() + "`");
+    }
   }
 
   private static String cells(

@@ -47,9 +47,19 @@ public record HeapLimit(long heapBytes) {
     return Math.max(heapBytes / 8, (heapBytes - SERVER_BYTES) / 5 * 2);
   }
 
-  /** Returns the most that can be loaded. It covers a full store with a tombstone for each key. */
+  /** Returns the most that a store can hold beside its tombstones. */
   public long maxBytes() {
     return fullBytes() / 16 * 35;
+  }
+
+  /** Returns the size up to which deletes are admitted. A compaction frees their tombstones. */
+  public long maxBytesWithTombstones() {
+    return fullBytes() / 2 * 5;
+  }
+
+  /** Returns the most that can be loaded, which includes deletes that were admitted at once. */
+  public long maxLoadedBytes() {
+    return maxBytesWithTombstones() + Math.min(SERVER_BYTES / 4, heapBytes / 16);
   }
 
   /**

@@ -33,11 +33,6 @@ public interface ConnectionGuard {
   /** Returns whether there is memory for one more stream than those that are open. */
   boolean admitStream(CharSequence path, int openStreams);
 
-  /** Returns whether the streams of a path are the last to be shed. */
-  default boolean spares(CharSequence path) {
-    return false;
-  }
-
   /** Called when a stream has closed, with the number of those that are left. */
   void streamClosed(int openStreams);
 }

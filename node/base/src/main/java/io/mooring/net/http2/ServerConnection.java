@@ -29,7 +29,6 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import it.unimi.dsi.fastutil.objects.ObjectLinkedOpenHashSet;
 import java.net.InetSocketAddress;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -259,7 +258,6 @@ public final class ServerConnection extends ByteToMessageDecoder {
       lastAcceptedId = id;
       ServerStream stream =
           new ServerStream(ServerConnection.this, id, settings.receiveWindowBytes());
-      stream.spared = guard.spares(headers.path());
       streams.put(id, stream);
       if (last) {
         stream.endRequest();
@@ -562,19 +560,6 @@ public final class ServerConnection extends ByteToMessageDecoder {
     if (state == State.DRAINING) {
       scheduleSend();
     }
-  }
-
-  /** Resets the newest streams until so many are left. Spared ones go last. */
-  public void shedStreams(int kept) {
-    streams.values().stream()
-        .sorted(Comparator.comparingInt(stream -> stream.spared ? 0 : stream.id()))
-        .skip(kept)
-        .toList()
-        .forEach(
-            stream -> {
-              controlFrame().reset(stream.id(), ENHANCE_YOUR_CALM.code());
-              stream.abort();
-            });
   }
 
   /** Sends the client away, and closes the connection when it has read all responses. */

@@ -34,9 +34,6 @@ public final class ServerStream {
   private final ServerConnection connection;
   private final int id;
 
-  /** See {@link ConnectionGuard#spares}. */
-  boolean spared;
-
   private final ReceiveWindow receiveWindow;
   private @Nullable Listener listener;
 

@@ -215,8 +215,7 @@ public final class InstanceRegistrar {
 
   private static Future<Boolean> falseIfWorthReading(Throwable cause) {
     boolean worthReading =
-        Transactions.isRefusal(cause, EtcdError.LEASE_NOT_FOUND)
-            || Transactions.isRefusal(cause, EtcdError.NO_SPACE);
+        Transactions.isRefusal(cause, EtcdError.LEASE_NOT_FOUND) || Transactions.isStoreFull(cause);
     return worthReading ? Future.succeededFuture(false) : Future.failedFuture(cause);
   }
 

@@ -4,6 +4,7 @@ import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.ResponseOp;
@@ -151,6 +152,14 @@ public final class Transactions {
   /** Returns whether a request has failed with a refusal. */
   public static boolean isRefusal(Throwable cause, EtcdError refusal) {
     return cause instanceof EtcdException refused && refused.error() == refusal;
+  }
+
+  /** Returns whether a write was refused because the store is full, for whatever reason. */
+  public static boolean isStoreFull(Throwable cause) {
+    return isRefusal(cause, EtcdError.NO_SPACE)
+        || (cause instanceof EtcdException refused
+            && MooringError.of(refused.error().text()).orElse(null)
+                == MooringError.TOO_LITTLE_SPACE);
   }
 
   /**

@@ -1,12 +1,12 @@
 package io.mooring.registry.api;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.base.BackPressure;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.Hold;
 import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.CallDispatcher;
@@ -187,10 +187,8 @@ public final class CatalogueApi {
     if (stopping) {
       throw EtcdError.STOPPED.exception();
     }
-    Runnable evict = () -> stream.end(EtcdError.TOO_MANY_REQUESTS);
-    Hold place = holder.tryHold(Resource.CATALOGUE_STREAMS, loop::execute, evict);
-    if (place == null) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
+    if (!holder.tryAcquire(Resource.CATALOGUE_STREAMS)) {
+      throw BackPressure.Reason.CATALOGUE_STREAMS.exception();
     }
     shared.streams().incrementAndGet();
     streams.add(stream);
@@ -198,7 +196,7 @@ public final class CatalogueApi {
         ended -> {
           if (streams.remove(stream)) {
             stream.close();
-            place.close();
+            holder.release(Resource.CATALOGUE_STREAMS);
             shared.streams().decrementAndGet();
           }
         });

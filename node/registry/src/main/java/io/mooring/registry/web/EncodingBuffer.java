@@ -1,6 +1,6 @@
 package io.mooring.registry.web;
 
-import io.mooring.api.error.EtcdError;
+import io.mooring.base.BackPressure;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -76,7 +76,7 @@ public final class EncodingBuffer implements AutoCloseable {
 
   private void reserve(long bytes) {
     if (!reservation.tryReserve(bytes)) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
+      throw BackPressure.Reason.HTTP_MEMORY.exception();
     }
   }
 

@@ -3,11 +3,12 @@ package io.mooring.registry.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.Code;
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.service.call.CallContext;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -181,7 +182,7 @@ public final class Exchange {
       throw error(Code.OUT_OF_RANGE, "the request needs more memory than a member has for one");
     }
     if (!call.reservation.tryReserve(bytes)) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
+      throw BackPressure.Reason.HTTP_MEMORY.exception();
     }
   }
 
@@ -192,21 +193,21 @@ public final class Exchange {
    * @throws EtcdException "too many requests" if it does not fit
    */
   public void retain(HttpReply reply) {
-    if (!call.reservation.tryRetain(reply.body())) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
+    if (!call.reservation.tryRetain(call.holder(), reply.body())) {
+      throw BackPressure.Reason.HTTP_MEMORY.exception();
     }
   }
 
   /**
-   * Lets the request wait beyond its deadline. Meanwhile all that it holds counts against the share
-   * of its client.
+   * Lets the request wait beyond its deadline. Meanwhile all that it holds counts against the
+   * shares of its client and of its namespace.
    *
    * @param kept a reply that stays in memory while it waits
-   * @param onDisconnect runs if the caller disconnects before the reply, or must give way
+   * @param onDisconnect runs if the caller disconnects before the reply
    * @throws EtcdException "too many requests" if the share is used up
    */
-  public void hold(HttpReply kept, Runnable onDisconnect) {
-    call.hold(kept, onDisconnect);
+  public void hold(Namespace namespace, HttpReply kept, Runnable onDisconnect) {
+    call.hold(namespace.name(), kept, onDisconnect);
   }
 
   /**

@@ -5,15 +5,14 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.Hold;
 import io.mooring.eventloop.Holder;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Enters what the requests of all {@link WebApi APIs} hold into the member's ledger: a body as it
@@ -114,30 +113,35 @@ public final class HttpMemory {
           .sum();
     }
 
-    boolean tryHold(List<byte[]> body) {
-      long bytes = missingBytes(body);
-      if (bytes > 0 && !account.tryAcquire(bytes)) {
-        return false;
-      }
-      hold(body, bytes);
-      return true;
-    }
-
     /**
-     * Holds parts, and returns the size of those that no request held.
+     * Holds parts. Those that no request held count for the client, and stay in the account outside
+     * any share if other requests hold them for longer.
      *
-     * @param acquiredBytes what the caller has acquired for them, which others may have outdated
+     * @param acquiredBytes what the client has acquired for them, which others may have outdated
+     * @return releases the parts and those bytes
      */
-    long hold(List<byte[]> body, long acquiredBytes) {
+    Runnable hold(Holder client, List<byte[]> body, long acquiredBytes) {
       long bytes = 0;
       for (byte[] part : body) {
         bytes += holders.merge(part, 1, Integer::sum) == 1 ? sizeOf(part) : 0;
       }
       account.acquire(bytes - acquiredBytes);
-      return bytes;
+      return () -> {
+        account.acquire(acquiredBytes);
+        client.release(account, acquiredBytes);
+        release(body);
+      };
     }
 
-    void release(List<byte[]> body) {
+    /** Holds the parts of a reply, and returns what releases them; null if they do not fit. */
+    @Nullable Runnable tryHold(Holder client, List<byte[]> body) {
+      long bytes = missingBytes(body);
+      return bytes == 0 || client.tryAcquireReply(account, bytes, 1)
+          ? hold(client, body, bytes)
+          : null;
+    }
+
+    private void release(List<byte[]> body) {
       long bytes = 0;
       for (byte[] part : body) {
         Integer left =
@@ -203,16 +207,18 @@ public final class HttpMemory {
     }
 
     /** Counts the parts of a reply until it is closed; false if they do not fit. */
-    boolean tryRetain(List<byte[]> body) {
+    boolean tryRetain(Holder client, List<byte[]> body) {
       long bodyBytes = body.stream().mapToLong(SharedParts::sizeOf).sum();
-      if (ownBytes() + bodyBytes <= SMALL_BYTES && smallParts.tryHold(body)) {
-        releases.add(() -> smallParts.release(body));
-      } else if (largeParts.tryHold(body)) {
-        releases.add(() -> largeParts.release(body));
+      Runnable release =
+          ownBytes() + bodyBytes <= SMALL_BYTES ? smallParts.tryHold(client, body) : null;
+      if (release == null) {
+        release = largeParts.tryHold(client, body);
+        if (release == null) {
+          return refuse();
+        }
         isLarge = true;
-      } else {
-        return refuse();
       }
+      releases.add(release);
       return isStillOpen();
     }
 
@@ -220,29 +226,22 @@ public final class HttpMemory {
      * Moves what the request has reserved to the share of its client, and adds the parts of a
      * reply, until it is closed. Returns false if they do not fit.
      */
-    boolean tryWait(Holder holder, List<byte[]> body, Executor loop, Runnable evict) {
-      Hold place = holder.tryHold(Resource.WAITING_QUERIES, loop, evict);
-      if (place == null) {
+    boolean tryWait(Holder client, List<byte[]> body) {
+      if (!client.tryAcquire(Resource.WAITING_QUERIES)) {
         return refuse();
       }
-      long newBytes = waitingParts.missingBytes(body);
-      long bytes = WAITING_QUERY_BYTES + freeBytes.get() + ownBytes() + newBytes;
-      Hold memory = holder.tryHold(waiting, bytes, loop, evict);
-      if (memory == null) {
-        place.close();
+      long queryBytes = WAITING_QUERY_BYTES + freeBytes.get() + ownBytes();
+      long partBytes = waitingParts.missingBytes(body);
+      if (!client.tryAcquire(waiting, queryBytes + partBytes)) {
+        client.release(Resource.WAITING_QUERIES);
         return refuse();
       }
-      // Another loop may have added some of the parts meanwhile.
-      long coveredBytes = Math.min(newBytes, waitingParts.hold(body, 0));
-      waiting.release(coveredBytes);
       releaseAll();
+      releases.add(waitingParts.hold(client, body, partBytes));
       releases.add(
           () -> {
-            // Parts that other queries still hold stay in the account, outside any share.
-            waiting.acquire(coveredBytes);
-            waitingParts.release(body);
-            memory.close();
-            place.close();
+            client.release(waiting, queryBytes);
+            client.release(Resource.WAITING_QUERIES);
           });
       return isStillOpen();
     }

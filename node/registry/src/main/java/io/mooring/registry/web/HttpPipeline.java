@@ -4,6 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.audit.Auditor;
+import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
@@ -194,14 +195,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     /** See {@link Exchange#hold}. */
-    void hold(HttpReply kept, Runnable whenDisconnected) {
-      Runnable evict =
-          () -> {
-            refuse(EtcdError.TOO_MANY_REQUESTS);
-            whenDisconnected.run();
-          };
-      if (!reservation.tryWait(holder, kept.body(), parts.loop::execute, evict)) {
-        throw EtcdError.TOO_MANY_REQUESTS.exception();
+    void hold(String namespace, HttpReply kept, Runnable whenDisconnected) {
+      if (!reservation.tryWait(holder.in(namespace), kept.body())) {
+        throw BackPressure.Reason.WAITING_QUERIES.exception();
       }
       deadline.cancel();
       onDisconnect = whenDisconnected;
@@ -246,6 +242,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
 
     private void fail(Throwable cause) {
+      holder.recordIfRefused(cause);
       WireError error =
           StatusMapper.errorOf(cause, route == null ? "an unknown route" : route.pattern());
       // The store's budget of replies is used up. To a caller that is an overload like our own.
@@ -286,7 +283,8 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         reservation.close();
       } else {
         ReplyWriter large = new ReplyWriter(parts, request, reply, reservation);
-        if (!large.tryReserve()) {
+        if (!large.tryReserve(holder)) {
+          holder.refused(BackPressure.Reason.HTTP_MEMORY);
           return false;
         }
         writer = large;

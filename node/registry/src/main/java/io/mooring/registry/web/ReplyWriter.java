@@ -1,6 +1,7 @@
 package io.mooring.registry.web;
 
 import io.mooring.api.error.EtcdException;
+import io.mooring.eventloop.Holder;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.SlowReaders;
 import io.mooring.net.vertx.NettyChannel;
@@ -90,8 +91,8 @@ final class ReplyWriter {
   }
 
   /** Counts the reply against the budget; false if it does not fit. */
-  boolean tryReserve() {
-    if (!reservation.tryRetain(reply.body())
+  boolean tryReserve(Holder client) {
+    if (!reservation.tryRetain(client, reply.body())
         || (reply.pages() != null && !reservePage(PAGE_BYTES))) {
       return false;
     }

@@ -2,6 +2,7 @@ package io.mooring.registry.web;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.BackPressure;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -63,7 +64,7 @@ final class RequestBody {
     } else if (reservation.tryReserve((long) GROWTH_FACTOR * part.length())) {
       received.appendBuffer(part);
     } else {
-      refuse(EtcdError.TOO_MANY_REQUESTS);
+      read.tryFail(BackPressure.Reason.HTTP_MEMORY.exception());
     }
   }
 

@@ -7,6 +7,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.ClientShares;
+import io.mooring.eventloop.Holder;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ class HttpMemoryTest {
   private final ClientShares shares = new ClientShares(ledger, () -> 40);
 
   private boolean tryWait(HttpMemory.Reservation query, String address, byte[]... parts) {
-    return query.tryWait(shares.connect(address, 1), List.of(parts), Runnable::run, query::close);
+    return query.tryWait(shares.connect(address, 1), List.of(parts));
   }
 
   @Test
@@ -64,12 +65,29 @@ class HttpMemoryTest {
   void aReplyCountsOnceUntilItsLastReaderHasIt() {
     byte[] list = new byte[4 * MIB];
     List<HttpMemory.Reservation> readers = Stream.generate(budget::open).limit(1_000).toList();
-    assertThat(readers).allMatch(reader -> reader.tryRetain(List.of(list, list)));
-    assertThat(budget.open().tryRetain(List.of(list.clone()))).isFalse();
+    assertThat(readers).allMatch(reader -> reader.tryRetain(Holder.MEMBER, List.of(list, list)));
+    assertThat(budget.open().tryRetain(Holder.MEMBER, List.of(list.clone()))).isFalse();
     readers.subList(0, 999).forEach(HttpMemory.Reservation::close);
     assertThat(budget.requestBytes()).isBetween(4L * MIB, 4L * MIB + KIB);
     readers.get(999).close();
     assertThat(budget.requestBytes()).isZero();
+  }
+
+  @Test
+  void theUnreadRepliesOfOneClientLeaveMemoryForThoseOfAnother() {
+    Holder stalled = shares.connect("blue", 1);
+    List<HttpMemory.Reservation> unread = Stream.generate(budget::open).limit(30).toList();
+    assertThat(
+            unread.stream().filter(each -> each.tryRetain(stalled, List.of(new byte[300 * KIB]))))
+        .hasSizeLessThan(20);
+
+    HttpMemory.Reservation other = budget.open();
+    assertThat(other.tryRetain(shares.connect("shop", 1), List.of(new byte[500 * KIB]))).isTrue();
+
+    other.close();
+    unread.forEach(HttpMemory.Reservation::close);
+    assertThat(budget.requestBytes()).isZero();
+    assertThat(stalled.holdsAny(ledger.account(MemoryUse.LARGE_HTTP))).isFalse();
   }
 
   @Test
@@ -89,7 +107,7 @@ class HttpMemoryTest {
     HttpMemory.Reservation shop = budget.open();
     HttpMemory.Reservation list = budget.open();
     assertThat(tryWait(shop, "shop", new byte[500 * KIB])).isTrue();
-    assertThat(list.tryRetain(List.of(new byte[5 * MIB]))).isTrue();
+    assertThat(list.tryRetain(Holder.MEMBER, List.of(new byte[5 * MIB]))).isTrue();
 
     Stream.concat(blue.stream(), Stream.of(shop, list)).forEach(HttpMemory.Reservation::close);
     assertThat(budget.requestBytes()).isZero();
@@ -100,7 +118,7 @@ class HttpMemoryTest {
     HttpMemory.Reservation filtered = budget.open();
     assertThat(filtered.tryReserve(2 * MIB)).isTrue();
     assertThat(tryWait(filtered, "blue")).isTrue();
-    assertThat(shares.of(ClientShares.Resource.MEMORY).usage().held()).isGreaterThan(2L * MIB);
+    assertThat(shares.held(ClientShares.Resource.MEMORY)).isGreaterThan(2L * MIB);
     assertThat(budget.open().tryReserve(6 * MIB)).isTrue();
   }
 
@@ -124,8 +142,9 @@ class HttpMemoryTest {
     for (int i = 0; i < 200; i++) {
       HttpMemory.Reservation account = budget.open();
       CompletableFuture<Boolean> reader =
-          CompletableFuture.supplyAsync(() -> account.tryRetain(shared) && account.tryReserve(MIB));
-      account.tryRetain(shared);
+          CompletableFuture.supplyAsync(
+              () -> account.tryRetain(Holder.MEMBER, shared) && account.tryReserve(MIB));
+      account.tryRetain(Holder.MEMBER, shared);
       account.close();
       reader.join();
     }

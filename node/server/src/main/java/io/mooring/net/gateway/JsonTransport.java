@@ -7,6 +7,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Holder;
@@ -18,6 +19,7 @@ import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
 import io.mooring.net.grpc.ClientAddress;
 import io.mooring.net.grpc.GrpcMethod;
+import io.mooring.service.WatchService;
 import io.mooring.service.call.Credentials;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -164,6 +166,7 @@ final class JsonTransport implements CallTransport {
         deliver();
         watchSender(text.length());
       } else {
+        call.holder().refused(BackPressure.Reason.HTTP_MEMORY);
         call.refuseMessage(NO_MEMORY);
       }
     }
@@ -362,11 +365,15 @@ final class JsonTransport implements CallTransport {
     if (begun) {
       channel.end(text);
     } else {
-      channel.refuse(httpStatus(error.code()), error, text);
+      channel.refuse(httpStatus(error), error, text);
     }
   }
 
-  private int httpStatus(Code code) {
+  private int httpStatus(WireError reason) {
+    if (reason.equals(WatchService.TOO_MANY_WATCHERS)) {
+      return JsonErrors.httpStatus(Code.RESOURCE_EXHAUSTED); // its code is meant for gRPC's clients
+    }
+    Code code = reason.code();
     return refused && code == Code.RESOURCE_EXHAUSTED ? TOO_LARGE : JsonErrors.httpStatus(code);
   }
 

@@ -177,7 +177,7 @@ public abstract class Call<Q extends MessageLite> implements Origin {
     try {
       onMessage(decoded);
     } catch (RuntimeException defect) {
-      finish(StatusMapper.errorOf(defect, route.method().path()));
+      finishAfter(defect);
     }
   }
 
@@ -293,6 +293,12 @@ public abstract class Call<Q extends MessageLite> implements Origin {
   /** Ends the call with an error, after all messages written so far. */
   final void finish(WireError error) {
     endWith(error);
+  }
+
+  /** Ends the call with the error for a failure. */
+  final void finishAfter(Throwable failure) {
+    holder.recordIfRefused(failure);
+    finish(StatusMapper.errorOf(failure, route.method().path()));
   }
 
   private void endWith(@Nullable WireError error) {

@@ -251,7 +251,10 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public void reset() {
-    stream.reset(Http2Error.ENHANCE_YOUR_CALM.code());
+    // gRPC reports this code as INTERNAL, after which etcd's clients resume their watches. They
+    // give
+    // up after ENHANCE_YOUR_CALM and CANCEL, and REFUSED_STREAM would say that nothing was done.
+    stream.reset(Http2Error.INTERNAL_ERROR.code());
   }
 
   @Override

@@ -145,7 +145,7 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
 
   @Override
   public void fail(Throwable cause) {
-    finish(StatusMapper.errorOf(cause, route().method().path()));
+    finishAfter(cause);
   }
 
   @Override

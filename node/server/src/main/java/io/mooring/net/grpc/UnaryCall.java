@@ -59,7 +59,7 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
     if (result.succeeded()) {
       finish(result.result());
     } else {
-      finish(StatusMapper.errorOf(result.cause(), route().method().path()));
+      finishAfter(result.cause());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
@@ -8,9 +9,8 @@ import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.ClientShares;
+import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.FairShares.Margin;
-import io.mooring.eventloop.Hold;
 import io.mooring.eventloop.Holder;
 import io.mooring.net.grpc.Holders;
 import io.mooring.net.http2.ServerConnection;
@@ -27,7 +27,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -56,8 +55,8 @@ public final class ClientConnections {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnections.class);
 
-  /** Evicted connections keep their descriptors until their loops have closed them. */
-  private static final int MAX_CLOSING = Limits.RESERVED_FILES / 2;
+  /** Of the spare descriptors, what other clients may use beside one that has all connections. */
+  private static final int SPARE_CONNECTIONS = Limits.RESERVED_FILES / 2;
 
   /** Heap that an open call takes. */
   static final int STREAM_BYTES = 6 << 10;
@@ -66,11 +65,12 @@ public final class ClientConnections {
 
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
-  private final Map<Channel, List<Hold>> channels = new ConcurrentHashMap<>();
+  private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
 
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
 
   private volatile int maxConnections;
+  private volatile long maxDescriptors = Long.MAX_VALUE;
 
   /** Replaced when the member has its ledger, which is before it listens. */
   private volatile ClientShares shares =
@@ -84,7 +84,8 @@ public final class ClientConnections {
   /**
    * Settings of client connections. Durations are in nanoseconds.
    *
-   * @param maxConnections connections that may be open, 1 or more
+   * @param maxConnections connections that may be open, 1 or more. Beside a client that holds many
+   *     of them, others may exceed it by an eleventh of what that one holds
    * @param minPingNs clients may not ping more often; 0 for 5 minutes, as in gRPC
    * @param pingIntervalNs the server pings a client from which nothing has come for this time; 0
    *     for never
@@ -105,6 +106,7 @@ public final class ClientConnections {
   /** Why the server has ended or refused a connection. */
   public enum Reason {
     TOO_MANY("there are too many connections", true),
+    /** Never occurs, but is a released label of the metric. */
     EVICTED("its client holds more than its share", false),
     NO_REQUEST("no request has come", false),
     IDLE("it was idle", false),
@@ -150,8 +152,10 @@ public final class ClientConnections {
    */
   public void limitFiles(long reservedFiles) {
     long ownFiles = OpenFiles.inUse() + Limits.RESERVED_FILES + reservedFiles;
-    if (OpenFiles.LIMIT - ownFiles < maxConnections) {
-      maxConnections = (int) Math.max(1, OpenFiles.LIMIT - ownFiles);
+    long leftFiles = Math.max(1, OpenFiles.LIMIT - ownFiles);
+    maxDescriptors = leftFiles + SPARE_CONNECTIONS;
+    if (leftFiles < maxConnections) {
+      maxConnections = (int) leftFiles;
       LOG.info(
           "at most {} client connections, because of the limit on open files (ulimit -n),"
               + " of which the member needs {}",
@@ -189,15 +193,19 @@ public final class ClientConnections {
     return (int) (shares.ledger().usedBytes(MemoryUse.CALLS) / STREAM_BYTES);
   }
 
-  /** Reserves memory for a call; null when there is none. */
-  @Nullable Hold takeStream(Channel channel, Margin margin, Runnable evict) {
-    MemoryAccount memory = shares.ledger().account(MemoryUse.CALLS);
-    return Holders.of(channel).tryHold(memory, STREAM_BYTES, margin, channel.eventLoop(), evict);
+  /** Reserves memory for a call; false when its client gets no more. */
+  boolean tryAcquireStream(Channel channel, Margin margin) {
+    Holder holder = Holders.of(channel);
+    if (holder.tryAcquire(shares.ledger().account(MemoryUse.CALLS), STREAM_BYTES, margin)) {
+      return true;
+    }
+    holder.refused(BackPressure.Reason.CALLS);
+    return false;
   }
 
-  /** Lets a connection give way after the others of its address. */
-  void spare(Channel channel) {
-    channels.getOrDefault(channel, List.of()).forEach(Hold::spare);
+  void releaseStreams(Channel channel, int count) {
+    MemoryAccount memory = shares.ledger().account(MemoryUse.CALLS);
+    Holders.of(channel).release(memory, (long) count * STREAM_BYTES);
   }
 
   /** Passes on how many connections the server has ended for each reason. */
@@ -215,50 +223,43 @@ public final class ClientConnections {
     if (!ports.contains(portOf(accepted.parent().localAddress()))) {
       return true;
     }
-    List<Hold> holds = open.get() < maxConnections + MAX_CLOSING ? hold(accepted) : List.of();
-    if (holds.isEmpty()) {
+    Holder holder =
+        accepted.remoteAddress() instanceof InetSocketAddress from
+            ? shares.connect(NetUtil.toAddressString(from.getAddress()), from.getPort())
+            : shares.connect("", 0);
+    MemoryAccount memory = shares.ledger().account(MemoryUse.CONNECTIONS);
+    if (!tryAcquire(holder, memory)) {
+      holder.refused(BackPressure.Reason.CONNECTIONS);
       ended(Reason.TOO_MANY, accepted);
       accepted.unsafe().closeForcibly();
       return false;
     }
+    Holders.attach(accepted, holder);
     open.incrementAndGet();
-    channels.put(accepted, holds);
+    channels.add(accepted);
     accepted
         .closeFuture()
         .addListener(
             closed -> {
               channels.remove(accepted);
-              holds.forEach(Hold::close);
+              holder.release(memory, ClientShares.CONNECTION_BYTES);
+              holder.release(Resource.CONNECTIONS);
               open.decrementAndGet();
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
   }
 
-  /** Takes a place and memory for a connection; nothing unless it gets both. */
-  private List<Hold> hold(Channel accepted) {
-    Holder holder =
-        accepted.remoteAddress() instanceof InetSocketAddress from
-            ? shares.connect(NetUtil.toAddressString(from.getAddress()), from.getPort())
-            : shares.connect("", 0);
-    Holders.attach(accepted, holder);
-    Executor acceptor = accepted.parent().eventLoop(); // the connection has no loop yet
-    Runnable evict =
-        () -> {
-          ended(Reason.EVICTED, accepted);
-          close(accepted);
-        };
-    Hold place = holder.tryHold(Resource.CONNECTIONS, acceptor, evict);
-    if (place == null) {
-      return List.of();
+  /** Acquires a place and memory for a connection; nothing unless it gets both. */
+  private boolean tryAcquire(Holder holder, MemoryAccount memory) {
+    if (open.get() >= maxDescriptors || !holder.tryAcquire(Resource.CONNECTIONS)) {
+      return false;
     }
-    MemoryAccount account = shares.ledger().account(MemoryUse.CONNECTIONS);
-    Hold memory = holder.tryHold(account, ClientShares.CONNECTION_BYTES, acceptor, evict);
-    if (memory == null) {
-      place.close();
-      return List.of();
+    if (!holder.tryAcquire(memory, ClientShares.CONNECTION_BYTES)) {
+      holder.release(Resource.CONNECTIONS);
+      return false;
     }
-    return List.of(place, memory);
+    return true;
   }
 
   /** Closes the open connections without a word to their clients, each in a task of its loop. */
@@ -268,7 +269,7 @@ public final class ClientConnections {
 
   /** Visits the open connections, except those that were accepted too recently to have a loop. */
   public void forEach(Consumer<Channel> visitor) {
-    channels.keySet().stream().filter(Channel::isRegistered).forEach(visitor);
+    channels.stream().filter(Channel::isRegistered).forEach(visitor);
   }
 
   private static int portOf(@Nullable SocketAddress address) {

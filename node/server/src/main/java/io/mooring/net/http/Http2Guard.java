@@ -1,16 +1,13 @@
 package io.mooring.net.http;
 
 import io.mooring.base.Limits;
-import io.mooring.eventloop.FairShares.Margin;
-import io.mooring.eventloop.Hold;
+import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.net.http.ClientConnections.Reason;
 import io.mooring.net.http2.ConnectionGuard;
-import io.mooring.net.http2.ServerConnection;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.util.AsciiString;
-import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -53,16 +50,13 @@ final class Http2Guard implements ConnectionGuard {
    * Open calls for which this connection has reserved memory. It keeps some of what it needed
    * before, so that a busy connection does not take the lock of the shares with every call.
    */
-  private final ArrayDeque<Reservation> reserved = new ArrayDeque<>(2);
+  private int reservedStreams;
 
   /** The streams that are open, and the most that were since the last {@link #trim}. */
   private int streams;
 
   private int peakStreams;
   private boolean trimming;
-  private boolean renewsLeases;
-
-  private boolean shedding;
 
   private boolean pinged;
 
@@ -145,18 +139,17 @@ final class Http2Guard implements ConnectionGuard {
 
   @Override
   public boolean admitStream(CharSequence path, int openStreams) {
-    boolean renews = spares(path);
-    boolean admitted =
-        openStreams < reserved.size()
-            || new Reservation().take(renews ? Margin.RENEWAL : Margin.CALL);
-    if (admitted) {
-      streams = openStreams + 1;
-      peakStreams = Math.max(peakStreams, streams);
-      if (renews && !renewsLeases) {
-        spareNewest();
+    if (openStreams >= reservedStreams) {
+      Margin margin = RENEWALS.contentEquals(path) ? Margin.RENEWAL : Margin.CALL;
+      // A closed channel has returned its memory for the last time.
+      if (!channel.isOpen() || !connections.tryAcquireStream(channel, margin)) {
+        return false;
       }
+      reservedStreams++;
     }
-    return admitted;
+    streams = openStreams + 1;
+    peakStreams = Math.max(peakStreams, streams);
+    return true;
   }
 
   @Override
@@ -166,7 +159,7 @@ final class Http2Guard implements ConnectionGuard {
   }
 
   private void planTrim() {
-    if (!trimming && 2 * (streams + 1) < reserved.size()) {
+    if (!trimming && 2 * (streams + 1) < reservedStreams) {
       trimming = true;
       peakStreams = streams;
       var unused = channel.eventLoop().schedule(this::trim, TRIM_MS, TimeUnit.MILLISECONDS);
@@ -180,55 +173,10 @@ final class Http2Guard implements ConnectionGuard {
     planTrim();
   }
 
-  @Override
-  public boolean spares(CharSequence path) {
-    return RENEWALS.contentEquals(path);
-  }
-
-  /** Lets the memory of a stream that renews leases, and its connection, give way last. */
-  private void spareNewest() {
-    renewsLeases = true;
-    Reservation newest = reserved.removeLast();
-    newest.hold.spare();
-    reserved.addFirst(newest); // which is never returned
-    connections.spare(channel);
-  }
-
   private void returnStreams(int kept) {
-    while (reserved.size() > kept) {
-      reserved.removeLast().hold.close();
-    }
-  }
-
-  private void shedStreams() {
-    shedding = false;
-    ServerConnection http2 = channel.pipeline().get(ServerConnection.class);
-    if (http2 != null) {
-      http2.shedStreams(reserved.size());
-    }
-  }
-
-  /** The memory for one stream, whichever that is. */
-  private final class Reservation {
-    private Hold hold = () -> {};
-
-    boolean take(Margin margin) {
-      // A closed channel has returned its memory for the last time.
-      Hold taken = channel.isOpen() ? connections.takeStream(channel, margin, this::evict) : null;
-      if (taken == null) {
-        return false;
-      }
-      hold = taken;
-      reserved.add(this);
-      return true;
-    }
-
-    private void evict() {
-      reserved.removeLastOccurrence(this);
-      if (!shedding) { // once for many evictions
-        shedding = true;
-        channel.eventLoop().execute(Http2Guard.this::shedStreams);
-      }
+    if (reservedStreams > kept) {
+      connections.releaseStreams(channel, reservedStreams - kept);
+      reservedStreams = kept;
     }
   }
 }

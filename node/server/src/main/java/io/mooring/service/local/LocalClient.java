@@ -21,7 +21,6 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.api.storage.EngineException;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
-import io.mooring.eventloop.Holder;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
@@ -37,6 +36,7 @@ import io.mooring.watch.WatchSpec;
 import io.mooring.watch.WatchStream;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +51,9 @@ public final class LocalClient {
 
   /** TTL of a lease that a lock or a campaign gets when its request names none. */
   private static final long LEASE_TTL_SECONDS = 60;
+
+  /** How often a call reads its keys while its client gets no further watcher. */
+  private static final long POLL_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** A method of a service that has one reply. */
   public interface Method<Q> {
@@ -249,11 +252,7 @@ public final class LocalClient {
      */
     public Watch watch(KeyRange watched, long fromRevision, WatchListener listener) {
       return new Watch(
-          Check.present(hub, "a watch without a hub"),
-          call.holder(),
-          watched,
-          fromRevision,
-          listener);
+          Check.present(hub, "a watch without a hub"), call, watched, fromRevision, listener);
     }
   }
 
@@ -278,7 +277,8 @@ public final class LocalClient {
     /**
      * Called when the watch has ended by itself.
      *
-     * @param refusal why it cannot be served; empty if compaction has removed the next events
+     * @param refusal why it cannot be served; empty if the listener should read again, because
+     *     compaction has removed the next events or the client has got no watcher
      */
     void onEnd(String refusal);
   }
@@ -291,12 +291,22 @@ public final class LocalClient {
     private boolean closed;
 
     private Watch(
-        WatchHub hub, Holder holder, KeyRange keys, long fromRevision, WatchListener listener) {
+        WatchHub hub, CallContext call, KeyRange keys, long fromRevision, WatchListener listener) {
       this.listener = listener;
       this.session = hub.open(this);
       // With fragments, so that a large revision is never in memory as a whole.
-      session.create(
-          new WatchSpec(0, keys, fromRevision, false, false, false, false, true), holder);
+      WatchSpec spec = new WatchSpec(0, keys, fromRevision, false, false, false, false, true);
+      if (!session.tryCreate(spec, call.holder())) {
+        call.loop().timer(POLL_NS, this::poll);
+      }
+    }
+
+    /** A call that gets no watcher must not lose its place in a queue, so it reads again. */
+    private void poll() {
+      if (!closed) {
+        close();
+        listener.onEnd("");
+      }
     }
 
     @Override

@@ -113,7 +113,11 @@ public final class MemberFixture implements AutoCloseable {
     consensus.sendTokensTo(tokens::issued);
     SpaceQuota quota = new SpaceQuota(quotaBytes, 0);
     ClusterCapacity capacity =
-        new ClusterCapacity(INFO.memberId(), ClusterCapacity.UNLIMITED, consensus::view);
+        new ClusterCapacity(
+            INFO.memberId(),
+            ClusterCapacity.UNLIMITED,
+            () -> ClusterCapacity.UNLIMITED,
+            consensus::view);
     Admission.Shared admission =
         new Admission.Shared(
             INFO.memberId(),

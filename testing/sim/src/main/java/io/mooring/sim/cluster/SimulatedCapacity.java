@@ -26,7 +26,9 @@ final class SimulatedCapacity {
     this.loop = loop;
     smallHeap = life.member.random.nextInt(4) == 0;
     long heapBytes = smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
-    cluster = new ClusterCapacity(life.member.id, heapBytes, life.apply::view);
+    cluster =
+        new ClusterCapacity(
+            life.member.id, heapBytes, () -> ClusterCapacity.UNLIMITED, life.apply::view);
   }
 
   /** Returns whether the heap is small and the engine on disk; one in memory admits any delete. */

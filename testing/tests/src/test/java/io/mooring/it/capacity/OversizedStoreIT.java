@@ -30,6 +30,7 @@ class OversizedStoreIT {
   private static final int HEAP_MIB = 96;
   private static final int VALUE_BYTES = 60;
   private static final int ABOVE_THE_LIMIT = 40_000;
+  private static final int NEAR_THE_HEAP = 48_000;
   private static final int ABOVE_THE_HEAP = 70_000;
   private static final String QUOTA = "--quota-backend-bytes=2GiB";
 
@@ -77,6 +78,35 @@ class OversizedStoreIT {
         Stores.deleteAndCompact(client, end);
       }
       Stores.awaitWrites(client);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aStoreThatDeletesHaveFilledAsksForACompactionAndStartsAgain(boolean checkpoint) {
+    write(NEAR_THE_HEAP, true);
+    int deleted = 0;
+    try (ServerProcess member = Stores.start(data(), "memory", HEAP_MIB, QUOTA);
+        RawClient client = Stores.connect(member)) {
+      while (deleted < NEAR_THE_HEAP && Stores.deleteBelow(client, deleted + 100).ok()) {
+        deleted += 100;
+      }
+      assertThat(deleted).isBetween(5_000, NEAR_THE_HEAP - 1);
+      if (checkpoint) {
+        member.sigterm();
+        member.awaitEnd();
+      } else {
+        member.kill9();
+      }
+    }
+    try (ServerProcess member = Stores.start(data(), "memory", HEAP_MIB, QUOTA);
+        RawClient client = Stores.connect(member)) {
+      assertThat(Stores.count(client)).isEqualTo(NEAR_THE_HEAP - deleted);
+      assertThat(Stores.deleteBelow(client, NEAR_THE_HEAP).status().getDescription())
+          .contains("too many keys at once");
+      Stores.deleteAndCompact(client, deleted);
+      int next = deleted + 4_000;
+      Stores.await().until(() -> Stores.deleteBelow(client, next).ok());
     }
   }
 

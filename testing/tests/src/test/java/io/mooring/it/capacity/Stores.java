@@ -74,20 +74,24 @@ final class Stores {
 
   /** Puts keys until the store is full or has so many, and returns their number. */
   static int fill(RawClient client, int maxKeys, int valueBytes) {
-    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
     for (int first = 0; first < maxKeys; first += TXN_KEYS) {
-      TxnRequest.Builder txn = TxnRequest.newBuilder();
-      for (int i = first; i < first + TXN_KEYS; i++) {
-        txn.addSuccessBuilder().getRequestPutBuilder().setKey(key(i)).setValue(value);
-      }
-      RawClient.Reply<TxnResponse> reply =
-          client.call("etcdserverpb.KV/Txn", txn.build(), TxnResponse.getDefaultInstance());
+      RawClient.Reply<TxnResponse> reply = putKeys(client, first, valueBytes);
       if (!reply.ok()) {
         assertThat(reply.status().getDescription()).isEqualTo(NO_SPACE);
         return first;
       }
     }
     return maxKeys;
+  }
+
+  /** Puts {@link #TXN_KEYS} keys in one transaction. */
+  static RawClient.Reply<TxnResponse> putKeys(RawClient client, int first, int valueBytes) {
+    ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = first; i < first + TXN_KEYS; i++) {
+      txn.addSuccessBuilder().getRequestPutBuilder().setKey(key(i)).setValue(value);
+    }
+    return client.call("etcdserverpb.KV/Txn", txn.build(), TxnResponse.getDefaultInstance());
   }
 
   static long count(RawClient client) {

@@ -95,7 +95,7 @@ public final class IndexedReads {
     BlockingQueries.Waiter waiter =
         blocking.add(new BlockingQueries.Request(topic, call.mode(), index, waitNs), first, source);
     try {
-      call.exchange().hold(waiter.sharedReply(), waiter::cancel);
+      call.exchange().hold(call.namespace(), waiter.sharedReply(), waiter::cancel);
     } catch (EtcdException noMemory) {
       waiter.cancel();
       throw noMemory;

@@ -2,7 +2,6 @@ package io.mooring.dialect.consul.kv;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
-import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.store.Decision;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
@@ -52,7 +51,7 @@ public final class KvWriter {
             result -> result.succeeded() ? Future.succeededFuture(true) : readAndPut(root, put),
             // A full store refuses the transaction even if the value is stored already.
             cause ->
-                Transactions.isRefusal(cause, EtcdError.NO_SPACE)
+                Transactions.isStoreFull(cause)
                     ? readAndPut(root, put)
                     : Future.failedFuture(cause));
   }
