@@ -247,7 +247,24 @@ final class Claim {
 
   private void joined(long createRevision) {
     token = createRevision;
-    ownKey = steps.watch(client, Watch.key(key).withListing(), this::ownKeyChanged, this::fail);
+    watchOwnKey();
+  }
+
+  private void watchOwnKey() {
+    if (!state.hasLeft()) {
+      ownKeyExists = false;
+      ownKey =
+          steps.watch(client, Watch.key(key).withListing(), this::ownKeyChanged, this::watchFailed);
+    }
+  }
+
+  /** A failed watch says nothing about the key, so the claim stays for as long as its session. */
+  private void watchFailed(MooringException error) {
+    if (error.reason() == Reason.CLOSED) {
+      fail(error);
+    } else {
+      steps.retry(this::watchOwnKey);
+    }
   }
 
   private void ownKeyChanged(WatchUpdate update) {
@@ -317,6 +334,8 @@ final class Claim {
                 fail(error);
               }
             });
+    // A claim that gets no watcher must still take its turn, or all behind it would wait too.
+    keysAhead.unlessStarted(this::wake);
   }
 
   private void wake() {

@@ -166,6 +166,18 @@ final class Steps {
           });
     }
 
+    /** Runs a step if no member has accepted the watch within the client's timeout. */
+    void unlessStarted(Runnable step) {
+      then(
+          watcher.ready(),
+          started -> {},
+          error -> {
+            if (!closed && error.reason() == Reason.UNAVAILABLE) {
+              step.run();
+            }
+          });
+    }
+
     void close() {
       closed = true;
       watcher.close();

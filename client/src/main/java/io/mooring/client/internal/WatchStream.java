@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.MooringError;
 import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.etcdserverpb.WatchCancelRequest;
@@ -176,7 +177,8 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
       watch.onCompacted(response.getCompactRevision());
       return;
     }
-    if (text.isEmpty() || stream.exchange == null) {
+    boolean noCapacity = MooringError.of(text).orElse(null) == MooringError.TOO_MANY_WATCHERS;
+    if (text.isEmpty() || noCapacity || stream.exchange == null) {
       watch.retryLater();
       return;
     }
@@ -191,6 +193,8 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     if (tokenMayBeOld && transport.discardToken(stream.token)) {
       watch.deniedBefore = true;
       watches.reopenLater();
+    } else if (failure.reason() == Reason.UNAVAILABLE) {
+      watch.retryLater(); // the member could not check the token for now
     } else {
       watch.fail(failure.exception());
     }

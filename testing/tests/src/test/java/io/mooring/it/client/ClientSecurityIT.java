@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.client.Auth;
 import io.mooring.client.ClientBuilder;
 import io.mooring.client.Codec;
+import io.mooring.client.Hold;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
@@ -77,6 +78,29 @@ class ClientSecurityIT {
       assertThat(await(app.get("/app/a"))).isPresent();
       await(auth.enable());
       assertThat(await(root.get("/app/a"))).isPresent();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aLockOutlastsTheFailureOfItsWatch() {
+    try (MooringCluster cluster =
+            MooringCluster.builder().user("root", "secret").user("app", "pw", "/app/").start();
+        MooringClient root = Clients.builder(cluster).user("root", "secret").build();
+        MooringClient app = Clients.builder(cluster).user("app", "pw").build()) {
+      Hold hold = await(app.lock("/app/lock").acquire());
+      Recorder witness = new Recorder();
+      await(app.watch(Watch.prefix("/app/"), witness).ready());
+      String role = await(root.auth().rolesOf("app")).get(0);
+
+      await(root.auth().revokeRole("app", role));
+      assertFails(witness.end, Reason.PERMISSION_DENIED);
+      await(root.auth().grantRole("app", role));
+
+      assertThat(await(app.get(hold.key()))).isPresent();
+      assertThat(hold.isHeld()).isTrue();
+      await(root.delete(hold.key()));
+      await(hold.ended());
     }
   }
 
