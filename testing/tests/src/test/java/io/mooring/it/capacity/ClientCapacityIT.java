@@ -3,13 +3,19 @@ package io.mooring.it.capacity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.stub.StreamObserver;
+import io.grpc.Status;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
-import io.mooring.api.etcdserverpb.WatchCreateRequest;
-import io.mooring.api.etcdserverpb.WatchRequest;
-import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.v3lockpb.LockRequest;
+import io.mooring.api.v3lockpb.LockResponse;
+import io.mooring.client.Codec;
+import io.mooring.client.Hold;
+import io.mooring.client.MooringClient;
+import io.mooring.client.PrefixCache;
+import io.mooring.client.Watch;
 import io.mooring.it.ServerProcess;
+import io.mooring.it.cluster.Program;
+import io.mooring.it.cluster.ServerCluster;
 import io.mooring.net.http.RawHttp2;
 import io.mooring.testing.Calls;
 import io.mooring.testing.JsonClient;
@@ -18,13 +24,13 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -36,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How many clients a member takes, and which of them gives way. */
+/** How many clients a member takes, what it refuses, and how the refused ones recover. */
 @Tag("long")
 @Covers({"O24", "O5", "J4"})
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs many addresses on loopback, and 8,000 files")
@@ -44,58 +50,108 @@ class ClientCapacityIT {
 
   private static final String LEAK = "127.0.0.2";
   private static final String OTHER = "127.0.0.3";
-  private static final String RENEW = "Lease/LeaseKeepAlive";
+  private static final int KEYS = 160_000;
 
   @TempDir Path temp;
-  private final List<AutoCloseable> clients = new ArrayList<>();
+
+  private final List<Host> hosts = new ArrayList<>();
 
   @AfterEach
-  void disconnect() throws Exception {
-    for (AutoCloseable client : clients) {
-      client.close();
+  void disconnect() throws IOException {
+    for (Host host : hosts) {
+      host.close();
     }
-    clients.clear();
+    hosts.clear();
+  }
+
+  private Host host(ServerProcess member, String address) {
+    Host host = new Host(address, member.clientPort(), null);
+    hosts.add(host);
+    return host;
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb", "memory"})
-  void aSmallStoreLendsItsMemoryAndTakesItBackForTheLargestDelete(String engine) throws Exception {
+  void aGrowingStoreLeavesClientsWhatTheyHaveBorrowed(String engine) throws Exception {
     try (ServerProcess member = Stores.start(temp, engine, 256, "--unsafe-no-fsync");
         RawClient writer = Stores.connect(member)) {
       Stores.awaitWrites(writer);
       try (RawClient watching = Stores.connect(member)) {
         assertThat(new Watchers(watching).create(120_000)).isEqualTo(120_000);
       }
-      Stores.await().until(() -> metric(member, "held") < 1 << 20);
+      Stores.await().until(() -> heldBytes(member) < 1 << 20);
+      Host proxy = host(member, LEAK);
+      List<Renewals> fleet = new ArrayList<>();
       for (int i = 0; i < 8_000; i++) {
-        renew(connect(member, LEAK));
-      }
-      assertThat(metric(member, "evictions_total")).isZero();
-
-      int keys = Stores.fill(writer, 160_000, 0);
-      if (!engine.equals("memory")) {
-        String refusal = Stores.deleteBelow(writer, keys).status().getDescription();
-        Matcher fitting =
-            Pattern.compile("\\d{6}").matcher(String.valueOf(refusal).replace(",", ""));
-        assertThat(fitting.find()).as(refusal).isTrue();
-        keys = Integer.parseInt(fitting.group());
+        fleet.add(Renewals.on(proxy.http2()));
       }
 
-      assertThat(Stores.deleteBelow(writer, keys).value().getDeleted())
-          .isEqualTo(keys)
-          .isGreaterThan(80_000);
-      assertThat(metric(member, "evictions_total")).isPositive();
-      assertThat(MetricsPage.of(member.clientPort()).value("mooring_client_connections"))
-          .as("those that fit beside the delete")
-          .isGreaterThan(1_500);
-      renew(connect(member, OTHER));
-      member.awaitOutput("the last was " + LEAK);
+      int keys = engine.equals("memory") ? fillHeap(writer) : fillDisk(writer);
+      assertThat(Stores.deleteBelow(writer, keys).value().getDeleted()).isEqualTo(keys);
+
+      for (Renewals instance : fleet) {
+        instance.renew();
+      }
+      Renewals.on(host(member, OTHER).http2());
+      member.awaitOutput("clients hold");
+      disconnect();
+      Stores.awaitWrites(writer);
+      Stores.await().until(() -> Stores.deleteBelow(writer, Math.min(KEYS, keys + 80_000)).ok());
       assertThat(member.output()).doesNotContain("released twice");
     }
   }
 
+  /** Returns the number of keys, all of which can be deleted at once. */
+  private static int fillHeap(RawClient writer) {
+    int keys = 0;
+    RawClient.Reply<?> reply;
+    while ((reply = Stores.putKeys(writer, keys, 0)).ok()) {
+      keys += Stores.TXN_KEYS;
+    }
+    assertThat(reply.status().getDescription()).contains("the largest holder is " + LEAK);
+    assertThat(keys).isGreaterThan(10_000);
+    return keys;
+  }
+
+  /** No put is refused. Returns the number of keys that can be deleted at once. */
+  private static int fillDisk(RawClient writer) {
+    assertThat(Stores.fill(writer, KEYS, 0)).isEqualTo(KEYS);
+    int fitting = fittingKeys(writer);
+    assertThat(fitting).isBetween(1_000, 80_000);
+    return fitting * 9 / 10; // what clients hold varies with their calls
+  }
+
+  private static int fittingKeys(RawClient writer) {
+    String refusal = String.valueOf(Stores.deleteBelow(writer, KEYS).status().getDescription());
+    Matcher fitting = Pattern.compile("at most (\\d+) keys").matcher(refusal);
+    assertThat(fitting.find()).as(refusal).isTrue();
+    return Integer.parseInt(fitting.group(1));
+  }
+
   @Test
-  void aUserThatLeaksWatchersLosesSomeToAnotherAtTheSameAddress() {
+  @Covers("M16")
+  void theClientsOfAFollowerLimitADeleteThroughTheLeader() {
+    Program program = Stores.program("lmdb", 128, "--unsafe-no-fsync", Program.STEADY_LEADER);
+    try (ServerCluster cluster = ServerCluster.start(temp, program, 3)) {
+      int leader = cluster.awaitLeader();
+      ServerProcess follower = cluster.process((leader + 1) % 3);
+      RawClient writer = host(cluster.process(leader), OTHER).client();
+      Watchers leak = new Watchers(host(follower, LEAK).client());
+      leak.leak();
+
+      assertThat(Stores.fill(writer, KEYS, 0)).isEqualTo(KEYS);
+      assertThat(Stores.deleteBelow(writer, 60_000).status().getDescription())
+          .contains("clients or the store hold", "the limit is that of member");
+      Stores.deleteBelow(writer, fittingKeys(writer) * 9 / 10).value();
+
+      Calls.put(writer, Watchers.key(0), "still watched").value();
+      Stores.await().until(() -> leak.events.get() > 0);
+      assertThat(leak.cancelled).hasValue(0);
+    }
+  }
+
+  @Test
+  void aUserThatLeaksWatchersLeavesSomeForAnotherOnTheSameConnection() {
     try (ServerProcess member = Stores.start(temp, "lmdb", 64);
         RawClient proxy = Stores.connect(member)) {
       JsonClient json = new JsonClient(member.clientPort());
@@ -108,12 +164,12 @@ class ClientCapacityIT {
       RawClient shop = proxy.as(token(json, "shop"));
       Watchers other = new Watchers(proxy.as(token(json, "root")));
       Watchers leak = new Watchers(shop);
+
       assertThat(leak.create(70_000)).isBetween(30_000, 69_000);
-
       assertThat(other.create(1_000)).isEqualTo(1_000);
+      assertThat(leak.create(1_000)).isZero();
 
-      assertThat(leak.create(1_000)).isLessThan(100);
-      assertThat(leak.cancelled.get()).isBetween(900, 1_100);
+      assertThat(leak.cancelled).hasValue(0);
       assertThat(other.cancelled).hasValue(0);
       assertThat(Calls.put(shop, "still", "served").ok()).isTrue();
       member.awaitOutput("is the user shop at 127.0.0.1");
@@ -126,150 +182,137 @@ class ClientCapacityIT {
   }
 
   @Test
-  void leakedStreamsGiveWayAndTheRenewalsOfTheirConnectionGoOn() throws IOException {
+  void aConnectionThatLeaksStreamsStillRenewsAndLeavesSomeForOthers() throws IOException {
     try (ServerProcess member = Stores.start(temp, "lmdb", 64)) {
-      RawHttp2 leak = connect(member, LEAK);
+      RawHttp2 leak = host(member, LEAK).http2();
       for (int i = 0; i < 6_000; i++) {
         leak.open("Watch/Watch");
       }
-      int renewals = renew(leak);
+      Renewals own = Renewals.on(leak);
+      double streams = metric(member, "etcd_debugging_mvcc_watch_stream_total");
 
-      for (int i = 0; i < 300; i++) {
-        renew(connect(member, OTHER));
+      Host other = host(member, OTHER);
+      for (int i = 0; i < 150; i++) {
+        Renewals.on(other.http2());
       }
 
-      renew(leak, renewals);
-      assertThat(metric(member, "evictions_total")).isGreaterThan(300);
-      Stores.await()
-          .until(
-              () -> {
-                MetricsPage page = MetricsPage.of(member.clientPort());
-                return page.value("etcd_debugging_mvcc_watch_stream_total") + 301
-                    <= page.value("mooring_client_streams");
-              });
+      own.renew();
+      assertThat(metric(member, "mooring_refusals_total{reason=\"calls\"}"))
+          .isEqualTo(6_000 - streams);
+      assertThat(metric(member, "etcd_debugging_mvcc_watch_stream_total")).isEqualTo(streams);
     }
   }
 
   @Test
-  void leakedConnectionsAndQueriesGiveWayAtTheirLimits() throws IOException {
+  void aLoneClientGetsAllConnectionsAndQueriesAndOthersStillGetSome() throws IOException {
     int consul = Tools.freePort();
     try (ServerProcess member =
         Stores.start(
-            temp, "lmdb", 96, "--max-connections=40", "--listen-consul=127.0.0.1:" + consul)) {
+            temp, "lmdb", 96, "--max-connections=88", "--listen-consul=127.0.0.1:" + consul)) {
+      Host proxy = host(member, LEAK);
+      Host other = host(member, OTHER);
+      Renewals early = Renewals.on(other.http2());
       List<Socket> queries = new ArrayList<>();
-      for (int i = 0; i < 30; i++) {
-        queries.add(query(consul, LEAK));
+      for (int i = 0; i < 66; i++) {
+        queries.add(proxy.query(consul, "blue"));
       }
-      Stores.await()
-          .until(
-              () ->
-                  MetricsPage.of(member.clientPort())
-                          .value("mooring_client_share_held{resource=\"waiting_queries\"}")
-                      == 30);
-      assertThat(status(query(consul, LEAK))).isEqualTo("429");
-      Socket other = query(consul, OTHER);
-      member.awaitOutput("30 blocking queries, so the largest holders have lost 1 ");
-      new JsonClient(consul).send("PUT /v1/kv/flag", "on");
-      assertThat(status(other)).isEqualTo("200");
-      List<String> statuses = new ArrayList<>();
+      String waiting = "mooring_client_share_held{resource=\"waiting_queries\"}";
+      Stores.await().until(() -> metric(member, waiting) == 66);
+
+      assertThat(Host.status(proxy.query(consul, "blue"))).isEqualTo("429");
+      queries.add(other.query(consul, "blue"));
+      Stores.await().until(() -> metric(member, waiting) == 67);
+      new JsonClient(consul).send("PUT /v1/kv/flag?ns=blue", "on");
       for (Socket query : queries) {
-        statuses.add(status(query));
+        assertThat(Host.status(query)).isEqualTo("200");
       }
-      assertThat(statuses).containsOnly("200", "429").containsOnlyOnce("429");
 
-      RawHttp2 renewing = connect(member, LEAK);
-      int renewals = renew(renewing);
-      for (int i = 0; i < 15; i++) {
-        renew(connect(member, OTHER));
+      int connections = 67;
+      while (proxy.connect()) {
+        connections++;
       }
-      assertThat(socket(member.clientPort(), LEAK).getInputStream().read()).isEqualTo(-1);
-      renew(renewing, renewals);
+      assertThat(connections).as("beside the few of this test").isBetween(80, 88);
+      Renewals.on(other.http2());
+      early.renew();
     }
   }
 
-  private Socket query(int port, String from) throws IOException {
-    Socket socket = socket(port, from);
-    socket
-        .getOutputStream()
-        .write(
-            "GET /v1/kv/flag?index=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
-                .getBytes(StandardCharsets.UTF_8));
-    return socket;
+  @Test
+  void clientsThatGetNoWatcherRecoverAndKeepTheirPlacesInQueues() throws Exception {
+    try (ServerProcess member = Stores.start(temp, "lmdb", 64);
+        MooringClient client =
+            MooringClient.builder()
+                .endpoints(ServerProcess.url(member.clientPort()))
+                .timeout(Duration.ofSeconds(5))
+                .sessionTtl(Duration.ofSeconds(60))
+                .build();
+        RawClient neighbour = Stores.connect(member)) {
+      client.blocking().watch(Watch.key("/keeps/the/stream"), update -> {});
+      Hold first = client.blocking().acquire(client.lock("/lock"));
+      // Two connections use up the share of the address, which the other clients have too.
+      Host leaking = host(member, "127.0.0.1");
+      new Watchers(leaking.client()).leak();
+      new Watchers(leaking.client()).leak();
+
+      Watchers refused = new Watchers(neighbour);
+      assertThat(refused.create(1)).isZero();
+      assertThat(Status.fromThrowable(refused.failure).getCode())
+          .isEqualTo(Status.Code.UNAVAILABLE);
+      String watch = "{\"create_request\":{\"key\":\"YQ==\"}}";
+      assertThat(new JsonClient(member.clientPort()).send("POST /v3/watch", watch).statusCode())
+          .isEqualTo(429);
+
+      PrefixCache<String> cache = client.cache("/settings/", Codec.STRING);
+      CompletableFuture<Hold> second = client.lock("/lock").acquire();
+      awaitQueue(member, 2);
+      CompletableFuture<Boolean> third = CompletableFuture.supplyAsync(() -> lock(neighbour));
+      awaitQueue(member, 3);
+      first.close();
+      Stores.await().until(second::isDone);
+      assertThat(third).isNotDone();
+      second.join().close();
+      assertThat(third.join()).isTrue();
+
+      Calls.put(neighbour, "/settings/colour", "blue").value();
+      leaking.close();
+      Stores.await().until(() -> cache.get("/settings/colour").equals(Optional.of("blue")));
+    }
   }
 
-  private static String status(Socket query) throws IOException {
-    return new String(query.getInputStream().readNBytes(12), StandardCharsets.UTF_8).substring(9);
+  private static boolean lock(RawClient client) {
+    LockRequest request =
+        LockRequest.newBuilder().setName(ByteString.copyFromUtf8("/lock")).build();
+    return client.call("v3lockpb.Lock/Lock", request, LockResponse.getDefaultInstance()).ok();
   }
 
-  private Socket socket(int port, String from) throws IOException {
-    Socket socket =
-        new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getAllByName(from)[0], 0);
-    socket.setSoTimeout(Stores.TIMEOUT_MS);
-    clients.add(socket);
-    return socket;
+  private static void awaitQueue(ServerProcess member, int length) {
+    JsonObject keys = JsonClient.key("/lock/").put("range_end", JsonClient.base64("/lock0"));
+    JsonClient json = new JsonClient(member.clientPort());
+    Stores.await().until(() -> json.rpc("kv/range", keys).getJsonArray("kvs").size() == length);
   }
 
-  private RawHttp2 connect(ServerProcess member, String from) throws IOException {
-    return new RawHttp2(socket(member.clientPort(), from), new byte[0]);
+  private static double heldBytes(ServerProcess member) {
+    return metric(member, "mooring_client_share_held{resource=\"memory\"}");
   }
 
-  /** Opens a stream of renewals, and returns its id once that has answered. */
-  private static int renew(RawHttp2 connection) throws IOException {
-    int stream = connection.open(RENEW);
-    renew(connection, stream);
-    return stream;
+  private static double metric(ServerProcess member, String series) {
+    return MetricsPage.of(member.clientPort()).value(series);
   }
 
-  private static void renew(RawHttp2 connection, int stream) throws IOException {
-    connection.message(stream, 0, LeaseKeepAliveRequest.newBuilder().setID(1).build());
-    connection.send();
-    assertThat(connection.readAnswer()).isEqualTo(stream);
-  }
+  /** A stream of renewals. */
+  private record Renewals(RawHttp2 connection, int stream) {
 
-  private static double metric(ServerProcess member, String name) {
-    return MetricsPage.of(member.clientPort())
-        .value("mooring_client_share_" + name + "{resource=\"memory\"}");
-  }
-
-  /** One watch stream. */
-  private static final class Watchers implements StreamObserver<WatchResponse> {
-    final AtomicInteger cancelled = new AtomicInteger();
-    private final AtomicInteger created = new AtomicInteger();
-    private final AtomicInteger refused = new AtomicInteger();
-    private final StreamObserver<WatchRequest> requests;
-
-    Watchers(RawClient client) {
-      requests = client.watch(this);
+    /** Opens one, and returns it once it has answered. */
+    static Renewals on(RawHttp2 connection) throws IOException {
+      Renewals renewals = new Renewals(connection, connection.open("Lease/LeaseKeepAlive"));
+      renewals.renew();
+      return renewals;
     }
 
-    /** Returns how many of them the member has created. */
-    int create(int count) {
-      created.set(0);
-      refused.set(0);
-      for (int i = 0; i < count; i++) {
-        ByteString key = ByteString.copyFromUtf8("/services/pay/" + i);
-        requests.onNext(
-            WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                .build());
-      }
-      Stores.await().until(() -> created.get() + refused.get() == count);
-      return created.get();
+    void renew() throws IOException {
+      connection.message(stream, 0, LeaseKeepAliveRequest.newBuilder().setID(1).build());
+      connection.send();
+      assertThat(connection.readAnswer()).isEqualTo(stream);
     }
-
-    @Override
-    public void onNext(WatchResponse response) {
-      if (response.getCreated()) {
-        (response.getCanceled() ? refused : created).incrementAndGet();
-      } else if (response.getCancelReason().contains("too many watchers")) {
-        cancelled.incrementAndGet();
-      }
-    }
-
-    @Override
-    public void onError(Throwable cause) {}
-
-    @Override
-    public void onCompleted() {}
   }
 }
