@@ -90,7 +90,10 @@ class ClientCapacityIT {
       assertThat(Stores.deleteBelow(writer, keys).value().getDeleted()).isEqualTo(keys);
 
       for (Renewals instance : fleet) {
-        instance.renew();
+        instance.send();
+      }
+      for (Renewals instance : fleet) {
+        instance.awaitAnswer();
       }
       Renewals.on(host(member, OTHER).http2());
       member.awaitOutput("clients hold");
@@ -310,8 +313,16 @@ class ClientCapacityIT {
     }
 
     void renew() throws IOException {
+      send();
+      awaitAnswer();
+    }
+
+    void send() throws IOException {
       connection.message(stream, 0, LeaseKeepAliveRequest.newBuilder().setID(1).build());
       connection.send();
+    }
+
+    void awaitAnswer() throws IOException {
       assertThat(connection.readAnswer()).isEqualTo(stream);
     }
   }
