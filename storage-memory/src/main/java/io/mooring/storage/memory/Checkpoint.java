@@ -25,7 +25,7 @@ record Checkpoint(Path file, EngineState state, long heapBytes) implements Trans
       return new Checkpoint(
           file,
           state.withLogicalBytes(logicalBytes),
-          new Root.HeapUse(reader.recordCount(), 0, 0, 0).bytes(logicalBytes));
+          new Root.HeapUse(reader.recordCount(), 0, 0, 0, 0).bytes(logicalBytes));
     }
   }
 

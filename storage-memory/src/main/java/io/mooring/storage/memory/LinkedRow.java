@@ -3,7 +3,6 @@ package io.mooring.storage.memory;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.heap.HeapRow;
-import io.mooring.api.storage.transfer.HeapLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,10 +52,6 @@ final class LinkedRow extends HeapRow {
   /** The bytes of this row in {@code EngineState.logicalBytes()}. */
   long logicalBytes() {
     return key.length + (long) payload.length;
-  }
-
-  long heapBytes() {
-    return HeapLimit.storeBytes(logicalBytes(), 1, 0);
   }
 
   Version toVersion(boolean withPayload) {

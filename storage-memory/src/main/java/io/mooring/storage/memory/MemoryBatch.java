@@ -41,7 +41,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   private long rows;
   private long tableRows;
   private long tableBytes;
-  private long tombstoneBytes;
+  private long tombstones;
+  private long tombstoneKeyBytes;
   private boolean ended;
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // generic arrays cannot be created otherwise
@@ -58,7 +59,8 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     rows = base.heap().rows();
     tableRows = base.heap().tableRows();
     tableBytes = base.heap().tableBytes();
-    tombstoneBytes = base.heap().tombstoneBytes();
+    tombstones = base.heap().tombstones();
+    tombstoneKeyBytes = base.heap().tombstoneKeyBytes();
   }
 
   @Override
@@ -151,7 +153,10 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
     rows++;
     logicalBytes += row.logicalBytes();
     writtenBytes += row.logicalBytes();
-    tombstoneBytes += row.tombstone() ? row.heapBytes() : 0;
+    if (row.tombstone()) {
+      tombstones++;
+      tombstoneKeyBytes += row.key.length;
+    }
     if (loading() || !row.tombstone()) {
       checkHeap();
     }
@@ -162,15 +167,16 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
    * tombstones do not count against the limit, or a store that was emptied would not load again.
    */
   private void checkHeap() {
-    long bytes = heapUse().bytes(logicalBytes);
-    if (bytes - tombstoneBytes > HeapLimit.PROCESS.maxBytes()
+    Root.HeapUse heap = heapUse();
+    long bytes = heap.bytes(logicalBytes);
+    if (heap.bytesWithoutTombstones(logicalBytes) > HeapLimit.PROCESS.maxBytes()
         || (loading() && bytes > HeapLimit.PROCESS.maxLoadedBytes())) {
       throw HeapLimit.PROCESS.exceededBy(bytes);
     }
   }
 
   private Root.HeapUse heapUse() {
-    return new Root.HeapUse(rows, tableRows, tableBytes, tombstoneBytes);
+    return new Root.HeapUse(rows, tableRows, tableBytes, tombstones, tombstoneKeyBytes);
   }
 
   @Override

@@ -87,7 +87,8 @@ final class Reclaimer {
     TreeEditor<LinkedRow> dead = root.dead().edit();
     long freedBytes = 0;
     long freedRows = 0;
-    long freedTombstoneBytes = 0;
+    long freedTombstones = 0;
+    long freedTombstoneKeyBytes = 0;
     int sliceEnd = Math.min(window.size(), position + SLICE_ROWS);
     boolean done = sliceEnd == window.size();
     while (position < sliceEnd) {
@@ -104,7 +105,8 @@ final class Reclaimer {
       }
       if (row.tombstone() && row.main < passRevision) {
         freedBytes += row.logicalBytes();
-        freedTombstoneBytes += row.heapBytes();
+        freedTombstones++;
+        freedTombstoneKeyBytes += row.key.length;
         freedRows++;
         if (dead.get(row.key) == row) {
           dead.remove(row.key);
@@ -124,7 +126,7 @@ final class Reclaimer {
         root.live(),
         dead.freeze(),
         kept,
-        root.heap().withoutRows(freedRows, freedTombstoneBytes),
+        root.heap().withoutRows(freedRows, freedTombstones, freedTombstoneKeyBytes),
         root.loggedBytes(),
         root.tables(),
         root.epoch());

@@ -57,11 +57,16 @@ record Root(
    * @param rows number of changes that are kept
    * @param tableRows number of rows in the small tables
    * @param tableBytes keys and values of those rows
-   * @param tombstoneBytes the part of the heap use that tombstones have
+   * @param tombstones how many of the rows are tombstones
+   * @param tombstoneKeyBytes their keys
    */
-  record HeapUse(long rows, long tableRows, long tableBytes, long tombstoneBytes) {
+  record HeapUse(
+      long rows, long tableRows, long tableBytes, long tombstones, long tombstoneKeyBytes) {
 
-    static final HeapUse NONE = new HeapUse(0, 0, 0, 0);
+    static final HeapUse NONE = new HeapUse(0, 0, 0, 0, 0);
+
+    /** A tombstone has no value, and takes the place of its key in the trees. */
+    private static final long TOMBSTONE_BYTES = 112;
 
     /**
      * The heap use of the whole store.
@@ -69,12 +74,23 @@ record Root(
      * @param logicalBytes size of all keys and values
      */
     long bytes(long logicalBytes) {
-      return HeapLimit.storeBytes(logicalBytes + tableBytes, rows, tableRows);
+      return bytesWithoutTombstones(logicalBytes)
+          + tombstones * TOMBSTONE_BYTES
+          + tombstoneKeyBytes;
     }
 
-    HeapUse withoutRows(long freedRows, long freedTombstoneBytes) {
+    long bytesWithoutTombstones(long logicalBytes) {
+      long dataBytes = logicalBytes - tombstoneKeyBytes + tableBytes;
+      return HeapLimit.storeBytes(dataBytes, rows - tombstones, tableRows);
+    }
+
+    HeapUse withoutRows(long freedRows, long freedTombstones, long freedTombstoneKeyBytes) {
       return new HeapUse(
-          rows - freedRows, tableRows, tableBytes, tombstoneBytes - freedTombstoneBytes);
+          rows - freedRows,
+          tableRows,
+          tableBytes,
+          tombstones - freedTombstones,
+          tombstoneKeyBytes - freedTombstoneKeyBytes);
     }
   }
 }
