@@ -26,6 +26,7 @@ import io.mooring.net.http.Http2Bytes;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.net.http.RawHttp2;
 import io.mooring.testing.RawClient;
+import io.netty.handler.codec.http2.Http2Error;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -128,6 +129,9 @@ class UnreadRepliesTest {
           frame = client.read();
         } while (frame.type() != Http2Bytes.RST_STREAM);
         assertThat(frame.stream()).isEqualTo(1);
+        assertThat(frame.payload())
+            .as("a code after which etcd's clients go on")
+            .isEqualTo(RawHttp2.int32((int) Http2Error.INTERNAL_ERROR.code()));
       }
     }
   }

@@ -7,6 +7,7 @@ import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.BackPressure;
 import io.mooring.base.Resources;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
@@ -247,7 +248,9 @@ class RaftDriverTest {
       h.put("v" + i);
       h.scheduler.runReady();
     }
-    assertThat(error(h.put("one too many"))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+    Future<Outcome> refused = h.put("one too many");
+    assertThat(error(refused)).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+    assertThat(BackPressure.Reason.of(refused.cause())).isEqualTo(BackPressure.Reason.APPLY_LAG);
     assertThat(h.driver.status().commitIndex()).isEqualTo(12);
     Command revoke =
         Command.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1)).build();
@@ -299,6 +302,8 @@ class RaftDriverTest {
     h.scheduler.runReady();
     assertThat(small.stream().filter(Future::failed)).hasSize(2);
     assertThat(small.stream().filter(Future::succeeded)).hasSize(10);
+    assertThat(BackPressure.Reason.of(small.get(11).cause()))
+        .isEqualTo(BackPressure.Reason.WAITING_WRITES);
     List<Future<Outcome>> large = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       large.add(h.put("x".repeat(1_500)));
@@ -306,6 +311,8 @@ class RaftDriverTest {
     h.scheduler.runReady();
     assertThat(large.stream().filter(Future::failed)).hasSize(2);
     assertThat(error(large.get(3))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+    assertThat(BackPressure.Reason.of(large.get(3).cause()))
+        .isEqualTo(BackPressure.Reason.WRITE_MEMORY);
     List<Future<View>> reads = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
       reads.add(h.driver.linearizable(h.client, Long.MAX_VALUE));
