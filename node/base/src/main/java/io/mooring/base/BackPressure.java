@@ -24,7 +24,6 @@ public final class BackPressure {
   private static final List<Reason> REASONS = List.of(Reason.values());
 
   /** Why a request is refused. docs/reference/limits.md has a row for each. */
-  @SuppressWarnings("ImmutableEnumChecker") // an EtcdException has no state that changes
   public enum Reason {
     DEADLINE("a write would miss its deadline behind those that wait"),
     APPLY_LAG("too many committed writes are not applied yet"),

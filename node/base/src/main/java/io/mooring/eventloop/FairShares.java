@@ -39,16 +39,16 @@ final class FairShares {
    * @param name as the log shows it
    * @param connection tells apart connections over a Unix socket, which have the same name
    */
-  record Key(Scope scope, String name, long connection) {}
+  record ShareKey(Scope scope, String name, long connection) {}
 
   /** What one holder has. */
   record Holding(String holder, long amount) {}
 
   private static final class Share {
-    final Key key;
+    final ShareKey key;
     long held;
 
-    Share(Key key) {
+    Share(ShareKey key) {
       this.key = key;
     }
 
@@ -58,11 +58,11 @@ final class FairShares {
     }
   }
 
-  private final Map<Key, Share> shares = new HashMap<>();
+  private final Map<ShareKey, Share> shares = new HashMap<>();
   private volatile long total;
 
   /** The share with the most headroom. When it shrinks, a larger one replaces it by asking. */
-  private Share largest = new Share(new Key(Scope.CLIENT, "no client", 0));
+  private Share largest = new Share(new ShareKey(Scope.CLIENT, "no client", 0));
 
   /**
    * Adds an amount to what a client holds, or refuses it.
@@ -71,7 +71,7 @@ final class FairShares {
    */
   synchronized boolean tryAdd(Holder holder, long amount, LongPredicate tryTake) {
     long headroom = 0;
-    for (Key key : holder.keys()) {
+    for (ShareKey key : holder.keys()) {
       Share share = shares.get(key);
       if (share != null) {
         headroom = Math.max(headroom, share.headroom());
@@ -81,7 +81,7 @@ final class FairShares {
     if (!tryTake.test(headroom)) {
       return false;
     }
-    for (Key key : holder.keys()) {
+    for (ShareKey key : holder.keys()) {
       Share share = shares.computeIfAbsent(key, Share::new);
       share.held += amount;
       noteIfLargest(share);
@@ -108,7 +108,7 @@ final class FairShares {
   }
 
   synchronized void remove(Holder holder, long amount) {
-    for (Key key : holder.keys()) {
+    for (ShareKey key : holder.keys()) {
       Share share = Check.present(shares.get(key), "a share was released twice");
       share.held -= amount;
       if (share.held == 0) {
@@ -118,7 +118,7 @@ final class FairShares {
     total -= amount;
   }
 
-  synchronized boolean hasShare(Key key) {
+  synchronized boolean hasShare(ShareKey key) {
     return shares.containsKey(key);
   }
 

@@ -4,8 +4,8 @@ import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.ClientShares.Margin;
 import io.mooring.eventloop.ClientShares.Resource;
-import io.mooring.eventloop.FairShares.Key;
 import io.mooring.eventloop.FairShares.Scope;
+import io.mooring.eventloop.FairShares.ShareKey;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public final class Holder implements BackPressure.Client {
   private final String namespace;
 
   /** Made on first use, since most calls acquire nothing. */
-  private volatile @Nullable List<Key> keys;
+  private volatile @Nullable List<ShareKey> keys;
 
   /** The last result of {@link #as}, which the further calls of a connection reuse. */
   private volatile @Nullable Holder lastLogin;
@@ -132,17 +132,17 @@ public final class Holder implements BackPressure.Client {
     return address;
   }
 
-  List<Key> keys() {
-    List<Key> known = keys;
+  List<ShareKey> keys() {
+    List<ShareKey> known = keys;
     if (known == null) {
       known = new ArrayList<>(4);
-      known.add(new Key(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
-      known.add(new Key(Scope.ADDRESS, userAtAddress(), 0));
+      known.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
+      known.add(new ShareKey(Scope.ADDRESS, userAtAddress(), 0));
       if (!user.isEmpty()) {
-        known.add(new Key(Scope.USER, "the user " + user, 0));
+        known.add(new ShareKey(Scope.USER, "the user " + user, 0));
       }
       if (!namespace.isEmpty()) {
-        known.add(new Key(Scope.NAMESPACE, "the namespace " + namespace, 0));
+        known.add(new ShareKey(Scope.NAMESPACE, "the namespace " + namespace, 0));
       }
       keys = known;
     }

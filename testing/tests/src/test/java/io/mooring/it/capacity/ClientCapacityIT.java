@@ -107,9 +107,10 @@ class ClientCapacityIT {
   /** Returns the number of keys, all of which can be deleted at once. */
   private static int fillHeap(RawClient writer) {
     int keys = 0;
-    RawClient.Reply<?> reply;
-    while ((reply = Stores.putKeys(writer, keys, 0)).ok()) {
+    RawClient.Reply<?> reply = Stores.putKeys(writer, keys, 0);
+    while (reply.ok()) {
       keys += Stores.TXN_KEYS;
+      reply = Stores.putKeys(writer, keys, 0);
     }
     assertThat(reply.status().getDescription()).contains("the largest holder is " + LEAK);
     assertThat(keys).isGreaterThan(10_000);
