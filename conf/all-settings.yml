@@ -156,6 +156,9 @@
 # history kept: hours or a duration (periodic), revisions (revision); 0: all
 #auto-compaction-retention: 0
 
+# drop the oldest history before a member's quota, heap or disk is full
+#auto-compaction-by-space: false
+
 # Catalogue of services
 
 # decode registered services, see /catalogue/v1/

@@ -104,11 +104,15 @@ groups:
           summary: '{{ $labels.job }}: {{ $labels.instance }} has not completed the daily verification of its store'
           description: 'Damage may go unnoticed. The log of the member says why the verification fails.'
       # A member without mooring_quota_used_bytes, such as one of etcd, is judged by its bytes in use.
+      # History that the leader drops when it needs the space does not count.
       - alert: MooringQuotaNearlyUsed
         expr: |
           100 * (mooring_quota_used_bytes{job=~".*(mooring|etcd).*"}
               or etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"})
-            / (etcd_server_quota_backend_bytes{job=~".*(mooring|etcd).*"} > 0) > 90
+            / (etcd_server_quota_backend_bytes{job=~".*(mooring|etcd).*"} > 0)
+            * on (job) group_left ()
+              (1 - max by (job) (max_over_time(mooring_history_droppable_ratio[2m]))
+                or group by (job) (etcd_server_quota_backend_bytes)) > 90
         for: 10m
         labels: {severity: critical}
         annotations:
@@ -119,11 +123,12 @@ groups:
           (predict_linear(mooring_quota_used_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600)
               or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600))
             > (etcd_server_quota_backend_bytes{job=~".*(mooring|etcd).*"} > 0)
+            unless on (job, instance) mooring_history_bounded_by_space == 1
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: the quota will be used up within a day on {{ $labels.instance }}'
-          description: 'Is auto-compaction-retention set? Otherwise every version of every key is kept.'
+          description: 'Set auto-compaction-by-space, or a shorter auto-compaction-retention. Without them every version of every key is kept.'
       # The console warns by the same rule. Writes are refused when about 128 MiB are left.
       - alert: MooringDiskNearlyFull
         expr: |

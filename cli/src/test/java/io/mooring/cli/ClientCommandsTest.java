@@ -255,6 +255,7 @@ class ClientCommandsTest {
                     .matches(
                         "default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB +memory"),
             gap -> assertThat(gap).isEmpty(),
+            history -> assertThat(history).matches("History: from revision \\d+, at least .+"),
             last -> assertThat(last).endsWith("the cluster survives no failure."));
     JsonObject status = json("status");
     assertThat(status.getString("role")).isEqualTo("leader");

@@ -1,11 +1,15 @@
 package io.mooring.member;
 
 import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.ClusterReporter;
+import io.mooring.background.HistoryBudget;
+import io.mooring.background.HistoryFigures;
+import io.mooring.background.HistoryReach;
 import io.mooring.background.MembershipDangers;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
@@ -24,6 +28,7 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.lease.LeaseVerticle.Task;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.metrics.StoreMetrics;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
@@ -43,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  *                   {@link DiskSpace}         watches free space, from a thread that may block
  *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
  *                   {@link AutoCompaction}    leader: compacts old revisions
+ *                   {@link HistoryReach}      notes how far back the history reaches
  *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
  *                   {@link PinExpiry}         ends reads that keep old revisions for too long
  *                   {@link MembershipDangers} warns of missing voters and lasting learners
@@ -64,6 +70,7 @@ final class BackgroundTasks {
   // Set by build.
   private @Nullable LeaseExpiry leases;
   private @Nullable AutoCompaction compaction;
+  private @Nullable HistoryFigures history;
 
   /**
    * Prepares the tasks.
@@ -116,10 +123,22 @@ final class BackgroundTasks {
         new MembershipDangers(loop, raft, raft.links(), memberId, core.names(), core.dangers());
     List<Task> whileServing = new ArrayList<>();
     whileServing.add(new Task(reporter::serving, reporter::stop));
-    compaction = compaction(loop, raft, admission, memberId, core.config().compaction());
-    if (compaction != null) {
-      whileServing.add(new Task(compaction::start, compaction::stop));
+    HistoryReach reach = new HistoryReach(loop, core.clock(), raft::view, core.dangers());
+    ClusterCapacity capacity = core.capacity();
+    HistoryBudget budget =
+        new HistoryBudget(loop, readers, raft::view, capacity::storeLimitBytes, reach);
+    NodeConfig.Compaction settings = core.config().compaction();
+    compaction = compaction(loop, raft, admission, memberId, settings).reportingTo(reach);
+    if (settings.bySpace()) {
+      compaction.within(budget);
+      pins.withinSpace(() -> raft.view().compactRevision(), capacity::ownRoomBytes);
     }
+    history =
+        new HistoryFigures(
+            settings.bySpace(), reach::seconds, budget::historyShare, compaction::spaceCompactions);
+    StoreMetrics.registerHistory(core.metrics(), history);
+    whileServing.add(new Task(reach::start, reach::stop));
+    whileServing.add(new Task(compaction::start, compaction::stop));
     whileServing.add(new Task(pins::start, pins::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(space::start, space::stop));
@@ -166,18 +185,23 @@ final class BackgroundTasks {
   Future<Boolean> settled() {
     Loop caller = core.loops().caller();
     Future<Boolean> led = Check.present(leases, "not built").settled(caller);
-    AutoCompaction compacting = compaction;
-    return compacting == null ? led : led.compose(leads -> compacting.settled(caller).map(leads));
+    AutoCompaction compacting = Check.present(compaction, "not built");
+    return led.compose(leads -> compacting.settled(caller).map(leads));
   }
 
-  private @Nullable AutoCompaction compaction(
+  /** Once built. */
+  HistoryFigures history() {
+    return Check.present(history, "not built");
+  }
+
+  private AutoCompaction compaction(
       Loop loop,
       Consensus raft,
       Admission admission,
       long memberId,
       NodeConfig.Compaction settings) {
     return switch (settings.mode()) {
-      case OFF -> null;
+      case OFF -> AutoCompaction.withoutRetention(loop, core.clock(), raft, admission, memberId);
       case PERIODIC ->
           AutoCompaction.periodic(
                   loop, core.clock(), raft, admission, memberId, settings.retention())

@@ -5,6 +5,7 @@ import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
 import io.mooring.auth.Logins;
+import io.mooring.background.HistoryFigures;
 import io.mooring.backup.StoreScans;
 import io.mooring.base.ChunkPool;
 import io.mooring.base.Limits;
@@ -95,6 +96,7 @@ final class ClientApi {
   private final NodeConfig.Timing timing;
   private final RaftDriver consensus;
   private final LeaseExpiry leases;
+  private final HistoryFigures history;
   private final Readers readers;
   private final Admission.Shared admission;
   private final ServiceFactory services;
@@ -124,6 +126,7 @@ final class ClientApi {
   ClientApi(
       MemberCore core,
       LeaseVerticle background,
+      HistoryFigures history,
       Readers readers,
       Admission.Shared admission,
       GrpcStats grpcStats,
@@ -132,6 +135,7 @@ final class ClientApi {
       @Nullable DnsServer dns,
       Auditor.@Nullable Log auditLog) {
     this.core = core;
+    this.history = history;
     this.catalogue = catalogue;
     this.dns = dns;
     this.admission = admission;
@@ -313,6 +317,7 @@ final class ClientApi {
             new MemberFigures.Storage(
                 administration.capacity(),
                 core.disk(),
+                history,
                 storage.log().meter().fsyncNs(),
                 storage.engineEvents().writesNs()),
             hubs,

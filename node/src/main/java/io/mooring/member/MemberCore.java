@@ -121,6 +121,7 @@ public final class MemberCore {
         new ClusterCapacity(
             info.memberId(),
             MemoryUse.REVISION.limitBytes(host.resources().heapBytes()),
+            quota,
             apply::view);
     disk = new DiskSpace(loops.files(), new Disks(), capacity, config.limits().maxRequestBytes());
     names = new MemberNames(storage.bootstrap().members(), () -> apply.view().members());
@@ -422,6 +423,10 @@ public final class MemberCore {
 
   SpaceQuota quota() {
     return quota;
+  }
+
+  ClusterCapacity capacity() {
+    return capacity;
   }
 
   /** Free space of the disks that hold log and engine. */

@@ -134,7 +134,8 @@ final class RegistryParts {
     Dangers.Danger danger = core.dangers().declare("no-compaction", "History is never compacted");
     boolean isRegistry =
         !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
-    if (isRegistry && config.compaction().mode() == NodeConfig.CompactionMode.OFF) {
+    NodeConfig.Compaction compaction = config.compaction();
+    if (isRegistry && compaction.mode() == NodeConfig.CompactionMode.OFF && !compaction.bySpace()) {
       danger.raise(
           "Every registration and change of status stays on the disk until that is full. Start"
               + " the members with --preset registry, or set --auto-compaction-retention.");

@@ -258,7 +258,16 @@ public final class RunningMember implements AutoCloseable {
     dns = config.dns().listen() == null ? null : startDns(catalogue);
     ClientApi api =
         new ClientApi(
-            core, background, readers, admission, calls, logins, catalogue, dns, auditLog);
+            core,
+            background,
+            tasks.history(),
+            readers,
+            admission,
+            calls,
+            logins,
+            catalogue,
+            dns,
+            auditLog);
     InternalListeners metrics =
         listenForMonitors(
             background.loop(), config, core.tls(), api.metricsHandler(background.loop()));

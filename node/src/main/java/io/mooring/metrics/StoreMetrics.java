@@ -5,6 +5,7 @@ import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.background.HistoryFigures;
 import io.mooring.backup.ScanMeter;
 import io.mooring.base.Histogram;
 import io.mooring.log.LogMeter;
@@ -43,7 +44,10 @@ public final class StoreMetrics {
     store.engine();
     store.alarms();
     metrics.gauge("mooring_pins", "Revisions that readers hold against compaction.", pins::count);
-    metrics.counter("mooring_pins_broken_total", "Pins that timed out.", pins::brokenCount);
+    metrics.counter(
+        "mooring_pins_broken_total",
+        "Pins that timed out, or whose space was needed.",
+        pins::brokenCount);
   }
 
   /** Registers the free space of the disks. */
@@ -77,6 +81,26 @@ public final class StoreMetrics {
         "mooring_quota_used_bytes",
         "Bytes that count towards etcd_server_quota_backend_bytes.",
         () -> capacity.usedBytes(view.get()));
+  }
+
+  /** Registers how far back the history reaches, and what space does to it. */
+  public static void registerHistory(Registrar metrics, HistoryFigures history) {
+    metrics.gauge(
+        "mooring_history_reach_seconds",
+        "How far back all revisions can be read, at least.",
+        history.reachSeconds());
+    metrics.gauge(
+        "mooring_history_bounded_by_space",
+        "Whether auto-compaction-by-space is on.",
+        () -> history.bySpace() ? 1 : 0);
+    metrics.gauge(
+        "mooring_history_droppable_ratio",
+        "Part of the store that the leader can drop for space; 0 on followers, and far from a limit.",
+        history.share());
+    metrics.counter(
+        "mooring_history_space_compactions_total",
+        "Compactions that this member has made for lack of space.",
+        history.spaceCompactions()::getAsLong);
   }
 
   /** Registers the hashes and snapshots that clients ask for. */

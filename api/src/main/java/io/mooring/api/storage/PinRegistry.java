@@ -2,6 +2,7 @@ package io.mooring.api.storage;
 
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One pinned revision. Closing it releases the revision. */
@@ -48,7 +49,7 @@ public final class PinRegistry {
       return owner;
     }
 
-    /** Whether the deadline has passed, so that the pinned revision may be gone. */
+    /** Whether the pin has expired or was broken, so that its revision may be gone. */
     public boolean broken() {
       return broken;
     }
@@ -118,15 +119,24 @@ public final class PinRegistry {
 
   /** Breaks all pins whose deadline has passed. */
   public void expire(long nowNs) {
+    breakIf(pin -> pin.deadlineNs - nowNs < 0);
+  }
+
+  /** Breaks all pins below a revision before their deadlines, because the space is needed. */
+  public void breakBelow(long revision) {
+    breakIf(pin -> pin.revision < revision);
+  }
+
+  private void breakIf(Predicate<Pin> condition) {
     synchronized (lock) {
       pins.removeIf(
           pin -> {
-            boolean expired = pin.deadlineNs - nowNs < 0;
-            if (expired) {
+            boolean breaks = condition.test(pin);
+            if (breaks) {
               pin.broken = true;
               brokenCount++;
             }
-            return expired;
+            return breaks;
           });
     }
   }

@@ -41,9 +41,43 @@ record PublicPages(RemoteCluster cluster, String url) {
     static final Integrity UNKNOWN = new Integrity(null, Map.of());
   }
 
-  Integrity integrity() {
+  /**
+   * How far back the history reaches.
+   *
+   * @param seconds at least
+   */
+  record History(long oldestRevision, long seconds) {}
+
+  /**
+   * What the page of metrics adds to a status.
+   *
+   * @param history null if the member does not tell
+   */
+  record Figures(Integrity integrity, @Nullable History history) {
+    static final Figures UNKNOWN = new Figures(Integrity.UNKNOWN, null);
+  }
+
+  Figures figures() {
     try {
       String metrics = MemberHttp.text(open("/metrics"));
+      return new Figures(integrity(metrics), history(metrics));
+    } catch (IOException e) {
+      return Figures.UNKNOWN;
+    }
+  }
+
+  private static @Nullable History history(String metrics) {
+    try {
+      return new History(
+          Math.max(1, gauge(metrics, "etcd_debugging_mvcc_compact_revision")),
+          gauge(metrics, "mooring_history_reach_seconds"));
+    } catch (IOException | NumberFormatException e) {
+      return null;
+    }
+  }
+
+  private static Integrity integrity(String metrics) {
+    try {
       long verified = gauge(metrics, "mooring_store_verified_timestamp_seconds");
       Map<String, String> damaged = new HashMap<>();
       DAMAGED_MEMBER

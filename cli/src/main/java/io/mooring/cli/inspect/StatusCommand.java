@@ -6,6 +6,8 @@ import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.inspect.PublicPages.Build;
+import io.mooring.cli.inspect.PublicPages.Figures;
+import io.mooring.cli.inspect.PublicPages.History;
 import io.mooring.cli.inspect.PublicPages.Integrity;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
@@ -34,8 +36,8 @@ import picocli.CommandLine;
     description = {
       "Prints the role, release, revision, size and engine of each member.",
       "",
-      "It asks the endpoints, and the other members at their client URLs. The last line says how"
-          + " many failures the cluster survives. The exit code is 1 if a member does not answer,"
+      "It asks the endpoints, and the other members at their client URLs. The last lines say how"
+          + " far back the history reaches, and how many failures the cluster survives. The exit code is 1 if a member does not answer,"
           + " knows no leader or has an alarm."
     })
 public final class StatusCommand extends ClientCommand {
@@ -45,7 +47,11 @@ public final class StatusCommand extends ClientCommand {
       String url,
       @Nullable MemberState status,
       @Nullable RuntimeException failure,
-      Integrity integrity) {
+      Figures figures) {
+
+    Integrity integrity() {
+      return figures.integrity();
+    }
 
     boolean isOf(Member member) {
       return status == null ? member.clientUrls().contains(url) : status.id() == member.id();
@@ -83,7 +89,7 @@ public final class StatusCommand extends ClientCommand {
     FailureTolerance tolerance = members.isEmpty() ? null : tolerance(members, answers);
     // A damaged member serves no clients, but has told the others.
     Map<String, String> damaged = new TreeMap<>();
-    answers.forEach(answer -> damaged.putAll(answer.integrity.damagedMembers()));
+    answers.forEach(answer -> damaged.putAll(answer.integrity().damagedMembers()));
     damaged.forEach(
         (id, state) -> problems.add("member %s is damaged (%s); see its log".formatted(id, state)));
     for (Answer answer : answers) {
@@ -113,7 +119,10 @@ public final class StatusCommand extends ClientCommand {
     if (!json() && answers.stream().anyMatch(answer -> answer.status != null)) {
       invocation.out().print(table);
       if (tolerance != null) {
-        invocation.out().println("\n" + verifications(answers, members) + tolerance.describe());
+        invocation
+            .out()
+            .println(
+                "\n" + history(answers) + verifications(answers, members) + tolerance.describe());
       }
     }
     members.stream()
@@ -149,20 +158,42 @@ public final class StatusCommand extends ClientCommand {
       }
       answers.add(
           new Answer(
-              urls.get(i), state, failure, state == null ? Integrity.UNKNOWN : pages.integrity()));
+              urls.get(i), state, failure, state == null ? Figures.UNKNOWN : pages.figures()));
     }
     return answers;
+  }
+
+  /** Returns a line with the reach of the history, which the oldest member knows best. */
+  private static String history(List<Answer> answers) {
+    return answers.stream()
+        .flatMap(answer -> Stream.ofNullable(answer.figures.history()))
+        .max(Comparator.comparingLong(History::oldestRevision).thenComparingLong(History::seconds))
+        .map(
+            it ->
+                "History: from revision "
+                    + it.oldestRevision()
+                    + ", at least "
+                    + age(it.seconds())
+                    + ".\n")
+        .orElse("");
+  }
+
+  private static String age(long seconds) {
+    return seconds < 120 ? seconds + " s" : minutes(seconds / 60);
+  }
+
+  private static String minutes(long minutes) {
+    return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
   }
 
   /** Returns a line with the age of each store's last verification; nothing if none is known. */
   private static String verifications(List<Answer> answers, List<Member> members) {
     StringJoiner line = new StringJoiner(", ", "Stores verified: ", ".\n").setEmptyValue("");
     for (Answer answer : answers) {
-      Instant verified = answer.integrity.verified();
+      Instant verified = answer.integrity().verified();
       if (verified != null) {
         long minutes = Math.max(0, Duration.between(verified, Instant.now()).toMinutes());
-        String age = minutes < 120 ? minutes + " min" : minutes / 60 + " h";
-        line.add(SafeText.of(name(answer, members)) + " " + age + " ago");
+        line.add(SafeText.of(name(answer, members)) + " " + minutes(minutes) + " ago");
       }
     }
     return line.toString();
@@ -236,9 +267,15 @@ public final class StatusCommand extends ClientCommand {
           .put("revision", status.revision())
           .put("size_bytes", status.sizeBytes());
     }
-    Instant verified = answer.integrity.verified();
+    Instant verified = answer.integrity().verified();
     if (verified != null) {
       object.put("verified", verified.toString());
+    }
+    History history = answer.figures.history();
+    if (history != null) {
+      object
+          .put("oldest_revision", history.oldestRevision())
+          .put("history_seconds", history.seconds());
     }
     return object.put("release", build.release()).put("engine", build.engine());
   }

@@ -30,6 +30,9 @@ import picocli.CommandLine.Parameters;
     })
 public final class HistoryCommand extends ClientCommand {
 
+  private static final String COMPACTED =
+      "mooring: earlier revisions have been compacted" + KeyChanges.USE_BACKUP;
+
   @Parameters(index = "0", paramLabel = "KEY", description = "one key, which may be deleted")
   private String name = "";
 
@@ -50,7 +53,7 @@ public final class HistoryCommand extends ClientCommand {
     Get count = Get.of(KeyRange.key(key)).countOnly();
     Change change = changes.lastUpTo(cluster.client().blocking().execute(count).revision());
     if (change == null) {
-      invocation.err().println("mooring: " + KeyChanges.noneKept(key));
+      invocation.err().println("mooring: " + changes.noneKept());
       return NOT_FOUND;
     }
     for (long shown = 0; change != null; shown++) {
@@ -66,7 +69,7 @@ public final class HistoryCommand extends ClientCommand {
           throw e;
         }
         show(invocation, key, change, null);
-        invocation.err().println("mooring: earlier revisions have been compacted");
+        invocation.err().println(COMPACTED);
         break;
       }
       show(invocation, key, change, before);
@@ -74,6 +77,9 @@ public final class HistoryCommand extends ClientCommand {
           before == null
               ? changes.lastUpTo(change.revision() - 1)
               : new Change(before.modRevision(), before);
+      if (change == null && changes.isCompacted()) {
+        invocation.err().println(COMPACTED);
+      }
     }
     return 0;
   }

@@ -48,10 +48,14 @@ final class KeyChanges {
           .setProgressRequest(WatchProgressRequest.getDefaultInstance())
           .build();
 
+  /** Ends a sentence about history that is gone. */
+  static final String USE_BACKUP = "; older versions need a backup: mooring revert --from FILE";
+
   private final RemoteCluster cluster;
   private final Bytes key;
   private final PrintStream err;
   private @Nullable NavigableSet<Long> deletions;
+  private long oldestRevision = 1;
 
   KeyChanges(RemoteCluster cluster, Bytes key, PrintStream err) {
     this.cluster = cluster;
@@ -60,8 +64,17 @@ final class KeyChanges {
   }
 
   /** Returns the message for a key without any change. */
-  static String noneKept(Bytes key) {
-    return "no such key, and no earlier version of it was found: " + SafeText.of(key.toArray());
+  String noneKept() {
+    String none =
+        "no such key, and no earlier version of it was found: " + SafeText.of(key.toArray());
+    return isCompacted()
+        ? none + "\nmooring: the history begins at revision " + oldestRevision + USE_BACKUP
+        : none;
+  }
+
+  /** Whether the search for deletions has met a compaction, before which there may be more. */
+  boolean isCompacted() {
+    return oldestRevision > 1;
   }
 
   /**
@@ -100,14 +113,13 @@ final class KeyChanges {
       return new TreeSet<>();
     }
     long deadlineNs = System.nanoTime() + cluster.transport().timeout().toNanos();
-    long from = 1;
     while (true) {
       Replay replay = new Replay(upTo);
-      long compacted = replay.run(from, deadlineNs);
+      long compacted = replay.run(oldestRevision, deadlineNs);
       if (compacted == 0) {
         return replay.revisions;
       }
-      from = Math.max(compacted, from + 1);
+      oldestRevision = Math.max(compacted, oldestRevision + 1);
     }
   }
 

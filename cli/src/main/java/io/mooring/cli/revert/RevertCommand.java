@@ -104,10 +104,10 @@ public final class RevertCommand extends ClientCommand {
     KeyRange range = keys.range();
     BlockingClient store = cluster.client().blocking();
     long revision = store.execute(Get.of(range).countOnly()).revision();
-    KeyChanges.Change last =
-        new KeyChanges(cluster, range.start(), invocation.err()).lastUpTo(revision);
+    KeyChanges changes = new KeyChanges(cluster, range.start(), invocation.err());
+    KeyChanges.Change last = changes.lastUpTo(revision);
     if (last == null) {
-      invocation.err().println("mooring: " + KeyChanges.noneKept(range.start()));
+      invocation.err().println("mooring: " + changes.noneKept());
       return NOT_FOUND;
     }
     toRevision = Long.toString(last.revision() - 1);

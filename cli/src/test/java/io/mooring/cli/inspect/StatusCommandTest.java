@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,6 +48,21 @@ class StatusCommandTest {
 
     awaitStatus("2 of 3 voting members up: the cluster survives no failure, instead of 1.");
     awaitMetric(0);
+  }
+
+  @Test
+  void itSaysHowFarBackTheHistoryReaches() {
+    TestCluster.until(() -> metric("mooring_history_reach_seconds") > 0);
+    cluster.advance(Duration.ofHours(5));
+    awaitStatus("History: from revision 1, at least 5 h.");
+
+    terminal().output("put k v");
+    terminal().output("compact 2");
+
+    awaitStatus("History: from revision 2, at least ");
+    JsonObject member = new JsonObject(terminal().output("status -w json").lines().toList().get(0));
+    assertThat(member.getLong("oldest_revision")).isEqualTo(2);
+    assertThat(member.getLong("history_seconds")).isLessThan(3_600);
   }
 
   @Test

@@ -91,7 +91,22 @@ class HistoryCommandTest {
     assertThat(terminal.output("history b"))
         .isEqualTo(
             "revision %s: delete\n  - 2\nrevision %s: change, version 2\n  + 2\n", kept + 2, kept);
-    assertThat(terminal.err()).contains("earlier revisions have been compacted");
+    assertThat(terminal.err()).contains("earlier revisions have been compacted", "need a backup");
+  }
+
+  @Test
+  void aDeletionBeforeTheCompactionNeedsABackup() {
+    store.put("lost", "1");
+    store.delete("lost");
+    long oldest = store.put("other", "x").revision();
+    store.compact(oldest);
+    for (String command : new String[] {"history lost", "revert lost --previous"}) {
+      assertThat(terminal.run(command)).isEqualTo(3);
+      assertThat(terminal.err()).contains("begins at revision " + oldest, "need a backup");
+    }
+    store.put("lost", "2");
+    assertThat(terminal.output("history lost")).contains("create");
+    assertThat(terminal.err()).contains("need a backup");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.mooring.console;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.background.HistoryFigures;
 import io.mooring.base.Dangers;
 import io.mooring.base.Histogram;
 import io.mooring.base.MemberInfo;
@@ -44,9 +45,13 @@ public record MemberFigures(
 
   static final String TOPIC = "figures";
 
-  /** The meters of disk, log and engine. */
+  /** The meters of disk, history, log and engine. */
   public record Storage(
-      StoreCapacity capacity, DiskSpace disk, Histogram logSyncsNs, Histogram engineWritesNs) {}
+      StoreCapacity capacity,
+      DiskSpace disk,
+      HistoryFigures history,
+      Histogram logSyncsNs,
+      Histogram engineWritesNs) {}
 
   /** Answers the inquiries for the figures. Like the metrics, they need no user. */
   void addTo(Inquiries inquiries) {
@@ -93,6 +98,8 @@ public record MemberFigures(
         .put("backlogSize", store.backlogBytes())
         .put("openSnapshots", store.openSnapshots())
         .put("removedVersions", view.engine().stats().removedVersions())
+        .put("historySeconds", storage.history.reachSeconds().getAsDouble())
+        .put("historyShare", storage.history.share().getAsDouble())
         .put("logSyncs", durations(storage.logSyncsNs))
         .put("engineWrites", durations(storage.engineWritesNs));
     long quota = storage.capacity.limitBytes(view);

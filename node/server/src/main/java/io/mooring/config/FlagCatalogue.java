@@ -264,6 +264,11 @@ public final class FlagCatalogue {
         Kind.TEXT,
         "0",
         "history kept: hours or a duration (periodic), revisions (revision); 0: all");
+    honoured(
+        "auto-compaction-by-space",
+        Kind.SWITCH,
+        "false",
+        "drop the oldest history before a member's quota, heap or disk is full");
     noted("compaction-batch-limit", Kind.NUMBER, "0", "slices are bounded by time");
     noted("compaction-sleep-interval", Kind.DURATION, "0s", "slices are bounded by time");
     noted("corrupt-check-time", Kind.DURATION, "0s", "members always check each other");

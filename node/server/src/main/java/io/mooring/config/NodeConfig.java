@@ -399,8 +399,9 @@ public record NodeConfig(
    * Automatic compaction.
    *
    * @param retention how much history is kept, in the unit of the mode
+   * @param bySpace whether the oldest history is dropped when it does not fit, in any mode
    */
-  public record Compaction(CompactionMode mode, long retention) {
+  public record Compaction(CompactionMode mode, long retention, boolean bySpace) {
 
     /** The revision is sampled ten times in a period, which must leave the loop some rest. */
     private static final long MIN_PERIOD_NS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -408,13 +409,14 @@ public record NodeConfig(
     private static Compaction read(Settings settings) {
       String mode = settings.get("auto-compaction-mode").oneOf(List.of("periodic", "revision"));
       Setting retention = settings.get("auto-compaction-retention");
+      boolean bySpace = settings.get("auto-compaction-by-space").isTrue();
       return mode.equals("periodic")
-          ? of(CompactionMode.PERIODIC, readPeriodNs(retention))
-          : of(CompactionMode.REVISION, readRevisions(retention));
+          ? of(CompactionMode.PERIODIC, readPeriodNs(retention), bySpace)
+          : of(CompactionMode.REVISION, readRevisions(retention), bySpace);
     }
 
-    private static Compaction of(CompactionMode mode, long retention) {
-      return new Compaction(retention == 0 ? CompactionMode.OFF : mode, retention);
+    private static Compaction of(CompactionMode mode, long retention, boolean bySpace) {
+      return new Compaction(retention == 0 ? CompactionMode.OFF : mode, retention, bySpace);
     }
 
     /** A number without a unit means hours. */

@@ -29,7 +29,7 @@ class PresetTest {
   void theRegistryCompactsGuardsAndRemovesOldControlKeys() {
     NodeConfig config = read(Map.of("MOORING_PRESET", "Registry"));
     assertThat(config.compaction())
-        .isEqualTo(new Compaction(CompactionMode.PERIODIC, TimeUnit.HOURS.toNanos(72)));
+        .isEqualTo(new Compaction(CompactionMode.PERIODIC, TimeUnit.HOURS.toNanos(72), true));
     assertThat(config.catalogue().orphanRetentionNs()).isEqualTo(TimeUnit.DAYS.toNanos(7));
     for (String root : List.of("", "/namespaces/test")) {
       for (String service : List.of("/services/pay/", "/mooring/registry/alive/pay/")) {

@@ -2,11 +2,13 @@ package io.mooring.admission;
 
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
+import io.mooring.read.StoreFigures;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A disk shows a command only when the engine has committed it. Until then the command holds a
  * reservation, so that several commands cannot count on the same space.
+ *
+ * <p>The reports also say how large a store each member can hold, which bounds the history.
  *
  * <p>One for each member. Any thread; never blocks.
  */
@@ -53,6 +57,7 @@ public final class ClusterCapacity {
 
   private final long memberId;
   private final long revisionBytes;
+  private final SpaceQuota quota;
   private final Supplier<View> view;
 
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
@@ -61,7 +66,15 @@ public final class ClusterCapacity {
   private final AtomicLong measurements = new AtomicLong();
   private final AtomicReference<Smallest> smallest;
 
+  /** By id of a member that reports no limit: what its last alarm has shown. */
+  private final Map<Long, FullAt> fullAt = new ConcurrentHashMap<>();
+
+  private volatile long diskLimitBytes = UNLIMITED;
+
   private record Report(MemberCapacity capacity, long atMeasurement) {}
+
+  /** The size of the store when an alarm was raised, and whether it still is. */
+  private record FullAt(long bytes, boolean raised) {}
 
   /**
    * The limits of all members together; {@link MemberCapacity} explains the figures.
@@ -103,14 +116,20 @@ public final class ClusterCapacity {
     }
   }
 
+  /** Begins with a member that has no quota. */
+  public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
+    this(memberId, revisionBytes, SpaceQuota.NONE, view);
+  }
+
   /**
    * Begins with this member alone, and an unlimited disk.
    *
    * @param revisionBytes heap that the changes of one revision may take on this member
    * @param view the newest view of this member
    */
-  public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
+  public ClusterCapacity(long memberId, long revisionBytes, SpaceQuota quota, Supplier<View> view) {
     this.memberId = memberId;
+    this.quota = quota;
     this.revisionBytes = revisionBytes;
     this.view = view;
     reports.put(memberId, ownReport(UNLIMITED, false, 0));
@@ -130,6 +149,22 @@ public final class ClusterCapacity {
     update();
   }
 
+  /**
+   * Records by how many bytes of keys and values the store may grow until this member's disk is
+   * full; negative if it must shrink. The next {@link #measured} reports it.
+   */
+  void measuredRoom(long bytes) {
+    diskLimitBytes = Math.min(UNLIMITED, StoreFigures.liveBytes(view.get()) + bytes);
+  }
+
+  /** A store that has raised the alarm must shrink until the alarm ends. */
+  private long quotaLimitBytes() {
+    View now = view.get();
+    long bytes = quota.limitBytes(now);
+    boolean raised = now.alarms().contains(SpaceAlarms.alarmOf(memberId));
+    return raised && bytes < UNLIMITED ? bytes - SpaceAlarms.freeBytesToClear(bytes) : bytes;
+  }
+
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
     MvccEngine engine = view.get().engine().base();
     // Deleting all keys may double a store on the heap. One that is too large for that limits
@@ -147,8 +182,16 @@ public final class ClusterCapacity {
             .setDiskBytes(diskBytes)
             .setDiskFull(full)
             .setDiskIndex(appliedIndex)
+            .setQuotaLimitBytes(Math.max(1, quotaLimitBytes()))
+            .setDiskLimitBytes(Math.max(1, diskLimitBytes))
             .setCopiesBelow(engine.copiesVersionsBelow());
     return new Report(own.build(), measurements.get());
+  }
+
+  /** Returns by how many bytes of keys and values this member's own store may grow. */
+  public long ownRoomBytes() {
+    View now = view.get();
+    return Math.min(quota.limitBytes(now), diskLimitBytes) - StoreFigures.liveBytes(now);
   }
 
   /** Returns what this member reports to the others. */
@@ -196,7 +239,7 @@ public final class ClusterCapacity {
         heapBytes = capacity.getRevisionBytes();
         heapId = each.getKey();
       }
-      if (measurements.get() - each.getValue().atMeasurement < REPORT_LIFETIME) {
+      if (isRecent(each.getValue())) {
         disks.put(each.getKey(), capacity);
       }
     }
@@ -223,6 +266,53 @@ public final class ClusterCapacity {
         copiesBelow,
         diskId,
         shownIndex);
+  }
+
+  private boolean isRecent(Report report) {
+    return measurements.get() - report.atMeasurement < REPORT_LIFETIME;
+  }
+
+  /**
+   * Returns the size of keys, values and history at which the first member is full; {@link
+   * #UNLIMITED} if there is none. The limit of an older release is known only from its alarm.
+   *
+   * @param liveBytes the size without history. A member that cannot hold even that counts only
+   *     while its alarm stops the writes; until then no loss of history would help anybody
+   */
+  public long storeLimitBytes(long liveBytes) {
+    View now = view.get();
+    fullAt.keySet().removeIf(id -> now.members().get(id) == null);
+    long smallestBytes = storeLimitBytes(memberId, now, liveBytes);
+    for (Member member : now.members().list()) {
+      smallestBytes = Math.min(smallestBytes, storeLimitBytes(member.getID(), now, liveBytes));
+    }
+    return smallestBytes;
+  }
+
+  private long storeLimitBytes(long id, View now, long liveBytes) {
+    boolean raised = now.alarms().contains(SpaceAlarms.alarmOf(id));
+    Report report = reports.get(id);
+    long bytes;
+    if (report != null && report.capacity.getQuotaLimitBytes() != 0) {
+      fullAt.remove(id);
+      long diskBytes = isRecent(report) ? report.capacity.getDiskLimitBytes() : UNLIMITED;
+      bytes = Math.min(report.capacity.getQuotaLimitBytes(), diskBytes);
+    } else {
+      bytes = report == null ? UNLIMITED : limitByAlarm(id, raised, now);
+    }
+    return raised || bytes > liveBytes ? bytes : UNLIMITED;
+  }
+
+  /** A member is taken to be full at the size that the store had when it last raised the alarm. */
+  private long limitByAlarm(long id, boolean raised, View now) {
+    FullAt known = fullAt.get(id);
+    if (known == null && !raised) {
+      return UNLIMITED;
+    }
+    long bytes =
+        known == null || (raised && !known.raised) ? StoreFigures.liveBytes(now) : known.bytes;
+    fullAt.put(id, new FullAt(bytes, raised));
+    return bytes - SpaceAlarms.freeBytesToClear(bytes);
   }
 
   /** Returns the number of members that admit writes, as far as they have reported. */

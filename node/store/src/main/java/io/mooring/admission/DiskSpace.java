@@ -77,6 +77,12 @@ public final class DiskSpace {
   /** Deletes may use this part of the free space even if the engine has announced a need for it. */
   private static final int DELETE_PART = 8;
 
+  /**
+   * Disk space that a byte of keys and values is expected to take. It is not measured: an engine
+   * that deletes its files late would seem to need more with each compaction.
+   */
+  private static final int DISK_BYTES_PER_BYTE = 3;
+
   private final Storage storage;
   private final ClusterCapacity capacity;
   private final long maxRequestBytes;
@@ -240,10 +246,12 @@ public final class DiskSpace {
     Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
     totalBytes = fuller.totalBytes;
     freeBytes = fuller.knownFreeBytes();
-    boolean lacksSpace =
-        nearlyFull && !replacing && !storage.isReplacingState() && !storage.isLearner();
+    boolean excused = replacing || storage.isReplacingState() || storage.isLearner();
+    boolean lacksSpace = nearlyFull && !excused;
     long deleteBytes =
         Math.min(deleteBytes(engine, growthBytes), deleteBytes(limit, limitGrowthBytes));
+    long roomBytes = Math.min(roomBytes(engine, growthBytes), roomBytes(limit, limitGrowthBytes));
+    capacity.measuredRoom(excused ? ClusterCapacity.UNLIMITED : roomBytes);
     capacity.measured(
         nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes, lacksSpace, index);
     if (lacksSpace && !full) {
@@ -265,6 +273,13 @@ public final class DiskSpace {
       checksToRelease = RELEASE_CHECKS;
       release(engine.knownFreeBytes());
     }
+  }
+
+  /** Returns the keys and values that a disk has room for; negative if it counts as full. */
+  private static long roomBytes(Disk disk, long growthBytes) {
+    return disk.totalBytes == 0
+        ? ClusterCapacity.UNLIMITED
+        : (disk.freeBytes - growthBytes - disk.marginBytes()) / DISK_BYTES_PER_BYTE;
   }
 
   /** Says what is nearly full. */

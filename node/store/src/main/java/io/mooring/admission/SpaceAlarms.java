@@ -191,10 +191,11 @@ public final class SpaceAlarms {
 
   private boolean hasRoom() {
     return !diskFull.getAsBoolean()
-        && (quotaBytes == 0 || usedBytes.getAsLong() < quotaBytes - freeBytesToClear());
+        && (quotaBytes == 0 || usedBytes.getAsLong() < quotaBytes - freeBytesToClear(quotaBytes));
   }
 
-  private long freeBytesToClear() {
+  /** Returns how much of a quota must be free before its alarm is cleared. */
+  static long freeBytesToClear(long quotaBytes) {
     return Math.min(Math.max(quotaBytes / FREE_SHARE, Limits.REQUEST_BYTES), quotaBytes / 2);
   }
 

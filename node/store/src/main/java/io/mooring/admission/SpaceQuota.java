@@ -20,6 +20,9 @@ public record SpaceQuota(long liveBytes, long heapBytes) {
   /** No quota. */
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
 
+  /** Added to both sides of a ratio, since a store that is nearly empty says nothing about it. */
+  private static final double PRIOR_BYTES = 1 << 20;
+
   /**
    * Returns the quota in force.
    *
@@ -34,6 +37,23 @@ public record SpaceQuota(long liveBytes, long heapBytes) {
     return liveBytes == 0 || heapBytes == 0
         ? Math.max(liveBytes, heapBytes)
         : Math.min(liveBytes, heapBytes);
+  }
+
+  /**
+   * Returns the size of keys, values and history at which the store is full, if further versions
+   * take as much heap as the present ones. Any thread, never blocks.
+   *
+   * @return {@link ClusterCapacity#UNLIMITED} without a limit
+   */
+  long limitBytes(View view) {
+    long limitBytes = liveBytes == 0 ? ClusterCapacity.UNLIMITED : liveBytes;
+    if (heapBytes == 0) {
+      return limitBytes;
+    }
+    long storeBytes = StoreFigures.liveBytes(view);
+    long usedHeapBytes = view.engine().stats().heapBytes();
+    double bytesPerHeap = (storeBytes + PRIOR_BYTES) / (usedHeapBytes + PRIOR_BYTES);
+    return Math.min(limitBytes, storeBytes + (long) ((heapBytes - usedHeapBytes) * bytesPerHeap));
   }
 
   /** Returns {@link #bytes} less what is free below the nearer limit. Any thread, never blocks. */

@@ -2,18 +2,26 @@ package io.mooring.background;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.LogThrottle;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
+import io.mooring.eventloop.Periodic;
+import io.mooring.machine.Outcome;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
+import io.mooring.raft.RaftStatus;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +38,9 @@ import org.slf4j.LoggerFactory;
  *       revision minus that number.
  * </ul>
  *
+ * <p>With a {@link HistoryBudget} it also compacts whenever the history no longer fits, in either
+ * mode or without a retention.
+ *
  * <p>With a {@link SampleFile}, the retention time goes on after a restart, and does not begin
  * again.
  *
@@ -43,6 +54,12 @@ public final class AutoCompaction {
   private static final long REVISION_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
   private static final int SAMPLES_PER_INTERVAL = 10;
 
+  /** Interval between checks of the space, as for the alarm that they prevent. */
+  static final long SPACE_INTERVAL_NS = 100_000_000;
+
+  /** On a short disk, admission first reads all the history that a compaction keeps. */
+  private static final long SPACE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(10);
+
   private final Loop loop;
   private final Clock clock;
   private final Consensus consensus;
@@ -50,7 +67,7 @@ public final class AutoCompaction {
   private final long memberId;
   private final boolean periodic;
 
-  /** Nanoseconds in periodic mode, a number of revisions otherwise. */
+  /** Nanoseconds in periodic mode, a number of revisions otherwise; 0 for none. */
   private final long retention;
 
   private final ArrayDeque<Long> samples = new ArrayDeque<>();
@@ -70,6 +87,15 @@ public final class AutoCompaction {
 
   /** The compaction and the saving of the last check. */
   private Future<?> checking = Future.succeededFuture();
+
+  private @Nullable HistoryReach reach;
+  private @Nullable Periodic spaceTimer;
+  private final LogThrottle spaceLines = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
+  private final LogThrottle spaceWarnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
+  private final LongAdder spaceCompactions = new LongAdder();
+
+  /** The term in which a check of the space is under way; 0 for none. */
+  private long checkingInTerm;
 
   private boolean stopped;
 
@@ -112,6 +138,29 @@ public final class AutoCompaction {
     return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, revisions);
   }
 
+  /** Keeps history of any age. */
+  public static AutoCompaction withoutRetention(
+      Loop loop, Clock clock, Consensus consensus, Proposals proposals, long memberId) {
+    return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, 0);
+  }
+
+  /** Also drops the oldest history when it does not fit. Call it before {@link #start}. */
+  public AutoCompaction within(HistoryBudget budget) {
+    spaceTimer = new Periodic(loop, SPACE_INTERVAL_NS, () -> checkSpace(budget));
+    return this;
+  }
+
+  /** Passes on what it knows of the age of the history. Call it before {@link #start}. */
+  public AutoCompaction reportingTo(HistoryReach historyReach) {
+    reach = historyReach;
+    return this;
+  }
+
+  /** Returns how often this member has compacted for lack of space. Any thread. */
+  public long spaceCompactions() {
+    return spaceCompactions.sum();
+  }
+
   /**
    * Keeps the samples in a file, if the retention time is an hour or more. A shorter one passes
    * between any two restarts, and would need frequent writes. Call it before {@link #start}.
@@ -125,10 +174,19 @@ public final class AutoCompaction {
 
   /** Starts the schedule. Any thread. */
   public void start() {
+    if (spaceTimer != null) {
+      spaceTimer.start();
+    }
+    if (retention == 0) {
+      return;
+    }
     loop.execute(
         () -> {
           List<Long> restored = file == null ? List.of() : file.restored(intervalNs());
           restored.forEach(this::addSample);
+          if (reach != null) {
+            reach.restore(restored, intervalNs());
+          }
           // A restart adds no sample, or a member that restarts often would age its history.
           if (samples.isEmpty()) {
             sample();
@@ -143,6 +201,9 @@ public final class AutoCompaction {
 
   /** Stops the schedule. Any thread. */
   public void stop() {
+    if (spaceTimer != null) {
+      spaceTimer.stop();
+    }
     loop.execute(() -> stopped = true);
   }
 
@@ -199,7 +260,7 @@ public final class AutoCompaction {
   /** After a pause or a jump of the clock, many intervals have ended. Only the last is checked. */
   private void checkIfDue() {
     long intervals = (clock.nowNs() - checkedNs) / intervalNs();
-    if (intervals > 0) {
+    if (retention > 0 && intervals > 0) {
       checkedNs += intervals * intervalNs();
       for (long i = 1; periodic && i < intervals && i <= keptSamples(); i++) {
         addSample(seenRevision);
@@ -229,27 +290,98 @@ public final class AutoCompaction {
     if (revision <= 0 || revision == lastRevision) {
       return Future.succeededFuture();
     }
-    CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
-    return proposals
-        .propose(
-            loop,
-            Command.newBuilder().setByMember(true).setCompaction(request).build(),
-            loop.nowNs() + TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
+    return propose(revision, TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS)
         .onSuccess(
             outcome -> {
               if (outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED) {
                 lastRevision = revision;
                 lastCompactionNs = nowNs;
-                LOG.info("compacted automatically to revision {}", revision);
+                if (outcome.refusal() == null) {
+                  LOG.info("compacted automatically to revision {}", revision);
+                }
               } else {
                 LOG.warn("automatic compaction refused: {}", outcome.refusal().text());
               }
             })
         .onFailure(
             cause ->
-                LOG.warn(
-                    "automatic compaction to revision {} failed: {}",
-                    revision,
-                    cause instanceof EtcdException ? cause.getMessage() : cause.toString()));
+                LOG.warn("automatic compaction to revision {} failed: {}", revision, text(cause)));
+  }
+
+  /** A check of an earlier term may wait for long, and does not hold up those of this one. */
+  private void checkSpace(HistoryBudget budget) {
+    RaftStatus raft = consensus.status();
+    if (stopped || raft.leaderId() != memberId) {
+      budget.follow();
+    } else if (checkingInTerm != raft.term()) {
+      checkingInTerm = raft.term();
+      budget
+          .check()
+          .compose(this::compactForSpace)
+          .onComplete(done -> spaceChecked(budget, raft.term(), done));
+    }
+  }
+
+  private void spaceChecked(HistoryBudget budget, long term, AsyncResult<Void> result) {
+    if (checkingInTerm == term) {
+      checkingInTerm = 0;
+    }
+    if (result.succeeded() && budget.isBehind()) {
+      loop.execute(() -> checkSpace(budget));
+    } else if (result.failed() && !stopped && spaceWarnings.tryAcquire(loop.nowNs())) {
+      LOG.warn("automatic compaction for space failed: {}", text(result.cause()));
+    }
+  }
+
+  /**
+   * An engine copies what is replaced after the revision. If a disk has no space for that, half of
+   * the remaining revisions go too, and so on: a compaction to the newest one copies nothing.
+   */
+  private Future<Void> compactForSpace(long revision) {
+    if (stopped || revision <= Math.max(1, consensus.view().compactRevision())) {
+      return Future.succeededFuture();
+    }
+    return propose(revision, SPACE_TIMEOUT_NS)
+        .compose(
+            outcome -> compactedForSpace(revision, outcome),
+            cause -> {
+              long newest = consensus.view().revision();
+              return lacksDisk(cause) && revision < newest
+                  ? compactForSpace(newest - (newest - revision) / 2)
+                  : Future.failedFuture(cause);
+            });
+  }
+
+  private Future<Void> compactedForSpace(long revision, Outcome outcome) {
+    WireError refusal = outcome.refusal();
+    if (refusal != null) {
+      return refusal == EtcdError.COMPACTED
+          ? Future.succeededFuture()
+          : Future.failedFuture(refusal.exception());
+    }
+    spaceCompactions.increment();
+    if (reach != null) {
+      reach.dropped(revision);
+    }
+    if (spaceLines.tryAcquire(loop.nowNs())) {
+      LOG.info(
+          "compacted automatically to revision {}, since older history does not fit", revision);
+    }
+    return Future.succeededFuture();
+  }
+
+  private Future<Outcome> propose(long revision, long timeoutNs) {
+    CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
+    Command command = Command.newBuilder().setByMember(true).setCompaction(request).build();
+    return proposals.propose(loop, command, loop.nowNs() + timeoutNs);
+  }
+
+  private static boolean lacksDisk(Throwable cause) {
+    return cause instanceof EtcdException refused
+        && MooringError.of(refused.error().text()).orElse(null) == MooringError.NO_DISK_SPACE;
+  }
+
+  private static String text(Throwable cause) {
+    return cause instanceof EtcdException ? String.valueOf(cause.getMessage()) : cause.toString();
   }
 }

@@ -63,6 +63,18 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   }
 
   @Test
+  void theDiskLimitsTheStoreUnlessTheMemberIsALearner() {
+    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(100 * MIB);
+    growthBytes = -300 * MIB;
+    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimitBytes(0)).as("with free pages").isEqualTo(200 * MIB);
+    learner = true;
+    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(ClusterCapacity.UNLIMITED);
+  }
+
+  @Test
   void aSmallDiskHasALowerFloor() {
     assertThat(isFullWith(70 * MIB, 512 * MIB)).isFalse();
     assertThat(isFullWith(60 * MIB, 512 * MIB)).isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.eventloop.Loop;
 import io.mooring.simulated.SimScheduler;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class PinExpiryTest {
@@ -27,6 +28,32 @@ class PinExpiryTest {
     assertThat(pin.broken()).isTrue();
     assertThat(pins.lowest()).isEqualTo(Long.MAX_VALUE);
     assertThat(pins.brokenCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aPinThatHoldsBackACompactionIsBrokenWhenWritesNeedItsSpace() {
+    AtomicLong roomBytes = new AtomicLong(400);
+    PinRegistry.Pin old = pins.pin(7, "test", Long.MAX_VALUE);
+    PinRegistry.Pin recent = pins.pin(10, "test", Long.MAX_VALUE);
+    expiry.withinSpace(() -> 10, roomBytes::get);
+    expiry.start();
+    scheduler.advance(SECOND_NS);
+    roomBytes.set(100);
+    scheduler.advance(SECOND_NS);
+    assertThat(old.broken()).isFalse();
+    roomBytes.set(99);
+    scheduler.advance(SECOND_NS);
+    assertThat(old.broken()).isTrue();
+    assertThat(recent.broken()).isFalse();
+  }
+
+  @Test
+  void aStoreThatIsFullAlreadyKeepsItsPins() {
+    PinRegistry.Pin backup = pins.pin(7, "test", Long.MAX_VALUE);
+    expiry.withinSpace(() -> 10, () -> -100);
+    expiry.start();
+    scheduler.advance(60 * SECOND_NS);
+    assertThat(backup.broken()).isFalse();
   }
 
   @Test

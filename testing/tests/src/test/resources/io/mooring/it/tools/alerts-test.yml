@@ -117,6 +117,31 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="MooringQuotaNearlyUsed", alertstate="firing", severity="critical", job="mooring", instance="a"}
             value: 1
+  - name: history fills the quota of one cluster as it should, and live data that of another
+    interval: 1m
+    input_series:
+      - series: mooring_quota_used_bytes{job="mooring", instance="a"}
+        values: 50+1x43 93x20
+      - series: etcd_server_quota_backend_bytes{job="mooring", instance="a"}
+        values: 100x64
+      - series: mooring_history_bounded_by_space{job="mooring", instance="a"}
+        values: 1x64
+      - series: mooring_history_droppable_ratio{job="mooring", instance="a"}
+        values: 0x64
+      - series: mooring_history_droppable_ratio{job="mooring", instance="leader"}
+        values: 0.5x64
+      - series: mooring_quota_used_bytes{job="mooring-full", instance="b"}
+        values: 97x64
+      - series: etcd_server_quota_backend_bytes{job="mooring-full", instance="b"}
+        values: 100x64
+      - series: mooring_history_droppable_ratio{job="mooring-full", instance="b"}
+        values: 0.02x64
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"MooringQuota.*", alertstate="firing"}
+        eval_time: 60m
+        exp_samples:
+          - labels: ALERTS{alertname="MooringQuotaNearlyUsed", alertstate="firing", severity="critical", job="mooring-full", instance="b"}
+            value: 1
   - name: a tenth of the puts fail, and every second get finds no key
     interval: 1m
     input_series:

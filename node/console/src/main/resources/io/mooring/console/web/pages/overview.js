@@ -116,7 +116,7 @@ class OverviewPage extends Page {
     const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
     return html`<div class="stats">
       ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
-      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => `At revision ${count(n)}`))}
+      ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
       ${stat('Services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
       ${stat('Watchers', count(watchers), 'On all members')}
     </div>`;
@@ -155,6 +155,16 @@ class OverviewPage extends Page {
  */
 function known(value, format) {
   return value === undefined ? UNKNOWN : format(value);
+}
+
+/**
+ * All members have the same history, and the one that has run longest knows its age best.
+ *
+ * @param {Member[]} members
+ */
+function history(members) {
+  const reaches = members.flatMap((member) => member.historySeconds ?? []);
+  return reaches.length ? html`<br />${duration(Math.max(...reaches))} of history` : nothing;
 }
 
 /**

@@ -23,6 +23,8 @@ import { dangers } from './dangers.js';
  * @property {number} [dbSize]
  * @property {number} [quota]
  * @property {number} [quotaUsed]
+ * @property {number} [historySeconds] how far back the history reaches, at least
+ * @property {number} [historyShare] the part of the store that the leader can drop for space
  * @property {number} [diskFree]
  * @property {number} [diskSize]
  * @property {boolean} [diskFull] whether so little is free that writes are refused
@@ -166,7 +168,9 @@ function trouble(member, members, hasQuorum) {
   if (isDiskNearlyFull(member) && (member.learner || !member.diskFull)) {
     return warn('is running out of disk space', html`${diskAdvice(member)} A full disk makes all members refuse writes.`);
   }
-  if (quota > 0 && quotaUsed >= NEARLY_FULL * quota && !member.diskFull) {
+  // History that the leader drops when it needs the space never fills the store.
+  const droppable = Math.max(0, ...members.map(({ historyShare = 0 }) => historyShare));
+  if (quota > 0 && quotaUsed * (1 - droppable) >= NEARLY_FULL * quota && !member.diskFull) {
     return warn(
       `has used ${count((100 * quotaUsed) / quota)} % of its quota`,
       `At ${size(quota)} writes are refused. Delete keys and compact the history, or raise the quota.`,

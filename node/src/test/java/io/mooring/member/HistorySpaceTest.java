@@ -1,0 +1,164 @@
+package io.mooring.member;
+
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.machine.View;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** History that is bounded by space, on whole members. */
+@SuppressWarnings("NullAway.Init") // set before each
+class HistorySpaceTest {
+
+  private static final int MIB = 1 << 20;
+  private static final int VALUE_BYTES = 32 << 10;
+  private static final int PUTS_PER_MIB = MIB / VALUE_BYTES;
+
+  @TempDir Path directory;
+
+  private final Random random = new Random(1);
+  private TestCluster cluster;
+
+  @BeforeEach
+  void prepare() {
+    cluster = new TestCluster(directory, TestCluster.SMALL, "http", TestCluster.QUICK);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  /** Writes once, so that a refusal fails the test. */
+  private void put(String key) {
+    byte[] value = new byte[VALUE_BYTES];
+    random.nextBytes(value);
+    PutRequest put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFrom(value))
+            .build();
+    cluster.call("a", "KV/Put", put, PutResponse.getDefaultInstance());
+  }
+
+  private void churn(int mebibytes) {
+    for (int i = 0; i < mebibytes * PUTS_PER_MIB; i++) {
+      put("k" + i % 10);
+    }
+  }
+
+  /** Writes no faster than history is dropped, so that no speed of the machine is asserted. */
+  private void churnBelow(int mebibytes, long storeBytes) {
+    for (int i = 0; i < mebibytes; i++) {
+      until(
+          () ->
+              cluster.all().stream()
+                  .allMatch(it -> it.view().engine().state().logicalBytes() < storeBytes));
+      churn(1);
+    }
+  }
+
+  private View view() {
+    return cluster.all().get(0).view();
+  }
+
+  private long keptMebibytes() {
+    return (view().revision() - view().compactRevision()) / PUTS_PER_MIB;
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.mooring.testing.TestNode#engines")
+  void aStoreThatIsFullOfHistoryRecoversWithTheFlagAndStaysWritable(String engine) {
+    cluster.flags().putAll(Map.of("storage-engine", engine, "quota-backend-bytes", "8MiB"));
+    cluster.found("a");
+    assertThatThrownBy(() -> churn(9)).hasMessageContaining("space exceeded");
+    until(() -> view().alarms().noSpace());
+    assertThat(view().compactRevision()).as("as in etcd").isNegative();
+
+    cluster.stop("a");
+    cluster.start("a", "--auto-compaction-by-space");
+    until(() -> !view().alarms().noSpace());
+    assertThat(keptMebibytes()).isGreaterThanOrEqualTo(2);
+
+    churnBelow(16, 13 * MIB / 2);
+    assertThat(keptMebibytes()).isGreaterThanOrEqualTo(2);
+    assertThat(MetricsPage.get(cluster.clientPort("a"), "/metrics"))
+        .contains("mooring_history_bounded_by_space 1", "mooring_history_reach_seconds ")
+        .containsPattern("mooring_history_space_compactions_total [1-9]");
+  }
+
+  @Test
+  void liveDataThatDoesNotFitIsStillRefused() {
+    cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "4MiB"));
+    cluster.found("a");
+    assertThatThrownBy(() -> Stream.iterate(0, i -> i + 1).limit(200).forEach(i -> put("k" + i)))
+        .hasMessageContaining("space exceeded");
+    assertThat(view().compactRevision()).isNegative();
+  }
+
+  @Test
+  @Tag("long")
+  void theHeapOfAFollowerCounts() {
+    cluster.flags().put("preset", "registry");
+    String members = cluster.initialCluster("a", "b", "c");
+    Stream.of(Map.entry("a", "lmdb"), Map.entry("b", "rocksdb"), Map.entry("c", "memory"))
+        .map(
+            member ->
+                cluster.launch(
+                    member.getKey(),
+                    Map.of("initial-cluster", members, "storage-engine", member.getValue())))
+        .toList()
+        .forEach(life -> life.serving().join());
+    cluster.lead("a");
+    long heapLimitBytes = cluster.status("c").getDbSizeQuota();
+    churnBelow((int) (3 * heapLimitBytes / MIB), heapLimitBytes * 4 / 5);
+    assertThat(keptMebibytes()).isGreaterThanOrEqualTo(heapLimitBytes / MIB / 4);
+  }
+
+  @Test
+  @Tag("long")
+  void theMapOfLmdbCounts() {
+    cluster.flags().putAll(Map.of("preset", "registry", "storage-engine", "lmdb"));
+    cluster.flags().put("engine-option", "lmdb.map-bytes=1GiB");
+    cluster.found("a");
+    churnBelow(1_200, 500 * MIB);
+    assertThat(keptMebibytes()).isGreaterThanOrEqualTo(128);
+  }
+
+  @Test
+  void aReaderKeepsCompactedHistoryOnlyWhileThereIsRoom() {
+    cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "8MiB"));
+    cluster.found("a");
+    PinRegistry pins = cluster.leader().core().apply().pins();
+    try (PinRegistry.Pin pin = pins.pin(1, "stalled backup", System.nanoTime() + (1L << 40))) {
+      churn(5);
+      until(() -> view().compactRevision() > 1);
+      await().during(Duration.ofMillis(500)).until(() -> !pin.broken());
+      churn(2);
+      for (int i = 0; i < PUTS_PER_MIB / 2; i++) {
+        put("k0");
+      }
+      until(pin::broken);
+      churnBelow(4, 13 * MIB / 2);
+    }
+  }
+}

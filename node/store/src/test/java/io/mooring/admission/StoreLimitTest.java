@@ -1,0 +1,92 @@
+package io.mooring.admission;
+
+import static io.mooring.admission.ClusterCapacity.UNLIMITED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.MemberCapacity;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The size of the store at which the first member is full. */
+class StoreLimitTest extends AdmissionFixture {
+
+  private static final long MIB = 1 << 20;
+
+  @BeforeEach
+  void begin() {
+    open(heapEngine(), UNLIMITED);
+    capacity = new ClusterCapacity(MEMBER, UNLIMITED, new SpaceQuota(160 * MIB, 0), this::view);
+  }
+
+  private void report(long quotaBytes, long diskBytes) {
+    capacity.reported(
+        OTHER_MEMBER,
+        MemberCapacity.newBuilder()
+            .setQuotaLimitBytes(quotaBytes)
+            .setDiskLimitBytes(diskBytes)
+            .build());
+  }
+
+  private void grow(String key) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFrom(new byte[(int) (4 * MIB) - key.length()]));
+    apply(Command.newBuilder().setPut(put).build());
+  }
+
+  @Test
+  void anAbsentMemberCountsWithItsQuotaButNotWithItsDisk() {
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+    report(100 * MIB, 50 * MIB);
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(50 * MIB);
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+      capacity.measured(UNLIMITED, false, 0);
+    }
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(100 * MIB);
+  }
+
+  @Test
+  void aMemberThatCannotHoldTheLiveDataCostsNoHistoryUntilItStopsTheWrites() {
+    report(10 * MIB, UNLIMITED);
+    assertThat(capacity.storeLimitBytes(20 * MIB)).isEqualTo(160 * MIB);
+    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
+    assertThat(capacity.storeLimitBytes(20 * MIB)).isEqualTo(10 * MIB);
+  }
+
+  @Test
+  void underItsAlarmAMemberAsksForTheRoomThatEndsIt() {
+    apply(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
+    capacity.measured(UNLIMITED, false, 0);
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(150 * MIB);
+  }
+
+  @Test
+  void theLimitOfAnOlderReleaseIsLearnedFromItsAlarm() {
+    report(0, 0);
+    grow("a");
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
+    long learned = capacity.storeLimitBytes(0);
+    assertThat(learned).isBetween(2 * MIB, 4 * MIB - 1);
+    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.DEACTIVATE));
+    grow("b");
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(learned);
+    apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
+    assertThat(capacity.storeLimitBytes(0)).isBetween(learned + 4 * MIB, learned + 5 * MIB);
+    report(120 * MIB, UNLIMITED);
+    assertThat(capacity.storeLimitBytes(0)).as("after its upgrade").isEqualTo(120 * MIB);
+  }
+
+  @Test
+  void anOperatorsAlarmCostsNoHistory() {
+    grow("a");
+    apply(SpaceAlarms.command(77, AlarmAction.ACTIVATE));
+    capacity.measured(UNLIMITED, false, 0);
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+  }
+}

@@ -1,0 +1,258 @@
+package io.mooring.background;
+
+import static io.mooring.lease.LeaseWorld.MS;
+import static io.mooring.lease.LeaseWorld.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.internalpb.Command;
+import io.mooring.base.Dangers;
+import io.mooring.lease.LeaseWorld;
+import io.mooring.raft.Proposals;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compaction for space, with a real machine and a simulated clock. */
+@SuppressWarnings("NullAway.Init") // set before each
+class SpaceCompactionTest {
+
+  private static final int KIB = 1 << 10;
+  private static final long LIMIT_BYTES = 1_000 * KIB;
+
+  @TempDir Path directory;
+
+  private final Dangers dangers = new Dangers();
+  private LeaseWorld world;
+  private LeaseWorld.Member member;
+  private HistoryReach reach;
+  private HistoryBudget budget;
+  private long limitBytes = LIMIT_BYTES;
+  private long largestBytes;
+  private int reads;
+
+  /** Whether the engine frees what is compacted, as it does unless a reader holds that. */
+  private boolean freeing = true;
+
+  @BeforeEach
+  void lead() {
+    world = new LeaseWorld(3, directory);
+    member = world.member(LeaseWorld.timing());
+    world.lead(1);
+    world.sim.advance(SECOND);
+  }
+
+  @AfterEach
+  void close() {
+    world.engine.close();
+  }
+
+  private void start() {
+    start(member);
+  }
+
+  private void start(Proposals proposals) {
+    reach = new HistoryReach(member.loop, member.clock, member::view, dangers);
+    budget =
+        new HistoryBudget(
+            member.loop,
+            task -> {
+              reads++;
+              member.loop.execute(task);
+              return true;
+            },
+            member::view,
+            liveBytes -> limitBytes,
+            reach);
+    reach.start();
+    AutoCompaction.withoutRetention(member.loop, member.clock, member, proposals, member.id)
+        .within(budget)
+        .reportingTo(reach)
+        .start();
+  }
+
+  private void apply(Command.Builder command) {
+    world.apply(command.build(), world.term);
+    largestBytes = Math.max(largestBytes, storeBytes());
+  }
+
+  private void put(String key, int bytes) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFrom(new byte[bytes - key.length()]));
+    apply(Command.newBuilder().setPut(put));
+  }
+
+  private void pass(long ns) {
+    for (long left = ns; left > 0; left -= 100 * MS) {
+      world.sim.advance(Math.min(left, 100 * MS));
+      boolean more = freeing;
+      while (more) {
+        more = world.engine.maintain();
+      }
+    }
+  }
+
+  /** Overwrites ten keys with a kibibyte each. */
+  private void churn(int puts, long eachNs) {
+    for (int i = 0; i < puts; i++) {
+      put("k" + i % 10, KIB);
+      pass(eachNs);
+    }
+  }
+
+  private long storeBytes() {
+    return world.engine.state().logicalBytes();
+  }
+
+  private long keptRevisions() {
+    return world.view().revision() - world.view().compactRevision();
+  }
+
+  private List<Command> compactions() {
+    return world.proposals.stream().filter(Command::hasCompaction).toList();
+  }
+
+  private boolean inDanger() {
+    return dangers.all().get(0).advice() != null;
+  }
+
+  @Test
+  void aStoreFarFromItsLimitIsNotEvenRead() {
+    start();
+    churn(300, SECOND);
+    assertThat(reads).isZero();
+    churn(400, SECOND);
+    assertThat(compactions()).isEmpty();
+    assertThat(reach.seconds()).isBetween(699.0, 701.0);
+  }
+
+  @Test
+  void slowWritesKeepMostOfWhatFits() {
+    start();
+    churn(800, SECOND);
+    for (int i = 0; i < 200; i++) {
+      churn(10, SECOND);
+      assertThat(keptRevisions()).isBetween(600L, 750L);
+      assertThat(reach.seconds()).isBetween(0.95 * keptRevisions(), keptRevisions() + 1.0);
+    }
+    assertThat(compactions()).as("a step of an eighth").hasSizeBetween(15, 18);
+    assertThat(budget.historyShare()).isBetween(0.97, 0.99);
+    assertThat(inDanger()).isFalse();
+  }
+
+  @Test
+  void fastWritesGetAWiderMarginAndRaiseTheDanger() {
+    start();
+    churn(5_000, 2 * MS);
+    assertThat(largestBytes).isLessThan(LIMIT_BYTES * 2 / 3);
+    assertThat(keptRevisions()).isGreaterThan(350);
+    assertThat(inDanger()).isTrue();
+    pass(31 * SECOND);
+    assertThat(inDanger()).isFalse();
+  }
+
+  @Test
+  void muchLiveDataStillLeavesRecentHistory() {
+    start();
+    for (int i = 0; i < 90; i++) {
+      put("live" + i, 10 * KIB);
+    }
+    pass(20 * SECOND);
+    assertThat(compactions()).as("there is nothing to free").isEmpty();
+    churn(500, SECOND);
+    assertThat(largestBytes).isLessThan(LIMIT_BYTES);
+    assertThat(keptRevisions()).isBetween(30L, 50L);
+  }
+
+  @Test
+  void theBytesDecideAndNotTheNumberOfRevisions() {
+    put("deleted", 300 * KIB);
+    ByteString key = ByteString.copyFromUtf8("deleted");
+    apply(Command.newBuilder().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)));
+    put("shrunk", 300 * KIB);
+    put("shrunk", 10);
+    for (int i = 0; i < 5_000; i++) {
+      put("small", 50);
+    }
+    start();
+    pass(5 * SECOND);
+    assertThat(world.view().compactRevision()).as("the delete frees enough").isEqualTo(3);
+    limitBytes = 600 * KIB;
+    pass(5 * SECOND);
+    assertThat(world.view().compactRevision()).isEqualTo(5);
+  }
+
+  @Test
+  void whatIsNotFreedYetIsNotDroppedTwice() {
+    churn(900, 0);
+    freeing = false;
+    start();
+    pass(60 * SECOND);
+    assertThat(compactions()).hasSize(1);
+    freeing = true;
+    pass(60 * SECOND);
+    assertThat(compactions()).hasSize(1);
+    assertThat(keptRevisions()).isBetween(600L, 630L);
+  }
+
+  @Test
+  void aCompactionOfAClientIsAwaitedAndNoDanger() {
+    churn(900, 0);
+    apply(Command.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(800)));
+    freeing = false;
+    start();
+    pass(5 * SECOND);
+    freeing = true;
+    pass(20 * SECOND);
+    assertThat(compactions()).isEmpty();
+    assertThat(inDanger()).isFalse();
+  }
+
+  @Test
+  void onlyTheLeaderDropsAndAFailureIsTriedAgain() {
+    world.lead(2);
+    start();
+    churn(900, 10 * MS);
+    assertThat(compactions()).isEmpty();
+    world.failsProposals = true;
+    world.lead(1);
+    pass(2 * SECOND);
+    assertThat(world.view().compactRevision()).isNegative();
+    world.failsProposals = false;
+    pass(SECOND);
+    assertThat(storeBytes()).isLessThan(LIMIT_BYTES * 3 / 4);
+  }
+
+  @Test
+  void aDiskWithoutSpaceForTheCopiesCostsMoreHistory() {
+    churn(900, 0);
+    start(
+        (loop, command, deadlineNs) ->
+            command.getCompaction().getRevision() < 700
+                ? Future.failedFuture(MooringError.NO_DISK_SPACE.error("compaction").exception())
+                : member.propose(loop, command, deadlineNs));
+    pass(SECOND);
+    assertThat(world.view().compactRevision()).isBetween(700L, 800L);
+  }
+
+  @Test
+  void theSamplesOfAnEarlierRunCountForTheReach() {
+    churn(30, 0);
+    start();
+    pass(SECOND);
+    reach.restore(List.of(1L, 10L, 20L, 30L), 360 * SECOND);
+    assertThat(reach.seconds()).isBetween(1_080.0, 1_082.0);
+    apply(Command.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(15)));
+    assertThat(reach.seconds()).isBetween(360.0, 362.0);
+  }
+}
