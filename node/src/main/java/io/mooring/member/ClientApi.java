@@ -372,11 +372,12 @@ final class ClientApi {
     return new ServiceFactory.Administration(
         new StoreCapacity(core.quota(), core.disk()::spareBytes, resources),
         new StoreScans(
-            resources,
-            core.ledger().account(MemoryUse.STORE_SCANS),
-            readers,
-            core.storage().pins(),
-            core.storage().temporaryFiles()),
+                resources,
+                core.ledger().account(MemoryUse.STORE_SCANS),
+                readers,
+                core.storage().pins(),
+                core.storage().temporaryFiles())
+            .rewritingWith(new StoreRewrite(core)),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),

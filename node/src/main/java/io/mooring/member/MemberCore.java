@@ -45,6 +45,8 @@ import io.mooring.read.ReaderPool;
 import io.mooring.service.ServiceLimits;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.Scrubber;
+import java.util.Comparator;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -314,6 +316,10 @@ public final class MemberCore {
    *     rest is closed nevertheless
    */
   void close(Runnable closeReaders) {
+    SnapshotService transfers = snapshots;
+    if (transfers != null) {
+      transfers.cancelRewrite();
+    }
     scrubber.stop();
     loops.verify().close();
     if (!raft.isBuilt()) { // log and engine still belong to the storage
@@ -466,6 +472,17 @@ public final class MemberCore {
   /** Once started. */
   public RaftDriver raft() {
     return raft.driver();
+  }
+
+  /** While this member leads, returns the connected voter with the longest log. Once started. */
+  Optional<Long> successor() {
+    RaftDriver driver = raft();
+    long memberId = info.memberId();
+    return driver.status().leaderId() != memberId
+        ? Optional.empty()
+        : driver.view().members().voters().stream()
+            .filter(voter -> voter != memberId && driver.links().connectedNs(voter) >= 0)
+            .max(Comparator.comparingLong(driver.links()::matchIndex));
   }
 
   /** Creates what the admission of all loops shares. To be called once, after the start. */

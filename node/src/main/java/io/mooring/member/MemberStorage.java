@@ -348,6 +348,10 @@ public final class MemberStorage {
     return configured.provider().maxOpenFiles();
   }
 
+  boolean shrinksFiles() {
+    return configured.provider().shrinksFiles();
+  }
+
   /** Events of the engine's background work. */
   EngineEvents engineEvents() {
     return engineEvents;

@@ -54,7 +54,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -594,12 +593,8 @@ public final class RunningMember implements AutoCloseable {
    */
   private void transferLeadership() {
     RaftDriver raft = core.raft();
-    long memberId = core.info().memberId();
-    Optional<Long> successor =
-        raft.view().members().voters().stream()
-            .filter(voter -> voter != memberId && raft.links().connectedNs(voter) >= 0)
-            .max(Comparator.comparingLong(raft.links()::matchIndex));
-    if (raft.status().leaderId() != memberId || successor.isEmpty()) {
+    Optional<Long> successor = core.successor();
+    if (successor.isEmpty()) {
       return;
     }
     // The leader itself gives up after an election timeout, for example when all members stop.

@@ -28,8 +28,6 @@ public final class SnapshotMetrics {
         Registrar.SECONDS,
         installs.savesNs());
     unused(metrics, "etcd_snap_fsync_duration_seconds", "Always empty.", 1, 14);
-    unused(metrics, "etcd_disk_backend_defrag_duration_seconds", "Always empty.", 100, 13);
-    metrics.gauge("etcd_disk_defrag_inflight", "Always 0.", () -> 0);
   }
 
   /** Registers an empty histogram with etcd's bounds, so that dashboards find the metric. */

@@ -103,7 +103,7 @@ public final class StoreMetrics {
         history.spaceCompactions()::getAsLong);
   }
 
-  /** Registers the hashes and snapshots that clients ask for. */
+  /** Registers the hashes, snapshots and defragmentations that clients ask for. */
   public static void registerScans(Registrar metrics, ScanMeter scans) {
     metrics.histogram(
         "etcd_mvcc_hash_duration_seconds",
@@ -120,6 +120,15 @@ public final class StoreMetrics {
         "Backups that clients took.",
         Registrar.SECONDS,
         scans.snapshotNs());
+    metrics.histogram(
+        "etcd_disk_backend_defrag_duration_seconds",
+        "Defragmentations.",
+        Registrar.SECONDS,
+        scans.defragmentationNs());
+    metrics.gauge(
+        "etcd_disk_defrag_inflight",
+        "Whether a defragmentation is under way.",
+        () -> scans.isDefragmenting() ? 1 : 0);
     metrics.gauge(
         "mooring_backup_last_timestamp_seconds",
         "When this member last sent a whole, up-to-date backup; 0 for none since its start.",

@@ -42,6 +42,14 @@ public interface EngineProvider {
   }
 
   /**
+   * Whether {@link MvccEngine#defragment} gives space back to the disk. If not, a member that is
+   * asked to defragment copies its store into a new directory, and applies nothing meanwhile.
+   */
+  default boolean shrinksFiles() {
+    return true;
+  }
+
+  /**
    * The file descriptors that one store may have open at once, for an engine that needs more than a
    * handful. A member keeps them free of client connections, for two stores. Any thread.
    */

@@ -141,6 +141,13 @@ public final class PinRegistry {
     }
   }
 
+  /** Whether a pin protects the data of an engine. */
+  public boolean isPinned(MvccEngine engine) {
+    synchronized (lock) {
+      return pins.stream().anyMatch(pin -> pin.isOf(engine));
+    }
+  }
+
   /** Number of pins held now. */
   public int count() {
     synchronized (lock) {

@@ -127,8 +127,8 @@ public final class MaintenanceService {
   }
 
   /**
-   * Serves Maintenance.Defragment, for this member's own store. Unlike etcd the member serves
-   * meanwhile. As in etcd the response has no header.
+   * Serves Maintenance.Defragment, for this member's own store. As in etcd the response has no
+   * header.
    */
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
     return access

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  *   CURRENT   "engine-1"                  the live one
  *   INSTALL   "engine-2 index=7 term=3"   a snapshot, complete and durable; it is committed when
  *                                         the log begins after that entry
- *             "engine-2 engine=rocksdb"   a conversion, complete and durable; it is committed when
- *                                         FORMAT names that engine
+ *             "engine-2 engine=rocksdb"   a conversion or a copy, complete and durable; it is
+ *                                         committed when FORMAT names that engine
  *
  *   on disk                               a start goes on with
  *   engine-2, half loaded                 engine-1, and removes engine-2
@@ -218,6 +218,16 @@ public final class EngineGenerations implements EngineDirectories {
   /** Durably records that the next engine holds the whole live store, converted to an engine. */
   void announceConversion(String engine) throws IOException {
     announceNext(formatNames(engine));
+  }
+
+  /** A copy is a conversion to the engine that FORMAT names already. */
+  @Override
+  public void announceCopy() throws IOException {
+    FormatFile format = FormatFile.readIfValid(root, FormatFile.FILE);
+    if (format == null) {
+      throw new IOException(root.resolve(FormatFile.FILE) + " is missing or damaged");
+    }
+    announceConversion(format.engine());
   }
 
   private void announceNext(String condition) throws IOException {

@@ -39,6 +39,7 @@ import java.util.PriorityQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -294,6 +295,33 @@ public final class ApplyDriver implements Applier {
               restored.appliedIndex());
           machine = restored;
           engine = next;
+          publish(null);
+          release(engine.reclaimedRevision());
+          scheduleMaintenance();
+          replies.succeed(reply, view);
+          replies.flush();
+        });
+    return reply.promise().future();
+  }
+
+  /**
+   * Continues with a copy of the engine. No entry is applied while it is made. Any thread.
+   *
+   * @param caller the loop on which the future completes
+   * @param copier runs on the apply loop, and returns the copy, or the same engine to go on with
+   *     that. An exception stops the member
+   * @return the view that has been published
+   */
+  public Future<View> copyEngine(Loop caller, UnaryOperator<MvccEngine> copier) {
+    Reply<View> reply = Reply.on(caller);
+    onRealEngine(
+        () -> {
+          Check.that(batch == null, "the engine was copied during a batch (R24)");
+          engine = copier.apply(engine);
+          Check.that(
+              engine.state().appliedIndex() == machine.appliedIndex()
+                  && engine.state().revision() == machine.revision(),
+              "a copy of the engine and the machine differ (M11)");
           publish(null);
           release(engine.reclaimedRevision());
           scheduleMaintenance();

@@ -1,6 +1,7 @@
 package io.mooring.backup;
 
 import io.mooring.base.Histogram;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Measures how long finished scans of the whole store took, in nanoseconds. Any thread. */
 public final class ScanMeter {
@@ -10,8 +11,30 @@ public final class ScanMeter {
   private final Histogram keyHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
   private final Histogram databaseHashNs = Histogram.doubling(FIRST_BOUND_NS, 15);
   private final Histogram snapshotNs = Histogram.doubling(FIRST_BOUND_NS, 17);
+  private final Histogram defragmentationNs = Histogram.doubling(10 * FIRST_BOUND_NS, 13);
+  private final AtomicInteger defragmentations = new AtomicInteger();
 
   private volatile long lastBackupUnixSeconds;
+
+  void defragmentationBegan() {
+    defragmentations.incrementAndGet();
+  }
+
+  void defragmentationEnded(long tookNs, boolean succeeded) {
+    defragmentations.decrementAndGet();
+    if (succeeded) {
+      defragmentationNs.record(tookNs);
+    }
+  }
+
+  public boolean isDefragmenting() {
+    return defragmentations.get() > 0;
+  }
+
+  /** Defragmentations that have succeeded. */
+  public Histogram defragmentationNs() {
+    return defragmentationNs;
+  }
 
   /** Records that a client has been sent a whole snapshot, which was up to date at this time. */
   public void recordBackup(long unixSeconds) {

@@ -47,6 +47,7 @@ public final class StoreScans {
   private final int memoryBytes;
   private final AtomicInteger running = new AtomicInteger();
   private final ScanMeter meter = new ScanMeter();
+  private Rewrite rewrite = loop -> Future.succeededFuture();
 
   /**
    * Prepares the scans of a member.
@@ -66,6 +67,18 @@ public final class StoreScans {
     this.directory = directory;
     this.memoryBytes =
         (int) resources.smaller(Limits.STORE_SCAN_BYTES, Limits.STORE_SCAN_BYTES_HEAP_PART);
+  }
+
+  /** Gives back the space that an engine cannot, by replacing it with a copy. */
+  public interface Rewrite {
+    /** Completes on the loop; fails with an {@link EngineException}. */
+    Future<Void> run(Loop loop);
+  }
+
+  /** Sets the second step of {@link #defragment}. Call it before the scans are shared. */
+  public StoreScans rewritingWith(Rewrite storeRewrite) {
+    rewrite = storeRewrite;
+    return this;
   }
 
   /** Returns the durations of the scans. */
@@ -160,24 +173,34 @@ public final class StoreScans {
       return Future.failedFuture(REFUSAL.exception());
     }
     ReaderPool waiting = readers::offerCold; // there may be only two of the others
+    long beganNs = loop.nowNs();
+    meter.defragmentationBegan();
     return waiting
         .submit(loop, () -> defragment(view.engine()), REFUSAL)
-        .andThen(done -> running.decrementAndGet())
-        .mapEmpty();
+        .compose(settled -> rewrite.run(loop))
+        .recover(cause -> Future.failedFuture(refusalOf(cause)))
+        .andThen(
+            done -> {
+              running.decrementAndGet();
+              meter.defragmentationEnded(loop.nowNs() - beganNs, done.succeeded());
+            });
   }
 
   private static MvccEngine defragment(MvccEngine engine) {
-    try {
-      engine.defragment();
-      return engine;
-    } catch (EngineException e) {
-      throw switch (e.kind()) {
-        case FULL ->
-            new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
-        case CLOSED -> REFUSAL.exception(); // a snapshot has replaced it, or the member stops
-        case CORRUPT, IO, INCOMPATIBLE -> e;
-      };
+    engine.defragment();
+    return engine;
+  }
+
+  private static Throwable refusalOf(Throwable cause) {
+    if (!(cause instanceof EngineException e)) {
+      return cause;
     }
+    return switch (e.kind()) {
+      case FULL ->
+          new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + e.getMessage()).exception();
+      case CLOSED -> REFUSAL.exception(); // a snapshot replaces it, or the member stops
+      case CORRUPT, IO, INCOMPATIBLE -> e;
+    };
   }
 
   /**

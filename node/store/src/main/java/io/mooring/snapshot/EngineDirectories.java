@@ -27,6 +27,14 @@ public interface EngineDirectories {
    */
   void announce(EntryId last) throws IOException;
 
+  /**
+   * Records that the next engine is a complete and durable copy of the live one. After a restart,
+   * the member uses it in any case.
+   */
+  default void announceCopy() throws IOException {
+    throw new IOException("these directories take no copy of the live engine");
+  }
+
   /** Makes the announced engine the live one; durable when this method returns. */
   void adopt() throws IOException;
 

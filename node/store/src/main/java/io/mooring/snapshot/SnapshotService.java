@@ -1,5 +1,7 @@
 package io.mooring.snapshot;
 
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineException.Kind;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.apply.ApplyDriver;
@@ -19,6 +21,7 @@ import io.mooring.verify.StoreDamage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +29,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends and installs snapshots for Raft. Any thread may call it.
@@ -34,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * this service exchanges the two. The replaced engine stays open for {@link #RETIRED_ENGINE_NS},
  * for reads that still use an older view; then it is closed and its directory deleted. On a disk
  * that is nearly full it is deleted at once.
+ *
+ * <p>The same exchange defragments a store, with a copy of the live engine as the new one.
  */
 public final class SnapshotService implements SnapshotTransport {
 
@@ -42,6 +49,17 @@ public final class SnapshotService implements SnapshotTransport {
 
   /** Time for which a replaced engine can still be read. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /** That time after a copy, whose caller waits for the space. A pin extends it. */
+  private static final long COPIED_ENGINE_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** How often a replaced engine is checked for pins, and a caller for its deletion. */
+  private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A caller does not wait for a backup that still reads the replaced engine. */
+  private static final long DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotService.class);
 
   private final Loop work;
   private final ApplyDriver apply;
@@ -54,15 +72,18 @@ public final class SnapshotService implements SnapshotTransport {
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
   private volatile LongSupplier marginBytes = () -> 0;
+  private volatile Runnable verifyLive = () -> {};
 
   /** From the start of an installation until the engine that it has replaced is deleted. */
   private volatile boolean exchanging;
+
+  private volatile boolean copyCancelled;
 
   // The transfer loop's.
   private MvccEngine live;
   private final List<StandbyEngine> retired = new ArrayList<>();
 
-  /** An engine with a loaded snapshot, until it is live. */
+  /** An engine with a loaded snapshot, or for a copy, until it is live. */
   private @Nullable StandbyEngine loaded;
 
   /** The live engine, if a snapshot has brought it. */
@@ -142,9 +163,10 @@ public final class SnapshotService implements SnapshotTransport {
     outgoing.limitRate(bytesPerSecond);
   }
 
-  /** Sets what verifies this member's store when another member has refused a snapshot of it. */
+  /** Sets what verifies this member's store when a snapshot or a copy of it is refused. */
   public void whenRefused(Runnable verify) {
     outgoing.whenRefused(verify);
+    verifyLive = verify;
   }
 
   /** Counts what outgoing snapshots read ahead in an account. */
@@ -203,7 +225,7 @@ public final class SnapshotService implements SnapshotTransport {
 
   private StandbyEngine openStandby(long leastBytes) throws IOException {
     if (stopped || loaded != null) {
-      throw new IOException("this member stops"); // or it would have installed the loaded one
+      throw new IOException(stopped ? "this member stops" : "this member is replacing its store");
     }
     return StandbyEngine.open(directories, opener, memberListener, leastBytes);
   }
@@ -238,10 +260,7 @@ public final class SnapshotService implements SnapshotTransport {
             StandbyEngine next = Check.present(loaded, "no snapshot is loaded (R24)");
             exchanging = true;
             StandbyEngine replaced = next.replace(live);
-            if (installed != null) {
-              installed.retire();
-            }
-            installed = next;
+            becameLive(next);
             long retainNs = space.isShort(next.engine()) ? 0 : RETIRED_ENGINE_NS;
             apply
                 .replaceEngine(work, next.engine())
@@ -258,6 +277,155 @@ public final class SnapshotService implements SnapshotTransport {
           }
         });
     return promise.future();
+  }
+
+  private void becameLive(StandbyEngine next) {
+    if (installed != null) {
+      installed.retire();
+    }
+    installed = next;
+  }
+
+  /**
+   * Replaces the live engine with a copy, which has no free pages. The member applies nothing
+   * meanwhile, and refuses snapshots.
+   *
+   * @return fails with an {@link EngineException}, and the store is then unchanged: {@code FULL}
+   *     without space for the copy, {@code CLOSED} beside a snapshot or another copy
+   */
+  public Future<Void> rewriteStore(Loop caller) {
+    Promise<Void> promise = caller.promise();
+    work.execute(() -> new Rewrite(promise).begin());
+    return promise.future();
+  }
+
+  /** Makes {@link #rewriteStore} give up, now and later, so that a stop need not wait for it. */
+  public void cancelRewrite() {
+    copyCancelled = true;
+  }
+
+  /** Completes when the replaced engines are deleted, unless a long read still needs one. */
+  public Future<Void> retiredDeleted(Loop caller) {
+    Promise<Void> promise = caller.promise();
+    work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
+    return promise.future();
+  }
+
+  private void awaitDeletion(Promise<Void> promise, long deadlineNs) {
+    if (retired.isEmpty() || work.nowNs() - deadlineNs >= 0) {
+      promise.complete();
+    } else {
+      work.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
+    }
+  }
+
+  /** One change to a copy. It goes from the transfer loop to the apply loop, and back. */
+  private final class Rewrite {
+    private final Promise<Void> promise;
+    private final StoreCopy copy = new StoreCopy(space.disk(), () -> copyCancelled);
+    private final long beganNs = work.nowNs();
+
+    // Set on the apply loop. Neither is if the copy has turned out no smaller.
+    private @Nullable StandbyEngine replaced;
+    private @Nullable Exception failure;
+
+    Rewrite(Promise<Void> promise) {
+      this.promise = promise;
+    }
+
+    void begin() {
+      try {
+        if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
+          throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
+        }
+        copy.admit(live);
+        StandbyEngine next = openStandby(live.state().logicalBytes());
+        loaded = next;
+        exchanging = true;
+        apply.copyEngine(work, from -> change(from, next)).onSuccess(view -> end(next));
+      } catch (IOException | RuntimeException e) {
+        fail(e);
+      }
+    }
+
+    /** Returns the engine to go on with. On the apply loop. */
+    private MvccEngine change(MvccEngine from, StandbyEngine next) {
+      try {
+        copy.run(from, next.engine());
+      } catch (IOException | RuntimeException e) {
+        failure = e;
+        return from;
+      }
+      if (next.engine().stats().diskBytes() >= from.stats().diskBytes()) {
+        return from;
+      }
+      try {
+        directories.announceCopy();
+        replaced = next.replace(from);
+        return next.engine();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e); // only a start can tell which store is the live one
+      }
+    }
+
+    private void end(StandbyEngine next) {
+      loaded = null;
+      StandbyEngine old = replaced;
+      if (old == null) {
+        next.delete();
+        exchanging = !retired.isEmpty();
+      } else {
+        becameLive(next);
+        live = next.engine();
+        LOG.info(
+            "defragmented the store from {} to {} bytes in {} ms",
+            old.engine().stats().diskBytes(),
+            live.stats().diskBytes(),
+            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs));
+        retired.add(old);
+        work.timer(isShortOfSpace() ? 0 : COPIED_ENGINE_NS, () -> deleteWhenUnpinned(old));
+      }
+      if (failure == null) {
+        promise.complete();
+      } else {
+        fail(failure);
+      }
+    }
+
+    /** Damage may be in either store, so it is no proof against the live one, which is verified. */
+    private void fail(Exception cause) {
+      LOG.warn("the store is not defragmented: {}", cause.getMessage());
+      if (StoreDamage.proofIn(cause) != null) {
+        verifyLive.run();
+      }
+      boolean refused =
+          cause instanceof EngineException known
+              && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
+      promise.fail(
+          refused
+              ? cause
+              : new EngineException(
+                  Kind.IO,
+                  "the store is unchanged, since its copy failed: " + cause.getMessage(),
+                  null));
+    }
+  }
+
+  /** A backup or a snapshot that reads a copied engine may go on, as long as the disk allows it. */
+  private void deleteWhenUnpinned(StandbyEngine old) {
+    if (retired.contains(old) && apply.pins().isPinned(old.engine()) && !isShortOfSpace()) {
+      work.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
+    } else {
+      deleteRetired(old);
+    }
+  }
+
+  private boolean isShortOfSpace() {
+    try {
+      return space.isShort(live);
+    } catch (IOException unknown) {
+      return true;
+    }
   }
 
   /**

@@ -147,6 +147,10 @@ final class SnapshotSpace {
     return tooFull(detail);
   }
 
+  StandbySpace disk() {
+    return space;
+  }
+
   /** Whether the disk counts as full for as long as it holds a replaced engine. */
   boolean isShort(MvccEngine live) throws IOException {
     return space.isShort(live);

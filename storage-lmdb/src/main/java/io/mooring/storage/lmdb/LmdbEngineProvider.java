@@ -52,6 +52,11 @@ public final class LmdbEngineProvider implements EngineProvider {
     return List.of(OrderedProfile.CACHE_BYTES, ValueLayout.OPTION, MAP_BYTES, READ_AHEAD);
   }
 
+  @Override
+  public boolean shrinksFiles() {
+    return false;
+  }
+
   /** Binding LMDB's functions generates code, which takes a quarter of the whole start. */
   @Override
   public void warmUp() {

@@ -1,0 +1,250 @@
+package io.mooring.member;
+
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.CompactionResponse;
+import io.mooring.api.etcdserverpb.DefragmentRequest;
+import io.mooring.api.etcdserverpb.DefragmentResponse;
+import io.mooring.api.etcdserverpb.HashKVRequest;
+import io.mooring.api.etcdserverpb.HashKVResponse;
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.os.FileOps;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.testing.Covers;
+import io.mooring.machine.View;
+import io.mooring.member.control.ControlledMember;
+import io.mooring.testing.MetricsPage;
+import io.mooring.testing.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The defragmentation of a member on LMDB, which changes to a copy of its store. */
+@SuppressWarnings("NullAway.Init") // set before each
+class DefragmentTest {
+
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path directory;
+
+  private final CompletableFuture<Void> paused = new CompletableFuture<>();
+  private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+  private TestCluster cluster;
+
+  @BeforeEach
+  void prepare() {
+    cluster = new TestCluster(directory);
+    cluster.flags().put("storage-engine", "lmdb");
+  }
+
+  @AfterEach
+  void stop() {
+    resumed.complete(null);
+    cluster.close();
+  }
+
+  /** Leaves a file of 8 MiB or more, with one small key and its two versions. */
+  private void fragment() {
+    for (int i = 0; i < 8; i++) {
+      cluster.put("a", "k", MIB);
+    }
+    cluster.put("a", "k", 1);
+    long revision = cluster.status("a").getHeader().getRevision();
+    cluster.put("a", "k", 2);
+    CompactionRequest compaction =
+        CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+    cluster.call("a", "KV/Compact", compaction, CompactionResponse.getDefaultInstance());
+    assertThat(cluster.status("a").getDbSize()).isGreaterThan(8 * MIB);
+  }
+
+  private void defragment() {
+    cluster.call(
+        "a",
+        "Maintenance/Defragment",
+        DefragmentRequest.getDefaultInstance(),
+        DefragmentResponse.getDefaultInstance());
+  }
+
+  private int hash(String name) {
+    HashKVRequest request = HashKVRequest.getDefaultInstance();
+    return cluster
+        .call(name, "Maintenance/HashKV", request, HashKVResponse.getDefaultInstance())
+        .getHash();
+  }
+
+  private ControlledMember member() {
+    return cluster.all().get(0);
+  }
+
+  private List<String> engines() throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("a/member"))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.startsWith("engine-"))
+          .toList();
+    }
+  }
+
+  /** Holds the copy at its first chunk, where it asks for the space that must stay free. */
+  private CompletableFuture<Void> defragmentAndPause() {
+    member()
+        .core()
+        .snapshots()
+        .keepFree(
+            () -> {
+              if (Thread.currentThread().getName().endsWith("apply")) {
+                paused.complete(null);
+                resumed.join();
+              }
+              return 0;
+            });
+    CompletableFuture<Void> call =
+        CompletableFuture.runAsync(this::defragment, task -> new Thread(task).start());
+    until(paused::isDone);
+    return call;
+  }
+
+  @Test
+  void theFileShrinksAndKeepsHistoryAndLeasesAlsoAfterAKill() throws IOException {
+    cluster.found("a");
+    fragment();
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build();
+    cluster.call("a", "Lease/LeaseGrant", grant, LeaseGrantResponse.getDefaultInstance());
+    PutRequest put =
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("leased")).setLease(7).build();
+    cluster.call("a", "KV/Put", put, PutResponse.getDefaultInstance());
+    int hash = hash("a");
+
+    defragment();
+
+    assertThat(cluster.status("a").getDbSize()).isLessThan(MIB);
+    assertThat(hash("a")).isEqualTo(hash);
+    until(() -> engines().equals(List.of("engine-2")));
+    assertThat(MetricsPage.get(cluster.clientPort("a"), "/metrics"))
+        .contains("defrag_duration_seconds_count 1", "etcd_disk_defrag_inflight 0");
+    cluster.put("a", "later");
+    cluster.kill(member());
+    cluster.start("a");
+    assertThat(cluster.keys("a")).containsExactly("k", "later", "leased");
+    LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(7).build();
+    cluster.call("a", "Lease/LeaseRevoke", revoke, LeaseRevokeResponse.getDefaultInstance());
+    assertThat(cluster.keys("a")).containsExactly("k", "later");
+
+    defragment();
+    assertThat(engines()).as("there is nothing to gain").containsExactly("engine-2");
+  }
+
+  @Test
+  void withoutSpaceItIsRefusedBeforeOrDuringTheCopy() throws IOException {
+    cluster.found("a");
+    fragment();
+    for (IntPredicate isFull : List.<IntPredicate>of(asked -> true, asked -> asked > 2)) {
+      AtomicInteger asked = new AtomicInteger();
+      member()
+          .core()
+          .snapshots()
+          .keepFree(() -> isFull.test(asked.incrementAndGet()) ? 1L << 60 : 0);
+      assertThatThrownBy(this::defragment).hasMessageContaining("of the disk must be free");
+      assertThat(engines()).containsExactly("engine-1");
+      cluster.put("a", "later");
+    }
+    member().core().snapshots().keepFree(() -> 0);
+    defragment();
+    assertThat(cluster.status("a").getDbSize()).isLessThan(MIB);
+  }
+
+  @Test
+  void aLongReadOfTheOldStoreGoesOn() throws IOException {
+    cluster.found("a");
+    fragment();
+    View before = member().view();
+    PinRegistry pins = member().core().apply().pins();
+    long deadlineNs = System.nanoTime() + (1L << 40);
+    try (PinRegistry.Pin pin =
+        pins.tryPin(before.engine(), before.revision(), "backup", deadlineNs)) {
+      assertThat(pin).isNotNull();
+      defragment();
+      try (Snapshot snapshot = before.engine().snapshot()) {
+        assertThat(snapshot.get(new byte[] {'k'}, before.revision(), true)).isNotNull();
+      }
+      assertThat(engines()).hasSize(2);
+    }
+    until(() -> engines().equals(List.of("engine-2")));
+  }
+
+  @Test
+  void aDirectoryFromTheMiddleOfTheCopyOrOfTheChangeLosesNothing() throws IOException {
+    cluster.found("a");
+    fragment();
+    int hash = hash("a");
+    CompletableFuture<Void> call = defragmentAndPause();
+    copy(directory.resolve("a"), directory.resolve("copying"));
+    resumed.complete(null);
+    call.join();
+    cluster.stop("a");
+    copy(directory.resolve("copying"), directory.resolve("changing"));
+    Path changing = directory.resolve("changing/member");
+    FileOps.deleteTree(changing.resolve("engine-2"));
+    copy(directory.resolve("a/member/engine-2"), changing.resolve("engine-2"));
+    Files.writeString(changing.resolve("INSTALL"), "engine-2 engine=lmdb\n");
+
+    for (String crash : List.of("copying", "changing")) {
+      FileOps.deleteTree(directory.resolve("a"));
+      Files.move(directory.resolve(crash), directory.resolve("a"));
+      cluster.start("a");
+      assertThat(hash("a")).isEqualTo(hash);
+      assertThat(engines()).containsExactly(crash.equals("copying") ? "engine-1" : "engine-2");
+      cluster.stop("a");
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  @Covers("O12")
+  void theClusterServesWhileItsLeaderDefragments() {
+    cluster.found("a", "b", "c");
+    cluster.lead("a");
+    fragment();
+    CompletableFuture<Void> call = defragmentAndPause();
+
+    TestCluster.leaderOf(cluster.besides(member()));
+    for (int i = 0; i < 100; i++) {
+      cluster.put("b", "meanwhile" + i);
+    }
+    assertThatThrownBy(this::defragment).hasMessageContaining("too many requests");
+    resumed.complete(null);
+    call.join();
+
+    until(() -> cluster.keys("a").size() == 101);
+    assertThat(hash("a")).isEqualTo(hash("b"));
+    assertThat(cluster.status("a").getDbSize()).isLessThan(4 * MIB);
+  }
+}
