@@ -76,7 +76,7 @@ final class Plan {
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Backups backups = new Backups(program, run);
     for (Arguments ofStep : complete.steps()) {
-      steps.add(step(ofStep, Setup.of(run, backups, isRegistry, progress)));
+      steps.add(step(ofStep, Setup.of(program, run, backups, isRegistry, progress)));
     }
     engines = chooseEngines();
     // Only now, since a mistyped load takes none of the options that were meant for it.

@@ -7,6 +7,7 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.options.ClientOptions;
 import io.mooring.bench.options.ClusterOptions;
 import io.mooring.bench.options.CompactionOptions;
+import io.mooring.bench.options.Program;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.options.StoreOptions;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.List;
  * @param isRegistry whether the keys have leases and watchers
  */
 record Setup(
+    Program program,
     RunOptions run,
     StoreOptions store,
     ClientOptions clients,
@@ -33,10 +35,12 @@ record Setup(
   private static final double LOADED_KEYS_PER_SECOND = 40_000;
 
   /** Returns a setup whose groups have their defaults. */
-  static Setup of(RunOptions run, Backups backups, boolean isRegistry, Progress progress) {
+  static Setup of(
+      Program program, RunOptions run, Backups backups, boolean isRegistry, Progress progress) {
     ClientOptions clients = new ClientOptions();
     StoreOptions store = new StoreOptions(backups);
     return new Setup(
+        program,
         run,
         store,
         clients,

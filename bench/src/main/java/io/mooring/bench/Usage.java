@@ -39,7 +39,7 @@ public final class Usage {
         new Progress(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
     RunOptions run = new RunOptions();
-    Setup defaults = Setup.of(run, new Backups(program, run), false, silent);
+    Setup defaults = Setup.of(program, run, new Backups(program, run), false, silent);
     this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
     this.others = Workloads.all(defaults);
   }

@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.api.error.Code;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
@@ -31,6 +32,8 @@ final class Link {
   private int turn;
   private boolean closed;
   private String failure = "";
+  private String refusal = "";
+  private long refusals;
 
   /** The place of one connection. */
   private final class Slot {
@@ -162,6 +165,10 @@ final class Link {
             done.run();
           } else {
             failure = reason;
+            if (status == Code.RESOURCE_EXHAUSTED.number()) {
+              refusal = reason;
+              refusals++;
+            }
             retry(() -> callUntilDone(path, request, done));
           }
         });
@@ -193,6 +200,16 @@ final class Link {
   /** Returns why the last call failed that did; empty if all have succeeded. */
   String failure() {
     return failure;
+  }
+
+  /** Returns how often a member has refused a call, for lack of space or for overload. */
+  long refusals() {
+    return refusals;
+  }
+
+  /** Returns the reason of the last refusal; empty if there was none. */
+  String refusal() {
+    return refusal;
   }
 
   /** Sends what has gathered. */

@@ -11,11 +11,13 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.GeneratedData.Values;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.bench.support.Text;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -64,6 +66,7 @@ public final class Registry implements AutoCloseable {
   private int acceptedWatchers;
   private long unseenEvents;
   private long changes;
+  private long reregistered;
   private boolean closed;
 
   /**
@@ -86,6 +89,23 @@ public final class Registry implements AutoCloseable {
     }
   }
 
+  /**
+   * What has become of the calls so far.
+   *
+   * @param reregistered instances that have registered anew
+   * @param refused attempts that a member has refused, for lack of space or for overload
+   * @param reason that of one of them
+   */
+  public record Calls(long reregistered, long refused, String reason) {
+
+    /** Returns a warning if anything was refused. */
+    public List<String> warnings(String target) {
+      return refused == 0
+          ? List.of()
+          : List.of(Text.format("%s: %,d calls were refused: %s", target, refused, reason));
+    }
+  }
+
   /** Creates the clients of {@link RegistryShape#oneService}. */
   public Registry(Connector connector, List<Endpoint> members, int instances, int watcherCount) {
     this(connector, members, RegistryShape.oneService(instances, watcherCount));
@@ -95,7 +115,10 @@ public final class Registry implements AutoCloseable {
   public Registry(Connector connector, List<Endpoint> members, RegistryShape shape) {
     this.loop = connector.nextLoop();
     this.shape = shape;
-    values = new GeneratedData(shape.instances(), shape.valueBytes(), GeneratedData.Values.RANDOM);
+    values =
+        shape.hasRecords()
+            ? new GeneratedData(shape.instances(), Values.RECORDS.usualBytes(), Values.RECORDS)
+            : new GeneratedData(shape.instances(), shape.valueBytes(), Values.RANDOM);
     unseenDeletes = new int[shape.instances()];
     IntFunction<Link> newLink =
         number -> {
@@ -201,26 +224,64 @@ public final class Registry implements AutoCloseable {
    * new lease while the old one lapses. One whose last restart is still under way misses its turn.
    */
   public CompletableFuture<Void> reregister(int perSecond, int seconds) {
-    return atRate(perSecond, seconds, intendedNs -> reregister(nextInstance()));
+    return atRate(
+        perSecond,
+        seconds,
+        intendedNs -> {
+          int instance = nextInstance();
+          if (!reregistering.get(instance)) {
+            var unused = reregister(instance);
+          }
+        });
   }
 
-  private void reregister(int instance) {
-    if (reregistering.get(instance)) {
-      return;
+  /** Restarts instances as fast as the members answer, and returns how many in that time. */
+  public CompletableFuture<Long> reregisterAtOnce(int seconds) {
+    long endNs = System.nanoTime() + SECONDS.toNanos(seconds);
+    Lanes lanes =
+        new Lanes(number -> System.nanoTime() - endNs < 0, number -> reregister(nextIdle()));
+    return onLoop(
+        () -> {
+          long before = reregistered;
+          return lanes
+              .start(Math.min(shape.callsAtOnce(), shape.instances()), loop)
+              .thenApply(end -> reregistered - before);
+        });
+  }
+
+  private int nextIdle() {
+    int instance = nextInstance();
+    while (reregistering.get(instance)) {
+      instance = nextInstance();
     }
+    return instance;
+  }
+
+  private CompletableFuture<Void> reregister(int instance) {
     reregistering.set(instance);
     renewals.drop(instance);
     unseenDeletes[instance] += service(instance).watcherCount;
     unseenEvents += service(instance).watcherCount;
     var delete = DeleteRangeRequest.newBuilder().setKey(key(instance)).build();
-    var unused =
-        send(instance, "/etcdserverpb.KV/DeleteRange", delete)
-            .thenCompose(deleted -> register(instance))
-            .thenRun(
-                () -> {
-                  reregistering.clear(instance);
-                  checkSettled();
-                });
+    return send(instance, "/etcdserverpb.KV/DeleteRange", delete)
+        .thenCompose(deleted -> register(instance))
+        .thenRun(
+            () -> {
+              reregistering.clear(instance);
+              reregistered++;
+              checkSettled();
+            });
+  }
+
+  /** Returns what has become of the calls so far. */
+  public CompletableFuture<Calls> calls() {
+    return CompletableFuture.supplyAsync(
+        () ->
+            new Calls(
+                reregistered,
+                clients.stream().mapToLong(Link::refusals).sum(),
+                clients.stream().map(Link::refusal).max(String::compareTo).orElse("")),
+        loop);
   }
 
   /** Returns how many renewals have succeeded so far. */
@@ -318,7 +379,13 @@ public final class Registry implements AutoCloseable {
       put.setValue(ByteString.copyFromUtf8(Integer.toString(number)));
     } else {
       ByteBuf value = Unpooled.buffer(shape.valueBytes());
-      values.writeValue(value, number, random.nextLong());
+      if (shape.hasRecords()) {
+        value.writeCharSequence(RegistryShape.RECORD_START, StandardCharsets.US_ASCII);
+        values.writeValue(value, number, random.nextLong());
+        value.setByte(RegistryShape.RECORD_START.length() + GeneratedData.DIGITS, ','); // for its {
+      } else {
+        values.writeValue(value, number, random.nextLong());
+      }
       put.setValue(ByteString.copyFrom(value.nioBuffer()));
     }
     return call(instance, "/etcdserverpb.KV/Put", put.build());
@@ -424,6 +491,11 @@ public final class Registry implements AutoCloseable {
       expected.add(new Change(intendedNs));
       unseenEvents += watcherCount;
       return expected.size();
+    }
+
+    @Override
+    public int numberOffset() {
+      return shape.hasRecords() ? RegistryShape.RECORD_START.length() : 0;
     }
 
     @Override

@@ -27,6 +27,12 @@ public record RegistryShape(
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
   private static final int WATCHERS_PER_SERVICE = 10;
 
+  /** Begins a record. The number of its change follows, whose zeros JSON allows after the 1. */
+  static final String RECORD_START = "{\"change\":1";
+
+  private static final int RECORD_BYTES =
+      RECORD_START.length() + GeneratedData.Values.RECORDS.usualBytes();
+
   /** How clients connect and renew. */
   public enum Style {
     /**
@@ -68,6 +74,35 @@ public record RegistryShape(
     int services = Math.min(instances, Math.max(1, watchers / WATCHERS_PER_SERVICE));
     return new RegistryShape(
         instances, services, watchers, clients, style, 15, "/services/s%05d/", 200, 0, 64);
+  }
+
+  /**
+   * Returns Java clients with ten instances and a watcher each. A service has 40 instances and four
+   * watchers, and the values are records that the catalogue decodes.
+   */
+  public static RegistryShape production(int instances) {
+    int clients = Math.max(1, instances / 10);
+    int services = Math.max(1, clients / 4);
+    return new RegistryShape(
+        instances,
+        services,
+        clients,
+        clients,
+        Style.JAVA,
+        30,
+        "/services/s%05d/",
+        RECORD_BYTES,
+        0,
+        64);
+  }
+
+  /** Returns a quota of which the instances take about a third, and that history fills soon. */
+  public long smallQuotaBytes() {
+    return Math.max(2 << 20, 7L * instances * valueBytes / 2);
+  }
+
+  boolean hasRecords() {
+    return valueBytes == RECORD_BYTES;
   }
 
   /** Returns this shape with other leases. */

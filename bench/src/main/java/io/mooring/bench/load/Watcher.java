@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * it watches on from the revision after the last that it saw, on the next server, until its link is
  * closed.
  *
- * <p>Values begin with the number of a change in decimal digits; a value without one is no change.
- * Replies are read by hand: with a thousand watchers, message objects would make the load generator
- * slower than the servers.
+ * <p>Values have the number of a change in decimal digits, usually at their start; a value without
+ * one is no change. Replies are read by hand: with a thousand watchers, message objects would make
+ * the load generator slower than the servers.
  */
 final class Watcher implements Replies {
 
@@ -41,6 +41,11 @@ final class Watcher implements Replies {
     /** Whether the values begin with the number of a change; if not, events are only counted. */
     default boolean valuesAreNumbered() {
       return true;
+    }
+
+    /** Returns the bytes of a value that come before that number. */
+    default int numberOffset() {
+      return 0;
     }
 
     /** The watcher has a change that it did not have before. */
@@ -178,7 +183,7 @@ final class Watcher implements Replies {
         watch.nextRevision = Protobuf.readVarint(message) + 1;
       } else if (tag == (deleted ? KEY : VALUE)) {
         int valueEnd = Protobuf.endOfField(message);
-        message.skipBytes(deleted ? watch.from.size() : 0);
+        message.skipBytes(deleted ? watch.from.size() : watch.observer.numberOffset());
         change = number(message, Math.min(valueEnd, message.readerIndex() + LONGEST_NUMBER));
         message.readerIndex(valueEnd);
       } else {

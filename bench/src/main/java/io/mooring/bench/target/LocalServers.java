@@ -74,7 +74,8 @@ public final class LocalServers implements Target {
     start(Collections.nCopies(count, List.of()));
   }
 
-  private void start(List<List<String>> flagsByMember) throws IOException {
+  /** Starts members on free ports, each with its further flags. */
+  public synchronized void start(List<List<String>> flagsByMember) throws IOException {
     int count = flagsByMember.size();
     checkOpen();
     Files.createDirectories(directory);
@@ -104,12 +105,23 @@ public final class LocalServers implements Target {
    */
   public synchronized LocalServers startCluster(String suffix, List<List<String>> flagsByMember)
       throws IOException {
+    LocalServers variant = variant(suffix);
+    variant.start(flagsByMember);
+    return variant;
+  }
+
+  /** Returns such a cluster before its start. */
+  public synchronized LocalServers variant(String suffix) throws IOException {
     checkOpen();
     LocalServers variant =
         new LocalServers(name + "-" + suffix, program, directory.resolve(suffix));
     variants.add(variant);
-    variant.start(flagsByMember);
     return variant;
+  }
+
+  /** Returns the place of a file that is deleted with the members' data. */
+  public Path file(String fileName) {
+    return directory.resolve(fileName);
   }
 
   /** Returns an address on the loopback whose port is free for both TCP and UDP. */
@@ -217,6 +229,12 @@ public final class LocalServers implements Target {
     processes.keySet().forEach(this::kill);
   }
 
+  /** Ends all members for a load that does without them, so that their end is no failure. */
+  public void dismiss() {
+    killAll();
+    processes.clear();
+  }
+
   /** Stops one member as a supervisor would, and waits until it is gone. */
   public void stop(int index) {
     @Nullable Process process = processes.get(index);
@@ -268,6 +286,11 @@ public final class LocalServers implements Target {
   @Override
   public String command() {
     return String.join(" ", members.get(0).command);
+  }
+
+  /** Measures the data directory of one member. */
+  public double diskBytes(int index) throws IOException {
+    return DiskUse.of(members.get(index).data, List.of()).totalBytes();
   }
 
   /** Measures the files of the members, each of which has so many bytes of keys and values. */

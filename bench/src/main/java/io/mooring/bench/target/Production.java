@@ -43,6 +43,12 @@ public record Production(Path certificates) {
         "--auth-token-ttl=86400"); // a target idles while the others have their turns
   }
 
+  /** Returns the guide's settings for a registry, without those that name a place. */
+  public static List<String> registryFlags() {
+    return List.of(
+        "--preset=registry", "--quota-backend-bytes=2GiB", "--health-check-networks=127.0.0.1/32");
+  }
+
   public Credentials user() {
     return credentials(USER);
   }

@@ -1,0 +1,117 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.ProductionRegistry.EACH_ENGINE;
+import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
+import static io.mooring.bench.support.Waits.await;
+
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Report;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** What it costs to bound the history by space instead of by age. */
+@Command(
+    name = "history",
+    header = "the best rate while history is dropped for space, and for age",
+    description =
+        "The cluster and the clients of soak replace instances as fast as they can: once in a "
+            + "small quota, and once in a large one with a short retention.")
+final class HistoryBench extends RoundsWorkload {
+
+  private static final int RETENTION_SECONDS = 10;
+
+  @Option(names = "--instances", description = "each with a lease [10000]")
+  private int instances = 10_000;
+
+  @Option(names = "--seconds", description = "of the warm-up, and again of the measurement [60s]")
+  private int seconds = 60;
+
+  private final Metric replaced = Metric.rate("Instances replaced", "a delete, a lease and a put");
+  private final Metric kept =
+      new Metric("By space, in %", "of the rate by age in the same round", Unit.PERCENT, true);
+
+  private final List<Report.TargetFacts> clusters = new ArrayList<>();
+  private int round;
+
+  HistoryBench(Setup setup) {
+    super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    uses(turns);
+  }
+
+  @Override
+  boolean loadsKeys() {
+    return true;
+  }
+
+  @Override
+  double expectedSeconds() {
+    return turns.rounds() * 2 * (2 * seconds + 6.0 * Setup.START_SECONDS);
+  }
+
+  @Override
+  void restore(Subject subject) throws IOException {
+    subject.startEmpty();
+    subject.fill();
+  }
+
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    List<String> forSpace = List.of("--quota-backend-bytes=" + shape().smallQuotaBytes());
+    List<String> forAge =
+        List.of(
+            "--auto-compaction-by-space=false",
+            "--auto-compaction-retention=" + RETENTION_SECONDS + "s");
+    double bySpace;
+    double byAge;
+    if (round++ % 2 == 0) {
+      bySpace = measure(subject, "by space", forSpace);
+      byAge = measure(subject, "by age", forAge);
+    } else {
+      byAge = measure(subject, "by age", forAge);
+      bySpace = measure(subject, "by space", forSpace);
+    }
+    kept.add("by space", 100 * bySpace / byAge);
+  }
+
+  private double measure(Subject subject, String name, List<String> flags) throws IOException {
+    progress.now(name);
+    try (ProductionRegistry registry =
+        new ProductionRegistry(subject, setup, EACH_ENGINE, flags, shape())) {
+      clusters.add(registry.facts(name));
+      registry.bestRate(seconds);
+      double rate = registry.bestRate(seconds);
+      replaced.add(name, rate);
+      warnings.addAll(registry.outcome().warnings(name));
+      warnings.addAll(await(registry.clients.calls(), PATIENCE_SECONDS).warnings(name));
+      return rate;
+    }
+  }
+
+  private RegistryShape shape() {
+    return RegistryShape.production(instances);
+  }
+
+  @Override
+  List<Report.TargetFacts> peers() {
+    return clusters;
+  }
+
+  @Override
+  Section report() {
+    String description =
+        ProductionRegistry.describe(shape())
+            + Text.format(
+                " Each member has another engine. Instances are replaced at full speed for %d s,"
+                    + " after a warm-up of that length. By space, the quota is %s; by age, the"
+                    + " retention is %d s.",
+                seconds, Unit.BYTES.format((double) shape().smallQuotaBytes()), RETENTION_SECONDS);
+    return section(description, List.of(replaced, kept));
+  }
+}

@@ -1,0 +1,57 @@
+package io.mooring.it.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.it.ServerProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The short forms of the loads that run a registry with the production guide's settings. */
+@Tag("alone")
+class SoakIT {
+
+  @TempDir Path directory;
+
+  private String bench(String load, String... options) {
+    List<String> words = new ArrayList<>(List.of("bench", load, "--instances=100"));
+    words.addAll(List.of("--data-dir=" + directory, "--output=" + directory.resolve("a.html")));
+    words.addAll(List.of(options));
+    try (ServerProcess bench = ServerProcess.bare(Map.of(), words)) {
+      bench.awaitOutput(load + " 1 of 1");
+      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      return bench.output();
+    }
+  }
+
+  @Test
+  void aRegistryWhoseHistoryFillsTheQuotaRefusesAndLosesNothing() {
+    assertThat(bench("soak", "--rate=200", "--seconds=24"))
+        .containsPattern("Refused calls +0\n")
+        .containsPattern("Vanished instances +0\n")
+        .containsPattern("Missed events +0\n")
+        .containsPattern("Failed backups +0\n")
+        .containsPattern("Quotas written +[1-9]");
+  }
+
+  @Test
+  @Tag("long")
+  void theRateBySpaceIsComparedWithThatByAge() {
+    assertThat(bench("history", "--rounds=1", "--seconds=2"))
+        .containsPattern("Instances replaced +[1-9].* [1-9]")
+        .containsPattern("By space, in % +[1-9]");
+  }
+
+  @Test
+  @Tag("long")
+  void theSizesOfAMemberAreMeasured() {
+    assertThat(bench("sizing", "--seconds=2"))
+        .containsPattern("Catalogue +[1-9]")
+        .containsPattern("Instances replaced +[1-9]")
+        .doesNotContain("too small");
+  }
+}
