@@ -250,7 +250,7 @@ public final class DiskSpace {
     boolean lacksSpace = nearlyFull && !excused;
     long deleteBytes =
         Math.min(deleteBytes(engine, growthBytes), deleteBytes(limit, limitGrowthBytes));
-    long roomBytes = Math.min(roomBytes(engine, growthBytes), roomBytes(limit, limitGrowthBytes));
+    long roomBytes = Math.min(roomBytes(engine, stats), roomBytes(limit, stats));
     capacity.measuredRoom(excused ? ClusterCapacity.UNLIMITED : roomBytes);
     capacity.measured(
         nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes, lacksSpace, index);
@@ -275,11 +275,17 @@ public final class DiskSpace {
     }
   }
 
-  /** Returns the keys and values that a disk has room for; negative if it counts as full. */
-  private static long roomBytes(Disk disk, long growthBytes) {
-    return disk.totalBytes == 0
+  /**
+   * Returns the keys and values that a disk has room for; negative if it counts as full. A disk
+   * that lacks more than the whole store takes sets no limit: no loss of history would help it.
+   */
+  private static long roomBytes(Disk disk, EngineStats stats) {
+    long growthBytes = growthBytes(disk, stats);
+    long bytes = disk.freeBytes - growthBytes - disk.marginBytes();
+    boolean hopeless = bytes + stats.diskBytesInUse() + Math.max(0, growthBytes) < 0;
+    return disk.totalBytes == 0 || hopeless
         ? ClusterCapacity.UNLIMITED
-        : (disk.freeBytes - growthBytes - disk.marginBytes()) / DISK_BYTES_PER_BYTE;
+        : bytes / DISK_BYTES_PER_BYTE;
   }
 
   /** Says what is nearly full. */

@@ -75,6 +75,15 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   }
 
   @Test
+  void aDiskThatOtherFilesHaveFilledCostsNoHistory() {
+    growthBytes = 64 * MIB;
+    assertThat(isFullWith(170 * MIB, 200 * GIB)).isTrue();
+    assertThat(capacity.own().getDiskLimitBytes()).as("a smaller store would fit").isOne();
+    assertThat(isFullWith(10 * MIB, 200 * GIB)).isTrue();
+    assertThat(capacity.own().getDiskLimitBytes()).isEqualTo(ClusterCapacity.UNLIMITED);
+  }
+
+  @Test
   void aSmallDiskHasALowerFloor() {
     assertThat(isFullWith(70 * MIB, 512 * MIB)).isFalse();
     assertThat(isFullWith(60 * MIB, 512 * MIB)).isTrue();
