@@ -95,7 +95,7 @@ public final class StoreMetrics {
         () -> history.bySpace() ? 1 : 0);
     metrics.gauge(
         "mooring_history_droppable_ratio",
-        "Part of the store that the leader can drop for space; 0 on followers, and far from a limit.",
+        "Part of the store that can be dropped for space; 0 on followers, and far from a limit.",
         history.share());
     metrics.counter(
         "mooring_history_space_compactions_total",

@@ -37,8 +37,8 @@ import picocli.CommandLine;
       "Prints the role, release, revision, size and engine of each member.",
       "",
       "It asks the endpoints, and the other members at their client URLs. The last lines say how"
-          + " far back the history reaches, and how many failures the cluster survives. The exit code is 1 if a member does not answer,"
-          + " knows no leader or has an alarm."
+          + " far back the history reaches, and how many failures the cluster survives. The exit"
+          + " code is 1 if a member does not answer, knows no leader or has an alarm."
     })
 public final class StatusCommand extends ClientCommand {
 
