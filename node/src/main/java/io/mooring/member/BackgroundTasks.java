@@ -14,6 +14,7 @@ import io.mooring.background.MembershipDangers;
 import io.mooring.background.PinExpiry;
 import io.mooring.background.RemovalWatch;
 import io.mooring.background.SampleFile;
+import io.mooring.background.SpaceRelease;
 import io.mooring.base.Check;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.Dependents;
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
  *                   {@link AutoCompaction}    leader: compacts old revisions
  *                   {@link HistoryReach}      notes how far back the history reaches
+ *                   {@link SpaceRelease}      frees dropped history on a short disk
  *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
  *                   {@link PinExpiry}         ends reads that keep old revisions for too long
  *                   {@link MembershipDangers} warns of missing voters and lasting learners
@@ -132,6 +134,10 @@ final class BackgroundTasks {
     if (settings.bySpace()) {
       compaction.within(budget);
       pins.withinSpace(() -> raft.view().compactRevision(), capacity::ownRoomBytes);
+      DiskSpace disk = core.disk();
+      SpaceRelease release =
+          new SpaceRelease(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
+      whileServing.add(new Task(release::start, release::stop));
     }
     history =
         new HistoryFigures(

@@ -105,7 +105,7 @@ public interface MvccEngine extends AutoCloseable {
 
   /**
    * Gives back disk space that deleted data takes, as far as that needs little space itself. Called
-   * from time to time while the disk is nearly full. Any thread; blocks.
+   * from time to time while the disk is short of space. Any thread; blocks.
    *
    * @param freeBytes free space of the disk
    */
