@@ -23,6 +23,9 @@ public final class SpaceRelease {
   /** A disk is short unless it has room for so many times the engine's files. */
   private static final int FILES_FACTOR = 4;
 
+  /** Files that exceed their keys and values by this part are rewritten. */
+  private static final int GARBAGE_PART = 8;
+
   private final Loop loop;
   private final ReaderPool waiting;
   private final Supplier<View> view;
@@ -80,11 +83,11 @@ public final class SpaceRelease {
         .onComplete(done -> releasing = false);
   }
 
-  /** Rewriting all files is the last resort, for files that are mostly garbage. Blocks. */
+  /** A rewrite takes time and space itself, so it cannot wait until the disk is full. Blocks. */
   private MvccEngine release(MvccEngine engine) {
     engine.releaseSpace(freeBytes.getAsLong());
-    long fileBytes = engine.stats().diskBytes();
-    if (spareBytes.getAsLong() < fileBytes && fileBytes > 2 * engine.state().logicalBytes()) {
+    long dataBytes = engine.state().logicalBytes();
+    if (engine.stats().diskBytesInUse() > dataBytes + dataBytes / GARBAGE_PART) {
       engine.defragment();
     }
     return engine;
