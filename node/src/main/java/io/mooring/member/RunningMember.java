@@ -54,7 +54,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -258,7 +257,16 @@ public final class RunningMember implements AutoCloseable {
     dns = config.dns().listen() == null ? null : startDns(catalogue);
     ClientApi api =
         new ClientApi(
-            core, background, readers, admission, calls, logins, catalogue, dns, auditLog);
+            core,
+            background,
+            tasks.history(),
+            readers,
+            admission,
+            calls,
+            logins,
+            catalogue,
+            dns,
+            auditLog);
     InternalListeners metrics =
         listenForMonitors(
             background.loop(), config, core.tls(), api.metricsHandler(background.loop()));
@@ -585,12 +593,8 @@ public final class RunningMember implements AutoCloseable {
    */
   private void transferLeadership() {
     RaftDriver raft = core.raft();
-    long memberId = core.info().memberId();
-    Optional<Long> successor =
-        raft.view().members().voters().stream()
-            .filter(voter -> voter != memberId && raft.links().connectedNs(voter) >= 0)
-            .max(Comparator.comparingLong(raft.links()::matchIndex));
-    if (raft.status().leaderId() != memberId || successor.isEmpty()) {
+    Optional<Long> successor = core.successor();
+    if (successor.isEmpty()) {
       return;
     }
     // The leader itself gives up after an election timeout, for example when all members stop.

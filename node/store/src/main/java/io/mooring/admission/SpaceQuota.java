@@ -29,6 +29,9 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
   /** No quota. */
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
 
+  /** Added to both sides of a ratio, since a store that is nearly empty says nothing about it. */
+  private static final double PRIOR_BYTES = 1 << 20;
+
   public SpaceQuota(long liveBytes, long heapBytes) {
     this(liveBytes, heapBytes, null);
   }
@@ -51,6 +54,23 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return liveBytes == 0 || heapBytes == 0
         ? Math.max(liveBytes, heapBytes)
         : Math.min(liveBytes, heapBytes);
+  }
+
+  /**
+   * Returns the size of keys, values and history at which the store is full, if further versions
+   * take as much heap as the present ones. Any thread, never blocks.
+   *
+   * @return {@link ClusterCapacity#UNLIMITED} without a limit
+   */
+  long limitBytes(View view) {
+    long limitBytes = liveBytes == 0 ? ClusterCapacity.UNLIMITED : liveBytes;
+    if (heapBytes == 0) {
+      return limitBytes;
+    }
+    long storeBytes = StoreFigures.liveBytes(view);
+    long usedHeapBytes = view.engine().stats().heapBytes();
+    double bytesPerHeap = (storeBytes + PRIOR_BYTES) / (usedHeapBytes + PRIOR_BYTES);
+    return Math.min(limitBytes, storeBytes + (long) (freeHeapBytes(view) * bytesPerHeap));
   }
 
   /** Returns {@link #bytes} less what is free below the nearer limit. Any thread, never blocks. */

@@ -67,7 +67,8 @@ abstract class AdmissionFixture implements Consensus {
     engine = opened;
     machine = Machine.restore(engine);
     apply(Commands.found(MEMBER, OTHER_MEMBER));
-    capacity = new ClusterCapacity(MEMBER, revisionBytes, () -> unlentBytes, this::view);
+    capacity =
+        new ClusterCapacity(MEMBER, revisionBytes, () -> unlentBytes, SpaceQuota.NONE, this::view);
     admission =
         new Admission(
             new Admission.Shared(

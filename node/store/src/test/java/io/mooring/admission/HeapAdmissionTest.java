@@ -190,7 +190,8 @@ class HeapAdmissionTest extends AdmissionFixture {
 
   @Test
   void olderMembersAreToldWhatClientsHaveLeft() {
-    capacity = new ClusterCapacity(MEMBER, 64 << 20, () -> unlentBytes, this::view);
+    capacity =
+        new ClusterCapacity(MEMBER, 64 << 20, () -> unlentBytes, SpaceQuota.NONE, this::view);
 
     lendAllBut(16 << 20);
 
