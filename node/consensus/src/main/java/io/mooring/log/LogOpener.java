@@ -22,6 +22,9 @@ final class LogOpener {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogOpener.class);
 
+  private static final List<String> OTHER_FILES =
+      List.of(CleanMark.NAME, SegmentLog.LOCK_FILE, SegmentLog.OWNER_FILE);
+
   private final FileStore store;
   private final LogConfig config;
   private final long anchorIndex;
@@ -115,7 +118,7 @@ final class LogOpener {
     for (String name : names) {
       if (Segment.isName(name)) {
         segmentNames.add(name);
-      } else if (!name.equals(CleanMark.NAME) && !removeTemporary(store, name)) {
+      } else if (!OTHER_FILES.contains(name) && !removeTemporary(store, name)) {
         LOG.warn("log {}: ignoring the unknown file {}", store, name);
       }
     }

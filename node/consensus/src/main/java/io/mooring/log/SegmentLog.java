@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentLog {
 
+  /** The lock of a directory that is apart from its member's data. The log leaves it alone. */
+  public static final String LOCK_FILE = "LOG-LOCK";
+
+  /** Names the data directory of such a directory. The log leaves it alone. */
+  public static final String OWNER_FILE = "LOG-OWNER";
+
   /** Enough for a member that is hardly used, such as that of a test. */
   private static final int START_BUFFER_BYTES = 32 << 10;
 
@@ -80,7 +86,7 @@ public final class SegmentLog {
 
   /** Returns whether a file is one that a log writes before it renames it. */
   public static boolean isTemporary(String name) {
-    return name.matches("(first|CLEAN|(prepared|unfilled)-[0-9]+)\\.tmp");
+    return name.matches("(first|CLEAN|LOG-OWNER|(prepared|unfilled)-[0-9]+)\\.tmp");
   }
 
   /**

@@ -195,6 +195,7 @@ public final class StoppedMember implements AutoCloseable {
    */
   public void recover() {
     try {
+      directory.beginRecovery();
       DirectoryFile file = directory.directories();
       if (file.joining()) { // first, since a member that is joining may discard its data
         directory.store(file.joined());

@@ -58,6 +58,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private final Path root;
   private final DirectoryLock lock;
+  private final LogDirectory logDirectory;
   private final Syncs syncs;
   private final EngineGenerations engines;
   private final boolean fresh;
@@ -66,18 +67,18 @@ public final class DataDirectory implements AutoCloseable {
   private volatile boolean closed;
 
   private DataDirectory(
-      Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
+      Path root, DirectoryLock lock, LogDirectory logDirectory, FormatFile wanted, Syncs syncs)
       throws IOException {
     this.root = root;
     this.lock = lock;
+    this.logDirectory = logDirectory;
     this.syncs = syncs;
     this.engines = new EngineGenerations(root, syncs);
     FormatFile stored = MemberFolder.format(root);
-    LogDirectory logDirectory = new LogDirectory(root, walDir);
     this.fresh = stored == null;
     if (stored == null) {
       this.format = wanted;
-      this.log = createMember(logDirectory);
+      this.log = createMember();
     } else {
       stored.checkReadableBy(wanted, root);
       checkEngine();
@@ -120,11 +121,14 @@ public final class DataDirectory implements AutoCloseable {
     try {
       createOrCheck(root);
       DirectoryLock lock = DirectoryLock.take(root);
+      LogDirectory log = new LogDirectory(root, walDir);
       try {
-        return new DataDirectory(root, lock, wanted, walDir, syncs);
+        return new DataDirectory(root, lock, log, wanted, syncs);
       } catch (IOException | RuntimeException e) {
-        lock.close();
-        throw e;
+        try (lock;
+            log) {
+          throw e;
+        }
       }
     } catch (IOException e) {
       throw refuse(root, e);
@@ -177,7 +181,9 @@ public final class DataDirectory implements AutoCloseable {
         Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
         KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
-        new LogDirectory(root, null).discard();
+        try (LogDirectory log = new LogDirectory(root, null)) {
+          log.discard();
+        }
         new EngineGenerations(root).discard();
         Files.delete(root.resolve(MemberFolder.FIRST_START));
         removeIfEmpty(root.resolve(MemberFolder.NAME));
@@ -284,6 +290,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public void seal() {
     try {
+      logDirectory.recordOwner(syncs);
       if (fresh) {
         engines.syncLive();
         format.write(root.resolve(FormatFile.FILE), syncs);
@@ -293,6 +300,16 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw refuse(root, e);
     }
+  }
+
+  /**
+   * Begins a recovery: makes this directory the owner of its log, as {@link #seal} does.
+   *
+   * @throws StartException if the log may be that of another directory
+   */
+  public void beginRecovery() throws IOException {
+    logDirectory.checkRecoverable();
+    logDirectory.recordOwner(syncs);
   }
 
   /**
@@ -385,8 +402,8 @@ public final class DataDirectory implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    try {
-      lock.close();
+    try (lock) {
+      logDirectory.close();
     } catch (IOException e) {
       throw refuse(root, e);
     }
@@ -443,7 +460,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
-  private Path createMember(LogDirectory logDirectory) throws IOException {
+  private Path createMember() throws IOException {
     checkNoRestore(root);
     logDirectory.checkCreatable();
     FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);

@@ -1,6 +1,7 @@
 package io.mooring.member.datadir;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.base.StartException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -10,52 +11,67 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** Keeps other processes, and other members of this one, out of a data directory. Any thread. */
+/** Keeps other processes, and other members of this one, out of a directory. Any thread. */
 final class DirectoryLock implements Closeable {
 
   static final String FILE = "LOCK";
 
   /**
-   * The directories that this process has locked. It must not even try one of them again: POSIX
-   * releases the lock of a process when it closes any of its descriptors of the file.
+   * The files that this process has locked. It must not even try one of them again: POSIX releases
+   * the lock of a process when it closes any of its descriptors of the file.
    */
   private static final Map<Path, Object> HELD = new ConcurrentHashMap<>();
 
-  private final Path directory;
+  private final Path file;
   private final Object claim;
   private final FileChannel channel;
 
-  private DirectoryLock(Path directory, Object claim, FileChannel channel) {
-    this.directory = directory;
+  private DirectoryLock(Path file, Object claim, FileChannel channel) {
+    this.file = file;
     this.claim = claim;
     this.channel = channel;
   }
 
   /**
-   * Locks a directory that exists.
+   * Locks a data directory that exists.
    *
-   * @throws io.mooring.base.StartException if it is in use
+   * @throws StartException if it is in use
    */
   static DirectoryLock take(Path root) throws IOException {
-    Path directory = root.toRealPath();
+    return take(root, FILE, rule -> DataDirectory.refuse(root, rule));
+  }
+
+  /**
+   * Locks a directory that exists, by a file of some name in it.
+   *
+   * @param refusal makes the exception for a directory that is in use
+   */
+  static DirectoryLock take(Path directory, String name, Function<String, StartException> refusal)
+      throws IOException {
+    Path file = directory.toRealPath().resolve(name);
     Object claim = new Object();
-    if (HELD.putIfAbsent(directory, claim) != null) {
-      throw DataDirectory.refuse(
-          root, "in use by another member of this process, which holds its LOCK");
+    if (HELD.putIfAbsent(file, claim) != null) {
+      throw refusal.apply("in use by another member of this process, which holds its " + name);
     }
     try {
-      return new DirectoryLock(directory, claim, lock(root));
+      FileChannel channel = tryLock(file);
+      if (channel == null) {
+        throw refusal.apply("in use by another process, which holds its " + name);
+      }
+      return new DirectoryLock(file, claim, channel);
     } catch (IOException | RuntimeException e) {
-      HELD.remove(directory);
+      HELD.remove(file);
       throw e;
     }
   }
 
-  private static FileChannel lock(Path root) throws IOException {
+  private static @Nullable FileChannel tryLock(Path file) throws IOException {
     FileChannel channel =
         FileChannel.open(
-            root.resolve(FILE),
+            file,
             Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
             FileModes.privateFile());
     try {
@@ -66,7 +82,7 @@ final class DirectoryLock implements Closeable {
       // A member in another class loader has the lock, which is much like another process.
     }
     channel.close();
-    throw DataDirectory.refuse(root, "in use by another process, which holds its LOCK");
+    return null;
   }
 
   /** Releases the lock. A second call has no effect. */
@@ -75,7 +91,7 @@ final class DirectoryLock implements Closeable {
     try {
       channel.close();
     } finally {
-      HELD.remove(directory, claim);
+      HELD.remove(file, claim);
     }
   }
 }

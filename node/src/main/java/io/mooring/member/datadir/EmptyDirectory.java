@@ -33,7 +33,9 @@ public final class EmptyDirectory implements AutoCloseable {
     Path member = root.resolve(MemberFolder.NAME);
     if (Files.exists(root.resolve(MemberFolder.FIRST_START))) {
       // A first start that was killed has not connected, and this one may get other ids.
-      log.discard();
+      try (log) {
+        log.discard();
+      }
       new EngineGenerations(root, syncs).discard();
     } else if (!Files.isDirectory(member)) {
       Files.createDirectory(member, FileModes.privateDirectory());

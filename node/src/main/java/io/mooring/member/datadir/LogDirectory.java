@@ -2,11 +2,13 @@ package io.mooring.member.datadir;
 
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
+import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -34,8 +36,14 @@ import org.slf4j.LoggerFactory;
  *   a link to it           none                 is refused: a copy of the member may share it
  *   has it                 has another          is refused
  * </pre>
+ *
+ * <p>A log outside the data directory has a lock of its own, which this object holds until it is
+ * closed, and a {@link LogOwner}. A copy of the data directory that leads to it is refused.
  */
-public final class LogDirectory {
+public final class LogDirectory implements Closeable {
+
+  /** Its path in the data directory. */
+  static final String ENTRY = MemberFolder.NAME + "/log";
 
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
@@ -45,6 +53,7 @@ public final class LogDirectory {
   private final Path root;
   private final Path entry;
   private final @Nullable Path walDir;
+  private @Nullable DirectoryLock lock;
 
   /**
    * Describes the log of a data directory.
@@ -53,7 +62,7 @@ public final class LogDirectory {
    */
   LogDirectory(Path root, @Nullable Path walDir) {
     this.root = root;
-    this.entry = root.resolve("member/log");
+    this.entry = root.resolve(ENTRY);
     Path absolute = walDir == null ? null : walDir.toAbsolutePath().normalize();
     this.walDir = entry.equals(absolute) ? null : absolute;
   }
@@ -85,11 +94,13 @@ public final class LogDirectory {
     } else if (!isLinked(walDir)) {
       moveOrLink(walDir);
     }
+    claimIfOutside();
     return entry.toRealPath();
   }
 
   /** Finds the log of a member that has started before, and brings it to {@code wal-dir}. */
   Path open(Identity owner) throws IOException {
+    refuseIfCopy(entry); // first, since the other refusals advise to move the files of the log
     if (walDir != null && !isLinked(walDir) && (holdsLog(walDir) || holdsLog(entry))) {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
@@ -103,14 +114,86 @@ public final class LogDirectory {
         .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
       throw DataDirectory.incomplete(root, "every segment of member/log" + target());
     }
+    claimIfOutside();
     removeMoved();
     return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
   }
 
+  /** Refuses a recovery unless the log is certainly this directory's: it cannot be undone. */
+  void checkRecoverable() throws IOException {
+    LogOwner recorded = isOutside(entry) ? LogOwner.read(entry) : null;
+    if (recorded != null && recorded.mayExclude(LogOwner.of(root, entry))) {
+      throw refuseCopy(recorded, entry);
+    }
+  }
+
+  /** Records this data directory as the owner of its log. A start must succeed on a full disk. */
+  void recordOwner(Syncs syncs) throws IOException {
+    if (!isOutside(entry)) {
+      return;
+    }
+    LogOwner owner = LogOwner.of(root, entry);
+    if (!owner.equals(LogOwner.read(entry))) {
+      try {
+        owner.write(syncs);
+      } catch (IOException e) {
+        LOG.warn(
+            "wal-dir: {}: does not know its data directory until the next start: {}",
+            owner.logDir(),
+            IoReason.of(e));
+      }
+    }
+  }
+
+  /** Whether a directory exists, and a copy of the data directory would not contain it. */
+  private boolean isOutside(Path place) throws IOException {
+    return Files.isDirectory(place) && !place.toRealPath().equals(root.toRealPath().resolve(ENTRY));
+  }
+
+  private void claimIfOutside() throws IOException {
+    if (isOutside(entry)) {
+      claim(entry.toRealPath());
+    }
+  }
+
+  private void claim(Path place) throws IOException {
+    if (lock == null) {
+      refuseIfCopy(place);
+      lock = DirectoryLock.take(place, SegmentLog.LOCK_FILE, rule -> refuse(place, rule));
+    }
+  }
+
+  private void refuseIfCopy(Path place) throws IOException {
+    LogOwner recorded = isOutside(place) && holdsLog(place) ? LogOwner.read(place) : null;
+    if (recorded != null && recorded.excludes(LogOwner.of(root, place))) {
+      throw refuseCopy(recorded, place);
+    }
+  }
+
+  private StartException refuseCopy(LogOwner recorded, Path place) throws IOException {
+    Path log = place.toRealPath();
+    return DataDirectory.refuse(
+        root,
+        ("is a copy: the log in %s belongs to the directory that has last started as %s. For a"
+                + " whole copy, stop that member, copy its data directory with cp -aL, which"
+                + " follows links, and use the copy without this wal-dir. If this directory has"
+                + " taken the other's place for good, delete %s")
+            .formatted(log, recorded.dataDir(), log.resolve(SegmentLog.OWNER_FILE)));
+  }
+
+  /** Releases the lock of a log outside the data directory. */
+  @Override
+  public void close() throws IOException {
+    if (lock != null) {
+      lock.close();
+    }
+  }
+
   /** Deletes the log, wherever it is. Files of others stay. */
   void discard() throws IOException {
+    claimIfOutside();
     for (String name : names(entry)) {
-      if (SegmentLog.isFile(name) || SegmentLog.isTemporary(name)) {
+      if (isOwnFile(name)) {
         Files.delete(entry.resolve(name));
       }
     }
@@ -150,10 +233,12 @@ public final class LogDirectory {
       throw refuse(place, "needs a symbolic link, which Windows allows only in Developer Mode");
     }
     boolean moves = holdsLog(entry);
+    refuseIfCopy(place);
     if (moves) {
       checkMovable(place);
     }
     createPrivate(place);
+    claim(place);
     DataDirectory.syncParents(place);
     if (moves) {
       LOG.info("wal-dir: moving the log from {} to {}", entry, place);
@@ -212,14 +297,20 @@ public final class LogDirectory {
       return;
     }
     List<String> names = names(moved());
-    List<String> own =
-        names.stream().filter(n -> SegmentLog.isFile(n) || SegmentLog.isTemporary(n)).toList();
+    List<String> own = names.stream().filter(LogDirectory::isOwnFile).toList();
     for (String name : own) {
       Files.delete(moved().resolve(name));
     }
     if (own.size() == names.size()) {
       Files.delete(moved());
     }
+  }
+
+  private static boolean isOwnFile(String name) {
+    return SegmentLog.isFile(name)
+        || SegmentLog.isTemporary(name)
+        || name.equals(SegmentLog.LOCK_FILE)
+        || name.equals(SegmentLog.OWNER_FILE);
   }
 
   private static boolean holdsLog(Path directory) throws IOException {
