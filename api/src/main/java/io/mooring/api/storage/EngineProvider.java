@@ -64,4 +64,15 @@ public interface EngineProvider {
    * it back.
    */
   MvccEngine open(EngineConfig config);
+
+  /**
+   * Opens the store for a command that only checks it, such as {@code mooring verify}. The engine
+   * has the state that {@link #open} would find, and changes no file, so that it works on a
+   * read-only disk. No member runs meanwhile, and the caller begins no batch.
+   *
+   * <p>The default calls {@link #open}, and so needs a writable directory.
+   */
+  default MvccEngine openReadOnly(EngineConfig config) {
+    return open(config);
+  }
 }

@@ -13,8 +13,8 @@ import picocli.CommandLine.Mixin;
     description = {
       "Checks all of the store and the log of a stopped member for damage.",
       "",
-      "It exits with 0 if both are sound, and otherwise names the first damage,"
-          + " and marks the member for a repair. A store that passes loses such a mark."
+      "It exits with 0 if both are sound, and otherwise names the first damage."
+          + " It changes nothing, except that a store that passes loses its mark of damage."
           + " MOORING_ variables count, as at a start."
     })
 public final class VerifyCommand implements Command {

@@ -23,7 +23,11 @@ public final class NativeLibraries implements AutoCloseable {
 
   /** The system properties that name the directory. A value set by the user is kept. */
   private static final List<String> PROPERTIES =
-      List.of("lmdbjava.extract.dir", "jffi.extract.dir", "io.netty.native.workdir");
+      List.of(
+          "lmdbjava.extract.dir",
+          "jffi.extract.dir",
+          "io.netty.native.workdir",
+          "mooring.native.dir");
 
   private final @Nullable TemporaryDirectory directory;
 

@@ -3,18 +3,25 @@ package io.mooring.cli.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.cli.Terminal;
+import io.mooring.damage.Damage;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class VerifyCommandTest {
 
@@ -24,9 +31,10 @@ class VerifyCommandTest {
   private final Terminal terminal = new Terminal();
 
   @ParameterizedTest
-  @CsvSource({"engine-1, a record of", "log, .seg is damaged"})
+  @CsvSource({"engine-1, a record of, STORE", "log, .seg is damaged, LOG"})
   @Tag("long")
-  void marksDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding) throws IOException {
+  void findsDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding, Damage.Kind kind)
+      throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb")) {
       terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
       assertThatThrownBy(this::verify).hasMessageContaining("in use");
@@ -38,6 +46,11 @@ class VerifyCommandTest {
     assertThatThrownBy(this::verify).hasMessageContaining(finding);
 
     replace(folder, damaged, VALUE);
+    FormatFile format = Objects.requireNonNull(MemberFolder.format(directory));
+    assertThat(format.mark()).isNull();
+    try (DataDirectory opened = DataDirectory.open(directory, format)) {
+      opened.mark(new Damage(kind, finding), 1);
+    }
     assertThatThrownBy(() -> TestNode.start(directory, "lmdb"))
         .hasMessageContaining("marked as damaged");
     if (folder.equals("log")) {
@@ -48,6 +61,22 @@ class VerifyCommandTest {
       assertThat(verify()).contains("The mark of damage is removed.");
     }
     TestNode.start(directory, "lmdb").close();
+  }
+
+  /** A kill right after the first start may leave so little. */
+  @ParameterizedTest
+  @MethodSource("io.mooring.testing.TestNode#engines")
+  @Tag("long")
+  void aStoreWithoutFilesIsSoundIfTheLogIsWhole(String engine) throws IOException {
+    try (TestNode node = TestNode.start(directory, engine)) {
+      terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
+    }
+    Path store = directory.resolve("member/engine-1");
+    FileOps.deleteTree(store);
+    Files.createDirectory(store);
+
+    assertThat(verify()).contains("are sound, up to revision 2");
+    assertThat(store).isEmptyDirectory();
   }
 
   private void replace(String folder, String text, String by) throws IOException {

@@ -8,7 +8,6 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.base.FileStore;
-import io.mooring.base.IoReason;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
@@ -16,6 +15,7 @@ import io.mooring.damage.Damage;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
+import io.mooring.log.ReadOnlyFileStore;
 import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.datadir.ConfiguredEngine;
@@ -36,24 +36,26 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The data directory of a member that does not run, for {@code mooring recover} and {@code mooring
  * verify}. Its store is verified. It is opened with the engine and the log directory that it has,
- * whatever the settings say, and stays locked until {@link #close}. One thread; all methods block.
+ * whatever the settings say, and stays locked until {@link #close}. Only {@link #recover} and
+ * {@link #clearRefutedMark} change a file. One thread; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
 
   private final NodeConfig config;
-  private final DataDirectory directory;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final ThreadLoop files =
       new ThreadLoop("log-files", (where, cause) -> failure.set(cause));
-  private final SegmentLog log;
   private final Survivor survivor;
+  private final long appliedIndex;
+
+  /** Read-only, until a recovery opens it for writing. */
+  private DataDirectory directory;
 
   /**
    * What a member would begin a new cluster with. Of several members of one cluster, that with the
@@ -82,34 +84,29 @@ public final class StoppedMember implements AutoCloseable {
       throws IOException {
     this.config = config;
     this.directory = directory;
-    Identity identity = directory.format().identity();
-    LogConfig logConfig =
-        LogConfig.of(identity.clusterId(), identity.memberId(), new SecureRandom()::nextLong);
-    FileStore logFiles = new RealFileStore(directory.log());
-    SegmentLog opened = null;
+    LogConfig logConfig = logConfig();
+    FileStore logFiles = new ReadOnlyFileStore(directory.log());
     try {
       SegmentLog.checkOwner(logFiles, logConfig);
-      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
-      try (MvccEngine engine = openEngine(configured)) {
+      Path store = directory.engines().liveOnceSettled(SegmentLog.beginning(logFiles, logConfig));
+      try (MvccEngine engine = openEngine(configured, store)) {
         if (purpose == Purpose.VERIFY) { // also the segments that only a lagging member would need
           SegmentLog.open(logFiles, logConfig, files, 0).close(false);
-          // Opening removes temporary files, so the closed log must have finished with its own.
-          CompletableFuture.runAsync(() -> {}, files::execute).join();
         }
-        opened = SegmentLog.open(logFiles, logConfig, files, engine.state().appliedIndex());
-        Recovery.check(opened, engine.state());
-        survivor =
-            describe(purpose, opened.last(), LogPreview.of(opened, engine, opened.last().index()));
+        appliedIndex = engine.state().appliedIndex();
+        SegmentLog log = SegmentLog.open(logFiles, logConfig, files, appliedIndex);
+        try {
+          Recovery.check(log, engine.state());
+          survivor = describe(purpose, log.last(), LogPreview.of(log, engine, log.last().index()));
+        } finally {
+          log.close(false);
+        }
       }
       checkNoFailure();
     } catch (IOException | RuntimeException e) {
-      if (opened != null) {
-        opened.close(false);
-      }
       files.close();
       throw e;
     }
-    log = opened;
   }
 
   /**
@@ -133,14 +130,13 @@ public final class StoppedMember implements AutoCloseable {
       throw DataDirectory.refuse(
           root, "holds no member: there is nothing to " + purpose.name().toLowerCase(Locale.ROOT));
     }
-    checkUser(root);
-    ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config);
-    DataDirectory directory = DataDirectory.open(root, engine.format(stored.identity()));
+    ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config).asReadOnly();
+    DataDirectory directory = DataDirectory.openReadOnly(root, engine.format(stored.identity()));
     try {
       return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {
       try (directory) {
-        throw DataDirectory.refuse(root, e.getMessage() + mark(directory, e));
+        throw DataDirectory.refuse(root, e.getMessage() + advice(e));
       }
     } catch (RuntimeException e) {
       directory.close();
@@ -148,16 +144,10 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  /** Marks the directory if a failure proves damage, and returns the words for that. */
-  private static String mark(DataDirectory directory, Exception failure) {
-    Damage damage = Damage.provenBy(failure);
-    try {
-      return damage != null && directory.mark(damage, System.currentTimeMillis())
-          ? ". The member is marked as damaged; see docs/reference/damage.md"
-          : "";
-    } catch (IOException e) {
-      return ". The member cannot be marked as damaged: " + IoReason.of(e);
-    }
+  private static String advice(Exception failure) {
+    return Damage.provenBy(failure) == null
+        ? ""
+        : ". The member is damaged, and nothing is changed; see docs/reference/damage.md";
   }
 
   /**
@@ -175,6 +165,7 @@ public final class StoppedMember implements AutoCloseable {
           directory.root(),
           "its files verify, but it stays " + mark.describe() + ". See docs/reference/damage.md");
     }
+    checkUser(directory.root());
     try {
       directory.clearMark();
       return true;
@@ -194,26 +185,44 @@ public final class StoppedMember implements AutoCloseable {
    * @throws StartException if the directory cannot be written
    */
   public void recover() {
+    Path root = directory.root();
+    checkUser(root);
+    directory.close();
+    directory = DataDirectory.open(root, directory.format());
     try {
       directory.beginRecovery();
-      DirectoryFile file = directory.directories();
-      if (file.joining()) { // first, since a member that is joining may discard its data
-        directory.store(file.joined());
+      LogConfig logConfig = logConfig();
+      FileStore logFiles = new RealFileStore(directory.log());
+      directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+      SegmentLog log = SegmentLog.open(logFiles, logConfig, files, appliedIndex);
+      try {
+        force(log);
+      } finally {
+        log.close(false);
       }
-      Location location = file.location() != null ? file.location() : CopyCheck.location(config);
-      ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
-      checkNoFailure();
-      directory.clearMark(); // last: only now it has no votes that it could have forgotten
     } catch (IOException | LogException e) {
-      throw DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()));
+      throw DataDirectory.refuse(root, String.valueOf(e.getMessage()));
     }
+  }
+
+  private void force(SegmentLog log) throws IOException {
+    if (!log.last().equals(survivor.last)) { // between the two locks
+      throw DataDirectory.refuse(directory.root(), "its member has just run; repeat the command");
+    }
+    DirectoryFile file = directory.directories();
+    if (file.joining()) { // first, since a member that is joining may discard its data
+      directory.store(file.joined());
+    }
+    Location location = file.location() != null ? file.location() : CopyCheck.location(config);
+    ForcedCluster.force(directory, log, survivor.others, location.peerUrls());
+    checkNoFailure();
+    directory.clearMark(); // last: only now it has no votes that it could have forgotten
   }
 
   @Override
   public void close() {
-    try (directory;
-        files) {
-      log.close(false);
+    try (files) {
+      directory.close();
     }
   }
 
@@ -231,10 +240,15 @@ public final class StoppedMember implements AutoCloseable {
     }
   }
 
-  private MvccEngine openEngine(ConfiguredEngine configured) throws IOException {
+  private LogConfig logConfig() {
+    Identity identity = directory.format().identity();
+    return LogConfig.of(identity.clusterId(), identity.memberId(), new SecureRandom()::nextLong);
+  }
+
+  private MvccEngine openEngine(ConfiguredEngine configured, Path store) throws IOException {
     return configured.openVerified(
         EngineConfig.of(
-            directory.engines().live(),
+            store,
             failure::set,
             new PinRegistry(),
             directory.engines().liveBytes(),
@@ -250,7 +264,7 @@ public final class StoppedMember implements AutoCloseable {
               + " directory of another member, or a backup");
     }
     Identity identity = directory.format().identity();
-    Location recorded = directory.directories().location();
+    Location recorded = directory.previousLocation();
     Member listed = state.members().get(identity.memberId());
     String name = recorded != null ? recorded.name() : listed != null ? listed.getName() : "";
     List<Member> others =

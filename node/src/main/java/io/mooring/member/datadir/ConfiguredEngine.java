@@ -16,9 +16,20 @@ import java.util.function.Consumer;
  *
  * @param options checked values by name
  * @param syncs see {@link EngineConfig#syncs}
+ * @param readOnly see {@link EngineProvider#openReadOnly}
  */
 public record ConfiguredEngine(
-    EngineProvider provider, Map<String, String> options, boolean syncs) {
+    EngineProvider provider, Map<String, String> options, boolean syncs, boolean readOnly) {
+
+  /** Describes an engine whose stores are opened for writing. */
+  public ConfiguredEngine(EngineProvider provider, Map<String, String> options, boolean syncs) {
+    this(provider, options, syncs, false);
+  }
+
+  /** Returns this engine for stores that must not change. */
+  public ConfiguredEngine asReadOnly() {
+    return new ConfiguredEngine(provider, options, syncs, true);
+  }
 
   /** Returns what a data directory of this engine records. */
   public FormatFile format(Identity owner) {
@@ -42,7 +53,8 @@ public record ConfiguredEngine(
     // Libraries such as JDBC drivers look there, and threads that the engine starts inherit it.
     thread.setContextClassLoader(provider.getClass().getClassLoader());
     try {
-      return provider.open(config.withOptions(options).withSyncs(syncs));
+      EngineConfig complete = config.withOptions(options).withSyncs(syncs);
+      return readOnly ? provider.openReadOnly(complete) : provider.open(complete);
     } catch (EngineException e) {
       throw e;
     } catch (RuntimeException | LinkageError e) {

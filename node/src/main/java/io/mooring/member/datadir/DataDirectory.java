@@ -7,6 +7,7 @@ import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.damage.Damage;
+import io.mooring.membership.CopyDecision.Location;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -57,7 +58,7 @@ public final class DataDirectory implements AutoCloseable {
       List.of(DirectoryLock.FILE, FormatFile.COPY, MemberFolder.NAME, "fixtures");
 
   private final Path root;
-  private final DirectoryLock lock;
+  private final @Nullable DirectoryLock lock;
   private final LogDirectory logDirectory;
   private final Syncs syncs;
   private final EngineGenerations engines;
@@ -84,6 +85,50 @@ public final class DataDirectory implements AutoCloseable {
       checkEngine();
       this.format = stored;
       this.log = logDirectory.open(stored.identity());
+    }
+  }
+
+  private DataDirectory(
+      Path root, @Nullable DirectoryLock shared, LogDirectory logDirectory, FormatFile wanted)
+      throws IOException {
+    this.root = root;
+    this.lock = shared;
+    this.logDirectory = logDirectory;
+    this.syncs = Syncs.ON;
+    this.engines = new EngineGenerations(root, syncs);
+    this.fresh = false;
+    FormatFile stored = MemberFolder.format(root);
+    if (stored == null) {
+      throw refuse(root, "holds no member");
+    }
+    stored.checkReadableBy(wanted, root);
+    checkEngine();
+    this.format = stored;
+    this.log = logDirectory.openReadOnly();
+  }
+
+  /**
+   * Opens the directory of a member that has started before, without changing it, and keeps members
+   * out. Of the methods that write, the caller may use only {@link #clearMark}.
+   *
+   * @throws StartException names the path and the remedy
+   */
+  public static DataDirectory openReadOnly(Path path, FormatFile wanted) {
+    Path root = path.toAbsolutePath().normalize();
+    try {
+      DirectoryLock shared =
+          DirectoryLock.share(root, DirectoryLock.FILE, rule -> refuse(root, rule));
+      LogDirectory log = new LogDirectory(root, null);
+      try {
+        return new DataDirectory(root, shared, log, wanted);
+      } catch (IOException | RuntimeException e) {
+        try (shared;
+            log) {
+          throw e;
+        }
+      }
+    } catch (IOException e) {
+      throw refuse(root, e);
     }
   }
 
@@ -255,6 +300,12 @@ public final class DataDirectory implements AutoCloseable {
       LOG.warn("data-dir: {}: has no id until the next start: {}", root, reason(e));
       return known;
     }
+  }
+
+  /** Returns the name and the peer URLs of the previous start; null if it has recorded none. */
+  public @Nullable Location previousLocation() throws IOException {
+    DirectoryFile stored = DirectoryFile.read(root);
+    return stored == null ? null : stored.location();
   }
 
   /** Replaces the ids of directories. One thread at a time; blocks. */

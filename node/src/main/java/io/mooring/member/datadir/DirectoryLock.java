@@ -6,6 +6,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -51,13 +52,29 @@ final class DirectoryLock implements Closeable {
    */
   static DirectoryLock take(Path directory, String name, Function<String, StartException> refusal)
       throws IOException {
+    return lock(directory, name, false, refusal);
+  }
+
+  /**
+   * Keeps writers out of a directory, without writing to it.
+   *
+   * @return null if it has no such file, and so no process that holds it
+   */
+  static @Nullable DirectoryLock share(
+      Path directory, String name, Function<String, StartException> refusal) throws IOException {
+    return Files.exists(directory.resolve(name)) ? lock(directory, name, true, refusal) : null;
+  }
+
+  private static DirectoryLock lock(
+      Path directory, String name, boolean shared, Function<String, StartException> refusal)
+      throws IOException {
     Path file = directory.toRealPath().resolve(name);
     Object claim = new Object();
     if (HELD.putIfAbsent(file, claim) != null) {
       throw refusal.apply("in use by another member of this process, which holds its " + name);
     }
     try {
-      FileChannel channel = tryLock(file);
+      FileChannel channel = tryLock(file, shared);
       if (channel == null) {
         throw refusal.apply("in use by another process, which holds its " + name);
       }
@@ -68,14 +85,16 @@ final class DirectoryLock implements Closeable {
     }
   }
 
-  private static @Nullable FileChannel tryLock(Path file) throws IOException {
+  private static @Nullable FileChannel tryLock(Path file, boolean shared) throws IOException {
     FileChannel channel =
-        FileChannel.open(
-            file,
-            Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-            FileModes.privateFile());
+        shared
+            ? FileChannel.open(file, StandardOpenOption.READ)
+            : FileChannel.open(
+                file,
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                FileModes.privateFile());
     try {
-      if (channel.tryLock() != null) {
+      if (channel.tryLock(0, Long.MAX_VALUE, shared) != null) {
         return channel;
       }
     } catch (OverlappingFileLockException e) {

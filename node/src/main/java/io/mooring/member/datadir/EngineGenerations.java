@@ -151,6 +151,14 @@ public final class EngineGenerations implements EngineDirectories {
     }
   }
 
+  /** Returns the engine that would be live after {@link #settle}, and changes nothing. */
+  public Path liveOnceSettled(EntryId logBeginning) throws IOException {
+    Announced announced = announced();
+    return announced != null && isCommitted(announced, logBeginning)
+        ? member.resolve(announced.name)
+        : live();
+  }
+
   private boolean isCommitted(Announced announced, EntryId logBeginning) {
     FormatFile format = FormatFile.readIfValid(root, FormatFile.FILE);
     return announced.condition.equals(logBeginsAfter(logBeginning))

@@ -105,6 +105,28 @@ public final class LogDirectory implements Closeable {
       checkOwner(walDir, owner);
       moveOrLink(walDir);
     }
+    checkPresent();
+    claimIfOutside();
+    removeMoved();
+    return place();
+  }
+
+  /** Finds the log of a member that has started before, keeps writers out, and changes nothing. */
+  Path openReadOnly() throws IOException {
+    refuseIfCopy(entry);
+    checkPresent();
+    Path place = place();
+    if (isOutside(place)) {
+      lock = DirectoryLock.share(place, SegmentLog.LOCK_FILE, rule -> refuse(place, rule));
+    }
+    return place;
+  }
+
+  private Path place() throws IOException {
+    return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
+  }
+
+  private void checkPresent() throws IOException {
     if (!Files.exists(entry)) {
       throw DataDirectory.incomplete(root, "member/log" + target());
     }
@@ -114,9 +136,6 @@ public final class LogDirectory implements Closeable {
         .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
       throw DataDirectory.incomplete(root, "every segment of member/log" + target());
     }
-    claimIfOutside();
-    removeMoved();
-    return Files.isSymbolicLink(entry) ? entry.toRealPath() : entry;
   }
 
   /** Refuses a recovery unless the log is certainly this directory's: it cannot be undone. */

@@ -1,7 +1,9 @@
 package io.mooring.storage.lmdb;
 
 import io.mooring.api.storage.ordered.Space;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -45,6 +47,19 @@ final class Databases {
     }
     longKeys = env.openDbi(LONG_KEYS, DbiFlags.MDB_CREATE);
     pages = new LeafPage.Geometry(env.stat().pageSize);
+  }
+
+  /** Whether a file has not seen the end of the first opening, which creates the databases. */
+  static boolean areIncomplete(Path data) {
+    if (DataFile.isBlank(data)) {
+      return true;
+    }
+    try (DataFile file = new DataFile(data)) {
+      DataFile.Meta meta = file.newestMeta();
+      return meta.commit() < COUNT && meta.main().rows() < COUNT; // each takes one commit
+    } catch (IOException e) {
+      throw DataFile.unreadable(data, e);
+    }
   }
 
   static boolean isName(String name) {

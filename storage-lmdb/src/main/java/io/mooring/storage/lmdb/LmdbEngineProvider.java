@@ -7,6 +7,7 @@ import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.ValueLayout;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,13 +67,6 @@ public final class LmdbEngineProvider implements EngineProvider {
   @Override
   public MvccEngine open(EngineConfig config) {
     NativeLibrary.load();
-    long heapShare = config.heapBytes() / HEAP_SHARE;
-    OrderedProfile profile =
-        OrderedProfile.lazy(
-            config
-                .option(OrderedProfile.CACHE_BYTES)
-                .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare / 2)),
-            Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
     LmdbStore store =
         LmdbStore.open(
             config.directory(),
@@ -82,6 +76,23 @@ public final class LmdbEngineProvider implements EngineProvider {
     if (config.option(READ_AHEAD).isEmpty()) {
       store.limitReadAhead(ReadAheadLimit.forMemory(config.directory()));
     }
-    return OrderedEngine.open(name(), config, profile, ValueLayout.of(config), store);
+    return OrderedEngine.open(name(), config, profile(config), ValueLayout.of(config), store);
+  }
+
+  @Override
+  public MvccEngine openReadOnly(EngineConfig config) {
+    NativeLibrary.load();
+    OrderedStore store = LmdbStore.openReadOnly(config.directory());
+    return OrderedEngine.openWithoutThread(
+        name(), config, profile(config), ValueLayout.of(config), store);
+  }
+
+  private static OrderedProfile profile(EngineConfig config) {
+    long heapShare = config.heapBytes() / HEAP_SHARE;
+    return OrderedProfile.lazy(
+        config
+            .option(OrderedProfile.CACHE_BYTES)
+            .orElse(Math.min(config.cacheBytes() / CACHE_PART, heapShare / 2)),
+        Math.min(OrderedProfile.LAZY_OVERLAY_BYTES, heapShare));
   }
 }

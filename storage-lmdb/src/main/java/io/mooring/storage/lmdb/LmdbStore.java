@@ -98,6 +98,29 @@ final class LmdbStore implements OrderedStore {
         readAhead
             ? new EnvFlags[] {EnvFlags.MDB_NOTLS}
             : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD};
+    return open(directory, largestMapBytes, proxy, flags);
+  }
+
+  /**
+   * Opens the environment without changing a file. It does not use LMDB's table of readers, so no
+   * process may write meanwhile. A store without a commit of rows may lack its file or some of its
+   * databases, and an empty store stands in for it.
+   */
+  static OrderedStore openReadOnly(Path directory) {
+    if (Databases.areIncomplete(DataFile.in(directory))) {
+      return OrderedStore.empty();
+    }
+    return open(
+        directory,
+        SMALLEST_MAP_BYTES, // a larger file gets a map of its size
+        PortableProxy.best(),
+        EnvFlags.MDB_NOTLS,
+        EnvFlags.MDB_RDONLY_ENV,
+        EnvFlags.MDB_NOLOCK);
+  }
+
+  private static LmdbStore open(
+      Path directory, long largestMapBytes, BufferProxy<ByteBuffer> proxy, EnvFlags... flags) {
     FreeList.checkNotCut(DataFile.in(directory));
     long limitBytes = largestMapBytes;
     while (true) {
@@ -110,7 +133,9 @@ final class LmdbStore implements OrderedStore {
                 .setMaxReaders(readerSlots(Runtime.getRuntime().availableProcessors()))
                 .open(forBinding(directory), PRIVATE_FILES, flags);
         try {
-          logMap(largestMapBytes, limitBytes, mapBytes);
+          if (!env.isReadOnly()) {
+            logMap(largestMapBytes, limitBytes, mapBytes);
+          }
           return new LmdbStore(directory, env, limitBytes, mapBytes);
         } catch (RuntimeException e) {
           env.close();

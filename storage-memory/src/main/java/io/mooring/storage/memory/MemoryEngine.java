@@ -74,6 +74,19 @@ final class MemoryEngine implements MvccEngine {
     CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
     try {
       files.removeTemporaries();
+    } catch (IOException e) {
+      throw unreadable(config, e);
+    }
+    return loadNewest(config, files);
+  }
+
+  /** Like {@link #open}, but changes no file unless the engine gets a commit. */
+  static MemoryEngine openReadOnly(EngineConfig config) {
+    return loadNewest(config, new CheckpointFiles(config.directory(), new CheckpointDisk()));
+  }
+
+  private static MemoryEngine loadNewest(EngineConfig config, CheckpointFiles files) {
+    try {
       List<Path> found = files.list();
       if (found.isEmpty()) {
         MemoryEngine empty = new MemoryEngine(config, files);
@@ -99,8 +112,12 @@ final class MemoryEngine implements MvccEngine {
       throw new EngineException(
           Kind.CORRUPT, "no usable snapshot file in " + config.directory() + damage, null);
     } catch (IOException e) {
-      throw new EngineException(Kind.IO, "cannot read " + config.directory() + ": " + e, e);
+      throw unreadable(config, e);
     }
+  }
+
+  private static EngineException unreadable(EngineConfig config, IOException cause) {
+    return new EngineException(Kind.IO, "cannot read " + config.directory() + ": " + cause, cause);
   }
 
   /**

@@ -37,6 +37,11 @@ public final class MemoryEngineProvider implements EngineProvider, TransferSourc
         config, config.syncs() ? new CheckpointDisk() : CheckpointDisk.withoutSyncs());
   }
 
+  @Override
+  public MvccEngine openReadOnly(EngineConfig config) {
+    return MemoryEngine.openReadOnly(config);
+  }
+
   /** Whatever is wrong with the files is left to {@link #open}, which reports it. */
   @Override
   public @Nullable TransferSource oversizedStore(EngineConfig config) {

@@ -25,7 +25,10 @@ final class Flusher {
   private final RocksSettings settings;
   private final RocksErrors errors;
   private final long flushBytes;
-  private final ManifestMark mark;
+
+  /** Null in a store that must not change. */
+  private final @Nullable ManifestMark mark;
+
   private final StoreThread thread;
 
   private final AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
@@ -49,7 +52,7 @@ final class Flusher {
       List<ColumnFamilyHandle> families,
       RocksSettings settings,
       RocksErrors errors,
-      ManifestMark mark,
+      @Nullable ManifestMark mark,
       RefCount users,
       long flushBytes) {
     this.db = db;
@@ -176,7 +179,7 @@ final class Flusher {
               inUseBytes,
               Math.min(allocatedBytes, RocksSettings.COMPACTION_BYTES),
               settings.cacheUsageBytes());
-      if (otherFiles) {
+      if (otherFiles && mark != null) {
         mark.update(db);
       }
     } catch (RocksDBException e) {

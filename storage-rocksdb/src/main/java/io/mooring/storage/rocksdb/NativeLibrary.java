@@ -21,6 +21,9 @@ final class NativeLibrary {
 
   private static final String FILE_PREFIX = "librocksdbjni";
 
+  /** The system property in which the program names a directory that allows execution. */
+  private static final String DIRECTORY = "mooring.native.dir";
+
   private static boolean loaded;
 
   private NativeLibrary() {}
@@ -33,8 +36,21 @@ final class NativeLibrary {
   static synchronized void load(Path store) {
     if (OperatingSystem.DELETES_LOADED_LIBRARIES) {
       loadFrom(store);
-    } else if (!loaded) {
-      try (TemporaryDirectory directory = TemporaryDirectory.create("mooring-rocksdb-")) {
+      loaded = true;
+    } else {
+      loadBelow(System.getProperty("java.io.tmpdir"));
+    }
+  }
+
+  /** Like {@link #load}, for a store whose directory must not change. */
+  static synchronized void loadApart() {
+    loadBelow(System.getProperty(DIRECTORY, System.getProperty("java.io.tmpdir")));
+  }
+
+  private static void loadBelow(String parent) {
+    if (!loaded) {
+      try (TemporaryDirectory directory =
+          TemporaryDirectory.create(Path.of(parent), "mooring-rocksdb-")) {
         loadFrom(directory.path());
       } catch (IOException e) {
         // Without a directory the binding reports the fault. One that stays goes at a later start.

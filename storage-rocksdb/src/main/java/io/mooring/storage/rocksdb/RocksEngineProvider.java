@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.OrderedProfile;
+import io.mooring.api.storage.ordered.OrderedStore;
 import io.mooring.api.storage.ordered.ValueLayout;
 import java.io.File;
 import java.util.List;
@@ -65,21 +66,33 @@ public final class RocksEngineProvider implements EngineProvider {
 
   @Override
   public MvccEngine open(EngineConfig config) {
-    long heapBytes = config.cacheBytes() / HEAP_SHARE;
-    OrderedProfile profile =
-        OrderedProfile.lazy(
-            config
-                .option(OrderedProfile.CACHE_BYTES)
-                .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_PART)),
-            Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
-    RocksTuning tuning =
-        RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, (config.cacheBytes() - heapBytes) / 2))
-            .with(config);
     long flushBytes = config.maxBacklogBytes() / FLUSH_SHARE;
-    RocksStore store = RocksStore.open(config.directory(), tuning, flushBytes);
-    OrderedEngine engine = OrderedEngine.open(NAME, config, profile, ValueLayout.of(config), store);
+    RocksStore store = RocksStore.open(config.directory(), tuning(config), flushBytes);
+    OrderedEngine engine =
+        OrderedEngine.open(NAME, config, profile(config), ValueLayout.of(config), store);
     store.compactWhenQuiet(usage(engine, config));
     return engine;
+  }
+
+  @Override
+  public MvccEngine openReadOnly(EngineConfig config) {
+    OrderedStore store = RocksStore.openReadOnly(config.directory(), tuning(config));
+    return OrderedEngine.openWithoutThread(
+        NAME, config, profile(config), ValueLayout.of(config), store);
+  }
+
+  private static OrderedProfile profile(EngineConfig config) {
+    long heapBytes = config.cacheBytes() / HEAP_SHARE;
+    return OrderedProfile.lazy(
+        config
+            .option(OrderedProfile.CACHE_BYTES)
+            .orElse(Math.min(heapBytes, config.heapBytes() / CACHE_HEAP_PART)),
+        Math.min(OVERLAY_BYTES, config.heapBytes() / OVERLAY_HEAP_PART));
+  }
+
+  private static RocksTuning tuning(EngineConfig config) {
+    long otherBytes = config.cacheBytes() - config.cacheBytes() / HEAP_SHARE;
+    return RocksTuning.of(Math.max(RocksTuning.MIN_CACHE_BYTES, otherBytes / 2)).with(config);
   }
 
   private static FileCompactor.Usage usage(OrderedEngine engine, EngineConfig config) {

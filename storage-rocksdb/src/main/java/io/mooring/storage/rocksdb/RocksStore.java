@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -73,7 +74,8 @@ final class RocksStore implements OrderedStore {
       List<ColumnFamilyHandle> handles,
       Preloader preloader,
       long flushBytes,
-      long closeWaitMs) {
+      long closeWaitMs,
+      boolean readOnly) {
     this.path = path;
     this.errors = new RocksErrors(directory);
     this.settings = settings;
@@ -83,7 +85,7 @@ final class RocksStore implements OrderedStore {
     for (Space space : Space.values()) {
       families[space.ordinal()] = handles.get(1 + space.ordinal());
     }
-    ManifestMark mark = new ManifestMark(directory);
+    ManifestMark mark = readOnly ? null : new ManifestMark(directory);
     flusher = new Flusher(db, handles, settings, errors, mark, users, flushBytes);
     compactor = new FileCompactor(this);
     compactorThread = new StoreThread("rocksdb-compact", users, errors);
@@ -102,6 +104,24 @@ final class RocksStore implements OrderedStore {
   /** {@link #open(Path, RocksTuning, long)} with the time that closing waits for open views. */
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
     NativeLibrary.load(directory);
+    return open(directory, tuning, flushBytes, closeWaitMs, false);
+  }
+
+  /** Opens the database without changing a file. An empty store stands in for none. */
+  static OrderedStore openReadOnly(Path directory, RocksTuning tuning) {
+    try {
+      if (!hasData(directory)) {
+        return OrderedStore.empty();
+      }
+    } catch (IOException e) {
+      throw new RocksErrors(directory).unexpected(e);
+    }
+    NativeLibrary.loadApart();
+    return open(directory, tuning, Long.MAX_VALUE, CLOSE_WAIT_MS, true);
+  }
+
+  private static RocksStore open(
+      Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs, boolean readOnly) {
     RocksErrors errors = new RocksErrors(directory);
     boolean create;
     NativePath path;
@@ -118,12 +138,16 @@ final class RocksStore implements OrderedStore {
     RocksSettings settings = new RocksSettings(tuning, create);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
-      RocksDB db = RocksDB.open(settings.dbOptions(), path.name(), settings.families(), handles);
+      DBOptions options = settings.dbOptions();
+      RocksDB db =
+          readOnly
+              ? RocksDB.openReadOnly(options, path.name(), settings.families(), handles)
+              : RocksDB.open(options, path.name(), settings.families(), handles);
       Preloader preloader =
           new Preloader(
               directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
       return new RocksStore(
-          directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs);
+          directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs, readOnly);
     } catch (RocksDBException e) {
       settings.close();
       path.close();

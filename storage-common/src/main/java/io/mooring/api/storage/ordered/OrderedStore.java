@@ -31,6 +31,14 @@ public interface OrderedStore extends AutoCloseable {
     void failed(EngineException cause);
   }
 
+  /**
+   * Returns a store without rows, which takes no transaction. In {@link
+   * io.mooring.api.storage.EngineProvider#openReadOnly} it stands for one that is not created yet.
+   */
+  static OrderedStore empty() {
+    return new EmptyStore();
+  }
+
   /** Sets the listener. Called once, before the first transaction. */
   void listen(Listener listener);
 

@@ -1,0 +1,133 @@
+package io.mooring.log;
+
+import io.mooring.base.FileStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * A log's directory that is only read. Opening a log deletes files, and overwrites a torn tail with
+ * zeros. This store remembers those two changes, so that its readers find what a start would, and
+ * refuses all others. Its methods block.
+ */
+public final class ReadOnlyFileStore implements FileStore {
+
+  private final Path directory;
+  private final Set<String> deleted = ConcurrentHashMap.newKeySet();
+
+  /** The offset from which a file reads as zeros, by its name. */
+  private final Map<String, Long> cuts = new ConcurrentHashMap<>();
+
+  /** Reads a directory that exists. */
+  public ReadOnlyFileStore(Path directory) {
+    this.directory = directory;
+  }
+
+  @Override
+  public List<String> list() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> !deleted.contains(name))
+          .toList();
+    }
+  }
+
+  @Override
+  public File open(String name) throws IOException {
+    return new ReadOnlyFile(
+        name, FileChannel.open(directory.resolve(name), StandardOpenOption.READ));
+  }
+
+  @Override
+  public File create(String name) throws IOException {
+    throw refusal(name);
+  }
+
+  @Override
+  public void rename(String from, String to) throws IOException {
+    throw refusal(from);
+  }
+
+  @Override
+  public void replace(String from, String to) throws IOException {
+    throw refusal(from);
+  }
+
+  @Override
+  public void delete(String name) {
+    deleted.add(name);
+  }
+
+  /** Returns 0, so that the log prepares no segment. */
+  @Override
+  public long freeBytes() {
+    return 0;
+  }
+
+  @Override
+  public void syncDirectory() {}
+
+  @Override
+  public String toString() {
+    return directory.toString();
+  }
+
+  private IOException refusal(String name) {
+    return new IOException(directory.resolve(name) + " must not change: the log is only read");
+  }
+
+  private final class ReadOnlyFile implements File {
+    private final String name;
+    private final FileChannel channel;
+
+    ReadOnlyFile(String name, FileChannel channel) {
+      this.name = name;
+      this.channel = channel;
+    }
+
+    @Override
+    public long size() throws IOException {
+      return channel.size();
+    }
+
+    @Override
+    public int read(ByteBuffer to, long position) throws IOException {
+      int start = to.position();
+      int read = channel.read(to, position);
+      long cut = cuts.getOrDefault(name, Long.MAX_VALUE);
+      for (long i = Math.max(0, cut - position); i < read; i++) {
+        to.put(start + (int) i, (byte) 0);
+      }
+      return read;
+    }
+
+    @Override
+    public int write(ByteBuffer from, long position) throws IOException {
+      int bytes = from.remaining();
+      while (from.hasRemaining()) {
+        if (from.get() != 0) {
+          throw refusal(name);
+        }
+      }
+      cuts.merge(name, position, Math::min);
+      return bytes;
+    }
+
+    @Override
+    public void sync() {}
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+}
