@@ -68,10 +68,10 @@ final class LmdbErrors {
     if (cause instanceof Env.MapFullException || cause instanceof Env.ReadersFullException) {
       return Kind.FULL;
     }
+    // Only these two come from the content of pages. MDB_PANIC follows a failed write of a meta
+    // page. MDB_INVALID is about lock.mdb, since DataFile has checked the meta pages before.
     if (cause instanceof LmdbNativeException.PageCorruptedException
-        || cause instanceof LmdbNativeException.PageNotFoundException
-        || cause instanceof LmdbNativeException.PanicException
-        || cause instanceof Env.FileInvalidException) {
+        || cause instanceof LmdbNativeException.PageNotFoundException) {
       return Kind.CORRUPT;
     }
     if (cause instanceof Env.VersionMismatchException) {
@@ -88,6 +88,9 @@ final class LmdbErrors {
     }
     if (cause instanceof Env.ReadersFullException) {
       return "all reader slots are taken; stop other programs that read the store, and start again";
+    }
+    if (cause instanceof LmdbNativeException.PanicException) {
+      return "an earlier commit has failed; check the device and its free space, and start again";
     }
     if (cause instanceof LmdbException refusal && outOfAddresses(refusal)) {
       return text(cause) + "; raise the limit of virtual memory (ulimit -v)";

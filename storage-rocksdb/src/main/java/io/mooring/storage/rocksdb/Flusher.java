@@ -124,7 +124,7 @@ final class Flusher {
       db.flush(settings.flushOptions(), families);
       failOnBackgroundError();
     } catch (RocksDBException e) {
-      fail(errors.of("cannot flush", e));
+      fail(errors.ofWrite("cannot flush", e));
     }
     if (failure.get() == null) {
       measure(); // first: the report lets the member delete its log
@@ -145,19 +145,18 @@ final class Flusher {
   }
 
   private void failOnBackgroundError() throws RocksDBException {
-    long errorCount = db.getAggregatedLongProperty("rocksdb.background-errors");
-    if (errorCount > 0) {
-      fail(backgroundError(errorCount));
+    if (db.getAggregatedLongProperty("rocksdb.background-errors") > 0) {
+      fail(backgroundError());
     }
   }
 
   /** RocksDB tells the cause, such as a damaged block in a compaction, only to the next write. */
-  private EngineException backgroundError(long errorCount) {
+  private EngineException backgroundError() {
     try (WriteBatch nothing = new WriteBatch()) {
       db.write(settings.writeOptions(), nothing);
-      return errors.inBackground(errorCount);
+      return errors.noSpaceInBackground();
     } catch (RocksDBException e) {
-      return errors.of("a background job has failed", e);
+      return errors.ofWrite("a background job has failed", e);
     }
   }
 

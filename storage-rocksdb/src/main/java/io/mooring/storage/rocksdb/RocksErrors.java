@@ -15,6 +15,8 @@ final class RocksErrors {
   private static final Pattern OTHER_DAMAGE =
       Pattern.compile("Column family not found|While mmap read offset [0-9]+ larger than file");
 
+  private static final Pattern TABLE_FILE = Pattern.compile("[0-9]{6}\\.sst");
+
   private final Path directory;
 
   RocksErrors(Path directory) {
@@ -27,7 +29,21 @@ final class RocksErrors {
    * @param action what failed, for example "cannot write"
    */
   EngineException of(String action, RocksDBException cause) {
+    return of(action, cause, kind(cause.getStatus()));
+  }
+
+  /**
+   * The engine fault for a failed write, flush or compaction. RocksDB also reports the failed
+   * checks of its own work and memory as corruption, such as a wrong count of rows. Only a report
+   * that names a table file is a proof. After any other, the next start verifies the store.
+   */
+  EngineException ofWrite(String action, RocksDBException cause) {
     Kind kind = kind(cause.getStatus());
+    boolean unproven = kind == Kind.CORRUPT && !TABLE_FILE.matcher(text(cause)).find();
+    return of(action, cause, unproven ? Kind.IO : kind);
+  }
+
+  private EngineException of(String action, RocksDBException cause, Kind kind) {
     String advice =
         switch (kind) {
           case CORRUPT -> "; stored bytes are damaged";
@@ -53,16 +69,15 @@ final class RocksErrors {
     return new EngineException(Kind.FULL, message, null);
   }
 
-  /** A fault that RocksDB counted in its own threads. RocksDB does not say which one it was. */
-  EngineException inBackground(long count) {
-    return new EngineException(
-        Kind.IO,
-        "RocksDB in "
-            + directory
-            + ": "
-            + count
-            + " background errors; see the file LOG in that directory",
-        null);
+  /**
+   * A failed flush or compaction after which RocksDB still accepts writes. With our settings only a
+   * lack of space does that: any other fault stops the writes for good.
+   */
+  EngineException noSpaceInBackground() {
+    String message =
+        "RocksDB in %s: a background job has found no space; free space on the device and start"
+            + " again";
+    return new EngineException(Kind.FULL, message.formatted(directory), null);
   }
 
   /** A failure that does not come from RocksDB, such as a defect. */

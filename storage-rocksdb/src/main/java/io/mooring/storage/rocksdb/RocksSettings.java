@@ -153,8 +153,8 @@ final class RocksSettings implements AutoCloseable {
         .setAtomicFlush(true)
         .setParanoidChecks(true)
         .setBestEffortsRecovery(false)
-        // Never retry after a failed write: the kernel may have dropped the pages and marked them
-        // clean.
+        // Do not retry after a failed write: the kernel may have dropped the pages and marked them
+        // clean. After a lack of space RocksDB resumes anyway, until Flusher stops the store.
         .setMaxBgErrorResumeCount(0)
         // Do not flush at shutdown: after a fault, only what was reported may be durable.
         .setAvoidFlushDuringShutdown(true);

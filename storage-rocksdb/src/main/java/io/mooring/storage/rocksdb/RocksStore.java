@@ -146,12 +146,24 @@ final class RocksStore implements OrderedStore {
       Preloader preloader =
           new Preloader(
               directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
-      return new RocksStore(
-          directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs, readOnly);
+      RocksStore store =
+          new RocksStore(
+              directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs, readOnly);
+      store.checkTableFiles(directory);
+      return store;
     } catch (RocksDBException e) {
       settings.close();
       path.close();
       throw errors.of("cannot open", e);
+    }
+  }
+
+  private void checkTableFiles(Path directory) {
+    try {
+      new TableFileCheck(db, errors).checkSizes(directory);
+    } catch (EngineException e) {
+      close(false);
+      throw e;
     }
   }
 
@@ -195,7 +207,7 @@ final class RocksStore implements OrderedStore {
           try {
             compactor.poll(usage, System::nanoTime);
           } catch (RocksDBException e) {
-            compactionFailed(errors.of("cannot compact", e));
+            compactionFailed(errors.ofWrite("cannot compact", e));
           } catch (RuntimeException | Error e) {
             compactionFailed(errors.unexpected(e));
           }
@@ -232,7 +244,7 @@ final class RocksStore implements OrderedStore {
     try {
       db.write(settings.writeOptions(), batch);
     } catch (RocksDBException e) {
-      throw errors.of("cannot write", e);
+      throw errors.ofWrite("cannot write", e);
     }
     // Count the commit only after the write: a snapshot taken in between is newer than required,
     // which is harmless.
@@ -384,7 +396,7 @@ final class RocksStore implements OrderedStore {
           try {
             compactor.compactNow(known);
           } catch (RocksDBException e) {
-            throw compactionFailed(errors.of("cannot compact", e));
+            throw compactionFailed(errors.ofWrite("cannot compact", e));
           }
         });
     flusher.refreshSizes();

@@ -39,7 +39,7 @@ final class RocksTxn implements StoreTxn {
         batch.put(store.family(space), key, copy);
       }
     } catch (RocksDBException e) {
-      throw store.errors().of("cannot put", e);
+      throw store.errors().ofWrite("cannot put", e);
     }
   }
 
@@ -54,7 +54,7 @@ final class RocksTxn implements StoreTxn {
     try {
       batch.delete(store.family(space), key);
     } catch (RocksDBException e) {
-      throw store.errors().of("cannot delete", e);
+      throw store.errors().ofWrite("cannot delete", e);
     }
     byte[] kept = key.clone();
     deleted.merge(space, new Tombstones(1, kept, kept), Tombstones::plus);
@@ -66,7 +66,7 @@ final class RocksTxn implements StoreTxn {
     try {
       batch.deleteRange(store.family(space), from, to);
     } catch (RocksDBException e) {
-      throw store.errors().of("cannot delete a range", e);
+      throw store.errors().ofWrite("cannot delete a range", e);
     }
   }
 

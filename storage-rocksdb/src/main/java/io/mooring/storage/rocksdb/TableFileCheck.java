@@ -1,12 +1,15 @@
 package io.mooring.storage.rocksdb;
 
 import io.mooring.api.storage.FileCheck;
+import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -26,6 +29,26 @@ final class TableFileCheck implements FileCheck {
   TableFileCheck(RocksDB db, RocksErrors errors) {
     this.db = db;
     this.errors = errors;
+  }
+
+  /** Refuses a table file that is missing or cut. RocksDB's opening looks at only a few of them. */
+  void checkSizes(Path directory) {
+    for (LiveFileMetaData live : db.getLiveFilesMetaData()) {
+      String file = nameOf(live);
+      try {
+        long bytes = Files.size(directory.resolve(live.fileName().replace("/", "")));
+        if (bytes < live.size()) {
+          throw errors.incomplete(
+              "%s was cut from %s to %s bytes".formatted(file, live.size(), bytes));
+        }
+      } catch (NoSuchFileException e) {
+        if (liveFiles().contains(file)) { // or a compaction has deleted it
+          throw errors.incomplete(file + " is missing");
+        }
+      } catch (IOException e) {
+        throw errors.unexpected(e);
+      }
+    }
   }
 
   @Override
@@ -56,6 +79,10 @@ final class TableFileCheck implements FileCheck {
   }
 
   private List<String> liveFiles() {
-    return db.getLiveFilesMetaData().stream().map(file -> file.path() + file.fileName()).toList();
+    return db.getLiveFilesMetaData().stream().map(TableFileCheck::nameOf).toList();
+  }
+
+  private static String nameOf(LiveFileMetaData file) {
+    return file.path() + file.fileName();
   }
 }

@@ -37,9 +37,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
 
 class RocksStoreTest {
 
@@ -384,6 +392,37 @@ class RocksStoreTest {
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
   }
 
+  /** RocksDB itself opens only the first 16 files of a family. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("long")
+  void eachOfManyTableFilesIsMissedAtOpening(boolean cut) throws Exception {
+    for (int i = 10; i < 34; i++) {
+      put(Space.LATEST, "key" + i, "1");
+      store.db().compactRange(store.family(Space.LATEST)); // only moves the new file down
+    }
+    List<LiveFileMetaData> tables = store.db().getLiveFilesMetaData();
+    store.close();
+    assertThat(tables).hasSizeGreaterThan(16);
+
+    for (LiveFileMetaData table : tables) {
+      Path file = Path.of(table.path() + table.fileName());
+      byte[] whole = Files.readAllBytes(file);
+      Files.delete(file);
+      if (cut) {
+        Files.write(file, Arrays.copyOf(whole, whole.length - 1));
+      }
+      assertThatThrownBy(this::open, "without %s", file)
+          .isInstanceOfSatisfying(
+              EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT));
+      Files.write(file, whole);
+    }
+    open();
+    try (StoreView view = store.view()) {
+      assertThat(rows(view, Space.LATEST, null)).hasSize(24);
+    }
+  }
+
   /** The mark finds the cut before RocksDB reads the manifest. */
   @Test
   void aCutManifestIsRefusedInsteadOfLosingTheCommitsInBetween() throws IOException {
@@ -549,6 +588,60 @@ class RocksStoreTest {
     assertThat(failures).hasSize(1);
     assertThatThrownBy(store::begin).isInstanceOf(EngineException.class);
     assertThat(durable).containsExactly(1L);
+  }
+
+  @Test
+  @Tag("long")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /dev/full")
+  void aBackgroundCompactionWithoutSpaceIsAFullDisk() throws Exception {
+    flushOverlappingFiles();
+    for (int number = 0; number < 40; number++) {
+      Path next = directory.resolve(String.format(Locale.ROOT, "%06d.sst", number));
+      if (!Files.exists(next)) {
+        Files.createSymbolicLink(next, Path.of("/dev/full"));
+      }
+    }
+
+    assertThat(failureOfBackgroundCompaction().kind()).isEqualTo(Kind.FULL);
+  }
+
+  @Test
+  @Tag("long")
+  void aDamagedBlockInABackgroundCompactionIsAProof() throws Exception {
+    flushOverlappingFiles();
+    try (RandomAccessFile file = new RandomAccessFile(largestTable().toFile(), "rw")) {
+      file.writeBytes("damage");
+    }
+
+    assertThat(failureOfBackgroundCompaction().kind()).isEqualTo(Kind.CORRUPT);
+  }
+
+  @Test
+  void aFailedCheckOfRocksDbsOwnWorkIsNoProof() {
+    String text = "Compaction number of input keys does not match number of keys processed";
+    RocksDBException failure =
+        new RocksDBException(text, new Status(Status.Code.Corruption, Status.SubCode.None, text));
+
+    assertThat(store.errors().ofWrite("cannot compact", failure).kind()).isEqualTo(Kind.IO);
+  }
+
+  private void flushOverlappingFiles() {
+    for (int i = 0; i < 3; i++) {
+      put(Space.LATEST, "a", Integer.toString(i));
+      put(Space.LATEST, "z", Integer.toString(i));
+      store.sync();
+    }
+  }
+
+  private EngineException failureOfBackgroundCompaction() throws Exception {
+    store
+        .db()
+        .setOptions(
+            store.family(Space.LATEST),
+            MutableColumnFamilyOptions.builder().setLevel0FileNumCompactionTrigger(2).build());
+    EngineException failure = failures.poll(60, TimeUnit.SECONDS);
+    assertThatThrownBy(store::begin).isSameAs(failure);
+    return Objects.requireNonNull(failure);
   }
 
   private long sequence;

@@ -31,6 +31,8 @@ public final class SystemCallFaults {
 
   private static final int SYNC = 1;
   private static final int WRITE = 2;
+  private static final int ONE_WRITE = 3;
+  private static final int ONE_SYNCED_WRITE = 4;
 
   /** What happens to a write. */
   public enum WriteFault {
@@ -87,6 +89,16 @@ public final class SystemCallFaults {
   /** Makes one in {@code oneIn} writes fail at random; the pattern is that of {@link #failSync}. */
   public void failWrites(String files, WriteFault fault, int oneIn) {
     begin(WRITE, files, fault.errno, oneIn);
+  }
+
+  /** Makes the next write fail, and only that one. */
+  public void failOneWrite(String files, WriteFault fault) {
+    begin(ONE_WRITE, files, fault.errno, 1);
+  }
+
+  /** Like {@link #failOneWrite}, for a write with {@code O_DSYNC}, as of LMDB's meta pages. */
+  public void failOneSyncedWrite(String files, WriteFault fault) {
+    begin(ONE_SYNCED_WRITE, files, fault.errno, 1);
   }
 
   private void begin(int call, String files, int errno, int oneIn) {

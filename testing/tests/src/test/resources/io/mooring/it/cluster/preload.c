@@ -47,7 +47,7 @@ static void wait_while_held(void) {
 
 /* ---- Faults ---- */
 
-enum { FAIL_SYNC = 1, FAIL_WRITE = 2 };
+enum { FAIL_SYNC = 1, FAIL_WRITE = 2, FAIL_ONE_WRITE = 3, FAIL_ONE_SYNCED_WRITE = 4 };
 
 /* Shared with the test, which knows these offsets. */
 static struct {
@@ -59,7 +59,7 @@ static int hit(int call, int fd) {
   if (faults->call != call) return 0;
   char path[PATH_BYTES] = {0};
   if (!path_of(fd, path) || fnmatch(faults->files, path, 0) || random() % faults->one_in) return 0;
-  if (call == FAIL_SYNC) faults->call = 0;
+  if (call != FAIL_WRITE) faults->call = 0;
   faults->hits++;
   errno = faults->error;
   return 1;
@@ -67,7 +67,8 @@ static int hit(int call, int fd) {
 
 /* Returns whether a write fails. A short write does not fail, but loses half of its size. */
 static int write_fails(int fd, size_t *size) {
-  if (!hit(FAIL_WRITE, fd)) return 0;
+  int synced = faults->call == FAIL_ONE_SYNCED_WRITE && fcntl(fd, F_GETFL) & O_DSYNC;
+  if (!hit(FAIL_WRITE, fd) && !hit(synced ? FAIL_ONE_SYNCED_WRITE : FAIL_ONE_WRITE, fd)) return 0;
   *size = (*size + 1) / 2;
   return errno != 0;
 }
