@@ -266,7 +266,7 @@ final class ClientApi {
   private StatusPages pagesOf(VertxLoop loop, BooleanSupplier listening) {
     return new StatusPages(
         member,
-        services.probes(loop, listening),
+        services.probes(loop, listening, this::isDisputed),
         new PrometheusPage(
             loop, core.metrics().registry(), core.metrics().countersWithoutTotal(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));
@@ -376,6 +376,11 @@ final class ClientApi {
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),
         logins.passwords(),
-        () -> Instant.now().getEpochSecond());
+        () -> Instant.now().getEpochSecond(),
+        this::isDisputed);
+  }
+
+  private boolean isDisputed() {
+    return core.dangers().isRaised(DamageWatch.DISPUTED);
   }
 }

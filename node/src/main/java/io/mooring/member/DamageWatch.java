@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.base.Dangers;
 import io.mooring.base.IoReason;
 import io.mooring.base.LogThrottle;
+import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairDecision;
 import io.mooring.damage.RepairService;
 import io.mooring.damage.StateComparison;
@@ -34,6 +35,9 @@ final class DamageWatch {
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The danger of a dispute, which the member's health and status show, too. */
+  static final String DISPUTED = "disputed-state";
+
   private final MemberCore core;
   private final DataDirectory directory;
   private final StateComparison comparison;
@@ -42,11 +46,16 @@ final class DamageWatch {
   private final Dangers.Danger damagedMember;
   private final Dangers.Danger repairedDamage;
   private final Dangers.Danger outvotedStore;
+  private final Dangers.Danger disputedState;
   private final Periodic timer;
+
+  /** The newest one, which may not be on the disk yet. */
+  private volatile Dispute dispute;
 
   // Confined to the thread for files.
   private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private @Nullable List<String> recordedPeers;
+  private Dispute recordedDispute;
   private boolean hasKeptFiles;
 
   /** Answers other members from now on, with or without a leader. Raft has started. Blocks. */
@@ -56,9 +65,17 @@ final class DamageWatch {
     Loop loop = core.loops().peer();
     RaftDriver raft = core.raft();
     ClusterNetwork network = core.network();
+    recordedDispute = directory.dispute().read();
+    dispute = recordedDispute;
     comparison =
         new StateComparison(
-            loop, core.info().memberId(), raft, network::compare, new Store(), core.fatal());
+            loop,
+            core.info().memberId(),
+            raft,
+            network::compare,
+            new Store(),
+            this::markedMembers,
+            core.fatal());
     repairs =
         new RepairService(
             loop,
@@ -67,6 +84,7 @@ final class DamageWatch {
             comparison::isDisputed,
             index -> raft.appliedTerm(loop, index),
             memberId -> network.sendForRepair(memberId, core.snapshots().source()));
+    core.snapshots().sendOnlyTo(comparison::admitsSnapshot);
     network.leaderRequests().openForDamage(comparison, repairs);
 
     lastDamageUnixMs = directory.repairs().lastDamageUnixMs();
@@ -80,6 +98,8 @@ final class DamageWatch {
     damagedMember = dangers.declare("damaged-member", "Another member is damaged");
     repairedDamage = dangers.declare("repaired-damage", "This member has repaired damage");
     outvotedStore = dangers.declare("outvoted-store", "An outvoted store waits for a decision");
+    disputedState = dangers.declare(DISPUTED, "The state of this member is disputed");
+    checkDispute();
     timer = new Periodic(core.loops().files(), CHECK_INTERVAL_NS, this::check);
   }
 
@@ -94,30 +114,71 @@ final class DamageWatch {
     timer.stop();
   }
 
+  private Set<Long> markedMembers() {
+    return repairs.damagedMembers().keySet();
+  }
+
   private void check() {
     checkOtherMembers();
+    checkDispute();
     if (core.clock().unixMs() - lastDamageUnixMs < RepairDecision.PROBATION_MS) {
       repairedDamage.raise("Check its disk: a second damage within a day stops the member.");
     } else {
       repairedDamage.clear();
     }
+    recordDispute();
     try {
       recordPeers();
       if (hasKeptFiles) {
         checkKeptFiles();
       }
     } catch (IOException e) {
-      if (failures.tryAcquire(System.nanoTime())) {
-        LOG.warn(
-            "data-dir: {}: the records for repairs are not updated yet: {}",
-            directory.root(),
-            IoReason.of(e));
+      warnNotRecorded(e);
+    }
+  }
+
+  private void warnNotRecorded(IOException cause) {
+    if (failures.tryAcquire(System.nanoTime())) {
+      LOG.warn(
+          "data-dir: {}: the records for repairs are not updated yet: {}",
+          directory.root(),
+          IoReason.of(cause));
+    }
+  }
+
+  private void checkDispute() {
+    Dispute undecided = comparison.undecidedDispute();
+    if (undecided.isOpen()) {
+      String names =
+          undecided.dissenters().keySet().stream()
+              .sorted()
+              .map(core.names()::of)
+              .collect(Collectors.joining(" and "));
+      disputedState.raise(
+          "It differs from that of "
+              + names
+              + ", and no majority has decided. Start the members that are down; see"
+              + " docs/reference/damage.md.");
+    } else {
+      disputedState.clear();
+    }
+  }
+
+  /** The next check repeats a write that fails. */
+  private void recordDispute() {
+    Dispute newest = dispute;
+    try {
+      if (!newest.equals(recordedDispute)) {
+        directory.dispute().write(newest);
+        recordedDispute = newest;
       }
+    } catch (IOException e) {
+      warnNotRecorded(e);
     }
   }
 
   private void checkOtherMembers() {
-    Set<Long> damaged = repairs.damagedMembers().keySet();
+    Set<Long> damaged = markedMembers();
     if (damaged.isEmpty()) {
       damagedMember.clear();
     } else {
@@ -171,6 +232,17 @@ final class DamageWatch {
       if (isInherited()) {
         core.loops().transfer().execute(() -> recordConfirmation(index));
       }
+    }
+
+    @Override
+    public Dispute storedDispute() {
+      return dispute;
+    }
+
+    @Override
+    public void store(Dispute changed) {
+      dispute = changed;
+      core.loops().files().execute(DamageWatch.this::recordDispute);
     }
 
     private void recordConfirmation(long index) {

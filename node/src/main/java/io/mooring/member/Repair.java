@@ -13,6 +13,7 @@ import io.mooring.base.FileStore;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.damage.Damage;
+import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairDecision;
 import io.mooring.damage.RepairSearch;
 import io.mooring.damage.StoreRepair;
@@ -237,6 +238,7 @@ final class Repair {
       repair.installed().onComplete(installed::tryComplete, installed::tryFail);
       search(request).onFailure(installed::tryFail);
       EntryId last = await(installed.future());
+      directory.dispute().write(Dispute.NONE); // it was about the replaced store
 
       directory.repairs().repaired(mark);
       directory.clearMark();

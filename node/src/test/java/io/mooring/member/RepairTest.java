@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.StatusRequest;
+import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
@@ -228,6 +230,59 @@ class RepairTest {
 
     b.awaitNotReady("alarm activated: CORRUPT");
     assertThat(List.of(a, b)).noneMatch(Machine::hasEnded);
+  }
+
+  @Test
+  @Tag("long")
+  void aDisputeOutlastsRestartsAndRaisesTheAlarmOnceTheThirdVoterIsMarked() throws Exception {
+    found(a, b, c);
+    diverge(a);
+    c.damageStore();
+    passCheckpoint(a);
+    for (Machine disputed : List.of(a, b)) {
+      until(() -> disputed.probe("/health").contains("STATE DISPUTED"));
+      assertThat(disputed.probe("/metrics")).contains("danger=\"disputed-state\"} 1");
+      assertThat(disputed.probe("/health?serializable=true")).startsWith("200");
+      assertThat(disputed.probe("/readyz")).startsWith("200");
+      StatusResponse status =
+          disputed.call(
+              "Maintenance/Status",
+              StatusRequest.getDefaultInstance(),
+              StatusResponse.getDefaultInstance());
+      assertThat(status.getErrorsList()).anyMatch(error -> error.contains("is disputed"));
+    }
+    until(() -> Files.readString(a.dataDir.resolve("member/DISPUTED")).contains("=verified"));
+
+    b.kill();
+    a.kill();
+    a.start();
+    a.awaitOpen();
+    c.start();
+    c.awaitNotReady("its own state is disputed");
+    b.start();
+
+    b.awaitNotReady("alarm activated: CORRUPT");
+    assertThat(c.dataDir.resolve("member/FORMAT")).content().contains("damage=STORE");
+  }
+
+  @Test
+  @Tag("long")
+  void aDisputeEndsWhenTheSilentVoterReturns() throws Exception {
+    found(a, b, c);
+    diverge(a);
+    c.kill();
+    b.takeLead();
+    passCheckpoint(b);
+    until(() -> b.probe("/health").contains("STATE DISPUTED"));
+
+    serve(c);
+
+    assertThat(a.awaitEnd()).contains("a majority has another state");
+    until(() -> b.probe("/health").startsWith("200"));
+    serve(a);
+    for (Machine member : List.of(a, b, c)) {
+      until(() -> !Files.exists(member.dataDir.resolve("member/DISPUTED")));
+    }
   }
 
   private void found(Machine... founders) {

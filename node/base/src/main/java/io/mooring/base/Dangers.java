@@ -75,6 +75,12 @@ public final class Dangers {
     return danger;
   }
 
+  /** Returns whether a danger is declared and raised. */
+  public boolean isRaised(String id) {
+    Danger danger = declared.get(id);
+    return danger != null && danger.advice() != null;
+  }
+
   /** Returns all that are declared, raised or not. */
   public List<Danger> all() {
     return List.copyOf(declared.values());

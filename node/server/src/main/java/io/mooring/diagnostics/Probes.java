@@ -35,11 +35,13 @@ public final class Probes {
   private final RangeReader reader;
   private final ServiceStats stats;
   private final BooleanSupplier listening;
+  private final BooleanSupplier disputed;
 
   /**
    * Creates the probes of a loop.
    *
    * @param listening whether the client URLs accept connections; must not block
+   * @param disputed whether another voter has another state, and no majority has decided
    */
   public Probes(
       Loop loop,
@@ -47,13 +49,15 @@ public final class Probes {
       Consensus consensus,
       RangeReader reader,
       ServiceStats stats,
-      BooleanSupplier listening) {
+      BooleanSupplier listening,
+      BooleanSupplier disputed) {
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
     this.reader = reader;
     this.stats = stats;
     this.listening = listening;
+    this.disputed = disputed;
   }
 
   /** The single checks of {@code /livez} and {@code /readyz}. */
@@ -134,6 +138,9 @@ public final class Probes {
     }
     if (!serializable && consensus.status().leaderId() == 0) {
       return Future.succeededFuture("RAFT NO LEADER");
+    }
+    if (!serializable && disputed.getAsBoolean() && !excludedAlarms.contains("CORRUPT")) {
+      return Future.succeededFuture("STATE DISPUTED");
     }
     return testRead(serializable)
         .map(

@@ -67,6 +67,7 @@ public final class MaintenanceService {
   private final Leadership leadership;
   private final StoreScans scans;
   private final LongSupplier unixSeconds;
+  private final BooleanSupplier disputed;
   private final @Nullable Auditor auditor;
 
   /** Creates the service of a loop; only the scans of the whole store are shared by all loops. */
@@ -79,6 +80,7 @@ public final class MaintenanceService {
       Leadership leadership,
       StoreScans scans,
       LongSupplier unixSeconds,
+      BooleanSupplier disputed,
       @Nullable Auditor auditor) {
     this.consensus = consensus;
     this.access = access;
@@ -88,6 +90,7 @@ public final class MaintenanceService {
     this.leadership = leadership;
     this.scans = scans;
     this.unixSeconds = unixSeconds;
+    this.disputed = disputed;
     this.auditor = auditor;
   }
 
@@ -117,6 +120,9 @@ public final class MaintenanceService {
     }
     for (AlarmMember alarm : view.alarms().list(AlarmType.NONE)) {
       response.addErrors(goText(alarm));
+    }
+    if (disputed.getAsBoolean()) {
+      response.addErrors("the state of this member is disputed; see docs/reference/damage.md");
     }
     return proposer.reply(response.build(), view.revision());
   }

@@ -94,6 +94,7 @@ public final class ServiceFactory {
    * What only the services Maintenance, Cluster and Auth need.
    *
    * @param unixSeconds the wall clock, for the id of a new member and the time of a backup
+   * @param disputed whether another voter has another state, and no majority has decided
    */
   public record Administration(
       StoreCapacity capacity,
@@ -102,7 +103,8 @@ public final class ServiceFactory {
       MemberLinks links,
       ReconfigCheck.Rules reconfigRules,
       PasswordHasher passwords,
-      LongSupplier unixSeconds) {}
+      LongSupplier unixSeconds,
+      BooleanSupplier disputed) {}
 
   /** The services for keys and leases of one loop, and the parts that the others share. */
   public record Core(
@@ -237,6 +239,7 @@ public final class ServiceFactory {
         administration.leadership(),
         administration.scans(),
         administration.unixSeconds(),
+        administration.disputed(),
         core.auditor());
   }
 
@@ -301,9 +304,10 @@ public final class ServiceFactory {
    * Creates the health checks of a loop.
    *
    * @param listening whether the client URLs accept connections
+   * @param disputed see {@link Administration#disputed}
    */
-  public Probes probes(Loop loop, BooleanSupplier listening) {
-    return new Probes(loop, member.memberId(), consensus, reader(loop), stats, listening);
+  public Probes probes(Loop loop, BooleanSupplier listening, BooleanSupplier disputed) {
+    return new Probes(loop, member.memberId(), consensus, reader(loop), stats, listening, disputed);
   }
 
   private RangeReader reader(Loop loop) {

@@ -224,6 +224,7 @@ public final class DataDirectory implements AutoCloseable {
         FileOps.syncDirectory(root);
         Files.deleteIfExists(root.resolve(FormatFile.FILE));
         Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
+        Files.deleteIfExists(root.resolve(DisputeFile.FILE));
         KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
         try (LogDirectory log = new LogDirectory(root, null)) {
@@ -399,6 +400,11 @@ public final class DataDirectory implements AutoCloseable {
       format = sound;
       completeFormatFiles();
     }
+  }
+
+  /** Where a dispute about the store is kept. */
+  public DisputeFile dispute() {
+    return new DisputeFile(root, syncs);
   }
 
   /** What repairs have left in this directory. */

@@ -6,6 +6,8 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.damage.ComparisonDecision.Cluster;
+import io.mooring.damage.ComparisonDecision.Conclusion;
 import io.mooring.damage.ComparisonDecision.Verdict;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Loop;
@@ -23,6 +25,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +44,9 @@ public final class StateComparison {
 
   private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The leader raises the alarm at once. It may not know of a dispute, so others follow. */
+  private static final int ROUNDS_BEFORE_A_FOLLOWER_ALARMS = 5;
+
   /** The way to the other members. */
   public interface Calls {
     /** Completes on the loop, or fails, within the timeout. */
@@ -57,6 +63,12 @@ public final class StateComparison {
 
     /** Records that the cluster has confirmed it, unless it was inherited after this index. */
     void confirm(long index);
+
+    /** Returns the dispute that the last run has stored. */
+    Dispute storedDispute();
+
+    /** Stores a dispute, soon. */
+    void store(Dispute dispute);
   }
 
   private final Loop loop;
@@ -64,6 +76,7 @@ public final class StateComparison {
   private final Consensus consensus;
   private final Calls calls;
   private final Store store;
+  private final Supplier<Set<Long>> marked;
   private final FatalHandler fatal;
   private final Periodic timer;
 
@@ -76,20 +89,42 @@ public final class StateComparison {
   /** The members that knew the checkpoint of the last round. */
   private Set<Long> answered = Set.of();
 
-  private Verdict verdict = Verdict.UNOPPOSED;
+  /** The members that were refused a snapshot in this dispute, and have not answered since. */
+  private final Set<Long> lagging = new HashSet<>();
+
+  private Dispute dispute;
+
+  /** The dispute, once a round has failed to end it. */
+  private volatile Dispute undecided;
+
+  private int roundsWithoutMajority;
   private long nextIndex;
   private long confirmedIndex;
   private boolean asking;
 
-  /** Creates a comparison that answers at once, and asks after {@link #start}. */
+  /**
+   * Creates a comparison that answers at once, and asks after {@link #start}.
+   *
+   * @param marked the members that have reported damage, see {@link RepairService#damagedMembers}
+   */
   public StateComparison(
-      Loop loop, long memberId, Consensus consensus, Calls calls, Store store, FatalHandler fatal) {
+      Loop loop,
+      long memberId,
+      Consensus consensus,
+      Calls calls,
+      Store store,
+      Supplier<Set<Long>> marked,
+      FatalHandler fatal) {
     this.loop = loop;
     this.memberId = memberId;
     this.consensus = consensus;
     this.calls = calls;
     this.store = store;
+    this.marked = marked;
     this.fatal = fatal;
+    this.dispute = store.storedDispute();
+    this.undecided = dispute;
+    dissenters.addAll(dispute.dissenters().keySet());
     this.timer = new Periodic(loop, INTERVAL_NS, this::tick);
   }
 
@@ -103,9 +138,25 @@ public final class StateComparison {
     timer.stop();
   }
 
-  /** Whether a running voter has another state, and no majority has confirmed this member's. */
+  /** Whether a voter has shown another state, and no majority has confirmed this member's since. */
   public boolean isDisputed() {
-    return verdict != Verdict.CONFIRMED && verdict != Verdict.UNOPPOSED;
+    return dispute.isOpen();
+  }
+
+  /**
+   * Returns the dispute for the operator. A majority usually ends one in the round after it has
+   * begun, and until then it is not shown. Any thread.
+   */
+  public Dispute undecidedDispute() {
+    return undecided;
+  }
+
+  /** Returns whether a member that lags may get a snapshot of this member's store. */
+  public boolean admitsSnapshot(long receiverId) {
+    if (dispute.isOpen()) {
+      lagging.add(receiverId);
+    }
+    return !dispute.isOpen();
   }
 
   /** Answers another member. */
@@ -114,12 +165,17 @@ public final class StateComparison {
     if (own == null || request.getConstruction() != StateHash.CONSTRUCTION) {
       return CompareAnswer.getDefaultInstance();
     }
-    if (request.getHash() != own.hash()) {
-      long askerId = request.getGreeting().getFrom();
-      noteDissent(askerId, own);
-      if (!answered.contains(askerId)) {
-        nextIndex = own.index(); // a member that always lags would otherwise never get to vote
+    long askerId = request.getGreeting().getFrom();
+    boolean dissents = request.getHash() != own.hash();
+    if (dissents) {
+      boolean isNews = !dissenters.contains(askerId) && own.index() > confirmedIndex;
+      if (isNews && consensus.view().members().voters().contains(askerId)) {
+        remember(dispute.with(askerId, own.index(), false)); // it may be silent by the next round
       }
+      noteDissent(askerId, own);
+    }
+    if ((dissents || dispute.isOpen()) && !answered.contains(askerId)) {
+      nextIndex = own.index(); // a member that always lags would otherwise never get to vote
     }
     return vote(own);
   }
@@ -129,7 +185,13 @@ public final class StateComparison {
     Checkpoint own = checkpoint(nextIndex);
     nextIndex = view.hashCheckpoint().index();
     dissenters.removeIf(id -> view.members().get(id) == null);
-    if (own != null && !asking && (own.index() > confirmedIndex || !dissenters.isEmpty())) {
+    remember(ComparisonDecision.withoutVoidDissent(cluster(), dispute));
+    if (dispute.isOpen() && (verification == null || verification.failed())) {
+      verification = store.verify();
+    }
+    if (own != null
+        && !asking
+        && (own.index() > confirmedIndex || !dissenters.isEmpty() || dispute.isOpen())) {
       ask(view.members().list(), own);
     }
   }
@@ -178,7 +240,15 @@ public final class StateComparison {
     }
     hashes.put(memberId, vote(own));
     answered = hashes.keySet();
-    verdict = ComparisonDecision.decide(memberId, consensus.view().members().voters(), hashes);
+    lagging.removeAll(answered);
+    Conclusion conclusion =
+        ComparisonDecision.conclude(memberId, cluster(), dispute, own.index(), hashes);
+    remember(conclusion.dispute());
+    if (own.index() >= dispute.index()) {
+      undecided = dispute;
+    }
+    Verdict verdict = conclusion.verdict();
+    roundsWithoutMajority = verdict == Verdict.NO_MAJORITY ? roundsWithoutMajority + 1 : 0;
     switch (verdict) {
       case CONFIRMED -> {
         confirmedIndex = own.index();
@@ -190,6 +260,22 @@ public final class StateComparison {
       }
       case NO_MAJORITY -> raiseAlarm(describe(own, hashes));
       case UNOPPOSED, DISPUTED -> {}
+    }
+  }
+
+  private Cluster cluster() {
+    View view = consensus.view();
+    return new Cluster(view.members().voters(), marked.get(), lagging, view.alarms().corrupt());
+  }
+
+  private void remember(Dispute now) {
+    if (!now.equals(dispute)) {
+      dispute = now;
+      store.store(now);
+    }
+    if (!now.isOpen()) {
+      undecided = now;
+      lagging.clear();
     }
   }
 
@@ -208,7 +294,14 @@ public final class StateComparison {
 
   /** A proposal that fails is repeated by the next round. */
   private void raiseAlarm(String hashes) {
-    if (consensus.view().alarms().corrupt() || consensus.status().leaderId() != memberId) {
+    if (consensus.view().alarms().corrupt()) {
+      roundsWithoutMajority = 0;
+      return;
+    }
+    long leaderId = consensus.status().leaderId();
+    boolean followerIsDue =
+        leaderId != 0 && roundsWithoutMajority > ROUNDS_BEFORE_A_FOLLOWER_ALARMS;
+    if (leaderId != memberId && !followerIsDue) {
       return;
     }
     LOG.error(

@@ -6,8 +6,13 @@
  * <pre>
  *   state      event                                             next state
  *   ---------  ------------------------------------------------  --------------------------------
- *   serving    another member has another hash                   disputed; verifies its store
- *   disputed   that member agrees again, or is removed           serving
+ *   serving    a voter has another hash                          disputed; verifies its store
+ *   disputed   a majority has this member's hash                 serving
+ *   disputed   that voter agrees again, or is removed            serving
+ *   disputed   that voter is marked, and was not verified or     serving
+ *              CORRUPT is raised
+ *   disputed   a restart, or that voter is silent                disputed
+ *   disputed   another member needs a store                      disputed; gives none
  *   disputed   a majority of verified voters has another hash    marked OUTVOTED
  *   disputed   verified voters disagree, no majority can form    disputed; raises CORRUPT
  *   any        the store fails a check                           marked STORE
@@ -28,6 +33,7 @@
  *
  * <pre>
  *   ComparisonDecision, RepairDecision   the rules, as pure functions
+ *   Dispute                              what a member remembers between two comparisons
  *   StateComparison                      asks and answers for hashes, on a running member
  *   RepairSearch, StoreRepair            ask for help, and install a store, on a marked member
  *   RepairService                        helps, on a running member

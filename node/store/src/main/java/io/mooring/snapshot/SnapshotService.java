@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,7 @@ public final class SnapshotService implements SnapshotTransport {
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
   private volatile LongSupplier marginBytes = () -> 0;
+  private volatile LongPredicate admitted = memberId -> true;
 
   /** From the start of an installation until the engine that it has replaced is deleted. */
   private volatile boolean exchanging;
@@ -147,6 +149,11 @@ public final class SnapshotService implements SnapshotTransport {
     outgoing.whenRefused(verify);
   }
 
+  /** Sets which members may get a snapshot for Raft. It is asked on the peer loop. */
+  public void sendOnlyTo(LongPredicate members) {
+    admitted = members;
+  }
+
   /** Counts what outgoing snapshots read ahead in an account. */
   public void fitInto(MemoryAccount memory) {
     outgoing.fitInto(memory);
@@ -174,7 +181,22 @@ public final class SnapshotService implements SnapshotTransport {
 
   @Override
   public void send(long memberId, long term) {
-    carrier.send(memberId, term, outgoing);
+    carrier.send(
+        memberId,
+        term,
+        new SnapshotSource() {
+          @Override
+          public Future<Opened> open(Loop caller) {
+            return admitted.test(memberId)
+                ? outgoing.open(caller)
+                : Future.failedFuture("it is disputed; see docs/reference/damage.md");
+          }
+
+          @Override
+          public void refused() {
+            outgoing.refused();
+          }
+        });
   }
 
   @Override

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.testing.Covers;
+import io.mooring.damage.ComparisonDecision.Cluster;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,7 +19,8 @@ class ComparisonDecisionTest {
 
   /**
    * The first member decides. A letter is a hash, in upper case if its member is verified; a star
-   * marks an inherited store, brackets a learner, and a dash silence.
+   * marks an inherited store, brackets a learner, a dash silence, ! a mark, and ~ the need of a
+   * snapshot.
    */
   @ParameterizedTest
   @CsvSource({
@@ -41,7 +45,12 @@ class ComparisonDecisionTest {
     "[A] B, OUTVOTED",
     "A A B B B, OUTVOTED",
     "A B B B -, OUTVOTED",
+    "A b !, DISPUTED",
+    "A B ! - -, DISPUTED",
     "A B, NO_MAJORITY",
+    "A B !, NO_MAJORITY",
+    "A B ~, NO_MAJORITY",
+    "A A B ! !, NO_MAJORITY",
     "A B C, NO_MAJORITY",
     "A B B*, NO_MAJORITY",
     "A A* B, NO_MAJORITY",
@@ -50,6 +59,7 @@ class ComparisonDecisionTest {
   void decides(String members, ComparisonDecision.Verdict expected) {
     List<Long> voters = new ArrayList<>();
     Map<Long, CompareAnswer> hashes = new HashMap<>();
+    Cluster cluster = new Cluster(voters, new HashSet<>(), new HashSet<>(), false);
     long id = 0;
     for (String member : members.split(" ")) {
       id++;
@@ -58,7 +68,11 @@ class ComparisonDecisionTest {
       if (!learner) {
         voters.add(id);
       }
-      if (hash != '-') {
+      if (hash == '!') {
+        cluster.marked().add(id);
+      } else if (hash == '~') {
+        cluster.lagging().add(id);
+      } else if (hash != '-') {
         hashes.put(
             id,
             CompareAnswer.newBuilder()
@@ -69,6 +83,21 @@ class ComparisonDecisionTest {
       }
     }
 
-    assertThat(ComparisonDecision.decide(1, voters, hashes)).isEqualTo(expected);
+    assertThat(ComparisonDecision.conclude(1, cluster, Dispute.NONE, 1, hashes).verdict())
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1024, DISPUTED", "2048, CONFIRMED"})
+  void onlyAgreementFromItsCheckpointOnEndsADispute(
+      long index, ComparisonDecision.Verdict expected) {
+    Cluster cluster = new Cluster(List.of(1L, 2L), Set.of(), Set.of(), false);
+    CompareAnswer same = CompareAnswer.getDefaultInstance();
+    Dispute before = new Dispute(2048, Map.of(2L, false));
+
+    assertThat(
+            ComparisonDecision.conclude(1, cluster, before, index, Map.of(1L, same, 2L, same))
+                .verdict())
+        .isEqualTo(expected);
   }
 }

@@ -20,6 +20,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,11 @@ class StateComparisonTest {
   private final Map<Long, StateComparison> comparisons = new TreeMap<>();
   private final Set<Long> stopped = new HashSet<>();
 
+  private final Set<Long> silent = new HashSet<>();
+  private final Set<Long> marked = new HashSet<>();
+  private final List<Long> alarms = new ArrayList<>();
+  private long leaderId = 1;
+
   @Test
   void aVoterThatAlwaysLagsCompletesTheMajority() {
     start(new Replica(1, 111, 0));
@@ -47,12 +53,78 @@ class StateComparisonTest {
     scheduler.advance(TimeUnit.SECONDS.toNanos(20));
 
     assertThat(stopped).containsExactly(1L);
+    assertThat(alarms).isEmpty();
+    assertThat(comparisons.get(2L).admitsSnapshot(1)).isTrue();
+  }
+
+  @Test
+  void aDisputeOutlastsSilenceAndARestart() {
+    Replica first = startDisputeBesideASilentVoter();
+    silence(2);
+    comparisons.get(1L).stop();
+    start(first);
+    assertThat(comparisons.get(1L).isDisputed()).isTrue();
+
+    scheduler.advance(TimeUnit.SECONDS.toNanos(20));
+
+    assertThat(comparisons.get(1L).undecidedDispute().dissenters()).containsOnlyKeys(2L);
+    assertThat(alarms).isEmpty();
+  }
+
+  @Test
+  void aRefusedSnapshotLeadsToTheAlarm() {
+    startDisputeBesideASilentVoter();
+
+    assertThat(comparisons.get(1L).admitsSnapshot(3)).isFalse();
+    scheduler.advance(TimeUnit.SECONDS.toNanos(2));
+
+    assertThat(alarms).contains(1L);
+  }
+
+  @Test
+  void aFollowerRaisesTheAlarmIfTheLeaderDoesNot() {
+    startDisputeBesideASilentVoter();
+    leaderId = 4;
+    marked.add(3L);
+
+    scheduler.advance(TimeUnit.SECONDS.toNanos(3));
+    assertThat(alarms).isEmpty();
+    scheduler.advance(TimeUnit.SECONDS.toNanos(5));
+
+    assertThat(alarms).contains(2L);
+  }
+
+  private Replica startDisputeBesideASilentVoter() {
+    Replica first = new Replica(1, 111, 0);
+    start(first);
+    start(new Replica(2, 222, 0));
+    start(new Replica(3, 222, 0));
+    silence(3);
+    scheduler.advance(TimeUnit.SECONDS.toNanos(20));
+    assertThat(alarms).isEmpty();
+    return first;
+  }
+
+  private void stop(long id) {
+    stopped.add(id);
+    silence(id);
+  }
+
+  private void silence(long id) {
+    comparisons.get(id).stop();
+    silent.add(id);
   }
 
   private void start(Replica replica) {
     StateComparison comparison =
         new StateComparison(
-            loop, replica.id, replica, replica, replica, (where, cause) -> stopped.add(replica.id));
+            loop,
+            replica.id,
+            replica,
+            replica,
+            replica,
+            () -> marked,
+            (where, cause) -> stop(replica.id));
     comparisons.put(replica.id, comparison);
     comparison.start();
   }
@@ -62,6 +134,7 @@ class StateComparisonTest {
     private final long id;
     private final long hash;
     private final long beginNs;
+    private Dispute dispute = Dispute.NONE;
 
     Replica(long id, long hash, int lagSeconds) {
       this.id = id;
@@ -96,7 +169,9 @@ class StateComparisonTest {
     public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
       CompareRequest greeted =
           request.toBuilder().setGreeting(PeerGreeting.newBuilder().setFrom(id)).build();
-      return Future.succeededFuture(comparisons.get(memberId).answer(greeted));
+      return silent.contains(memberId)
+          ? Future.failedFuture("silent")
+          : Future.succeededFuture(comparisons.get(memberId).answer(greeted));
     }
 
     @Override
@@ -113,8 +188,18 @@ class StateComparisonTest {
     public void confirm(long index) {}
 
     @Override
+    public Dispute storedDispute() {
+      return dispute;
+    }
+
+    @Override
+    public void store(Dispute changed) {
+      dispute = changed;
+    }
+
+    @Override
     public RaftStatus status() {
-      return new RaftStatus(1, 1, 0, 0, 0, 0);
+      return new RaftStatus(1, leaderId, 0, 0, 0, 0);
     }
 
     @Override
@@ -129,7 +214,8 @@ class StateComparisonTest {
 
     @Override
     public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
-      throw new AssertionError("an alarm");
+      alarms.add(id);
+      return Future.failedFuture("not committed");
     }
   }
 }

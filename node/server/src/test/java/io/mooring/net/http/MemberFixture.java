@@ -150,7 +150,8 @@ public final class MemberFixture implements AutoCloseable {
             peers,
             ReconfigCheck.Rules.DEFAULT,
             new PasswordHasher(logins, 4),
-            () -> 1_700_000_000L);
+            () -> 1_700_000_000L,
+            () -> false);
     this.wire = new WireFixture(RESOURCES.processors(), this::routes, this::pages);
   }
 
@@ -193,7 +194,7 @@ public final class MemberFixture implements AutoCloseable {
     DebugVariables variables = new DebugVariables(INFO.memberId(), consensus, peers);
     new StatusPages(
             INFO,
-            services.probes(loop, () -> true),
+            services.probes(loop, () -> true, () -> false),
             accept -> Future.succeededFuture(metrics),
             variables)
         .addTo(router, false);

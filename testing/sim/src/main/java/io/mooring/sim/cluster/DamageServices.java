@@ -2,6 +2,7 @@ package io.mooring.sim.cluster;
 
 import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairService;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.FatalHandler;
@@ -9,6 +10,7 @@ import io.mooring.raft.MemberLinks;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.mooring.verify.Scrubber;
 import io.vertx.core.Future;
+import java.util.Set;
 
 /**
  * The parts of a running member that find its damage, and that help damaged members. They are
@@ -40,7 +42,9 @@ final class DamageServices implements StateComparison.Store, MemberLinks {
             fatal);
     life.states.whenRefused(scrubber::verifySoon);
     comparison =
-        new StateComparison(life.peerLoop, member.id, life.raft, this::compare, this, fatal);
+        new StateComparison(
+            life.peerLoop, member.id, life.raft, this::compare, this, this::markedMembers, fatal);
+    life.states.sendOnlyTo(this::admitsSnapshot);
     repairs =
         new RepairService(
             life.peerLoop,
@@ -61,6 +65,19 @@ final class DamageServices implements StateComparison.Store, MemberLinks {
   void stop() {
     scrubber.stop();
     comparison.stop();
+  }
+
+  private Set<Long> markedMembers() {
+    return repairs.damagedMembers().keySet();
+  }
+
+  private boolean admitsSnapshot(long to) {
+    boolean admitted = comparison.admitsSnapshot(to);
+    if (!admitted) {
+      world.count("snapshot refused in a dispute");
+      world.damage.needsSnapshot(to);
+    }
+    return admitted;
   }
 
   private void scrubLater() {
@@ -104,7 +121,18 @@ final class DamageServices implements StateComparison.Store, MemberLinks {
   @Override
   public void confirm(long index) {
     world.count("state confirmed");
+    world.damage.confirmed(member.id);
     member.engines.confirm(index);
+  }
+
+  @Override
+  public Dispute storedDispute() {
+    return member.engines.dispute;
+  }
+
+  @Override
+  public void store(Dispute dispute) {
+    member.engines.dispute = dispute;
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.ordered.HeapStore;
 import io.mooring.api.storage.ordered.OrderedEngine;
 import io.mooring.api.storage.ordered.ValueLayout;
+import io.mooring.damage.Dispute;
 import io.mooring.raft.core.EntryId;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.snapshot.EngineDirectories;
@@ -54,6 +55,9 @@ final class EngineStorage implements EngineDirectories {
 
   /** The index of the last snapshot, until a comparison has confirmed it; otherwise 0. */
   private long inheritedIndex;
+
+  /** What the file DISPUTED has. */
+  Dispute dispute = Dispute.NONE;
 
   /**
    * Creates the storage with an empty engine directory.
@@ -151,6 +155,7 @@ final class EngineStorage implements EngineDirectories {
     next = source.next == null ? null : copy(source, source.next);
     announced = source.announced;
     inheritedIndex = source.inheritedIndex;
+    dispute = source.dispute;
   }
 
   /** Closes every engine and deletes their directories, except the live one. */

@@ -4,6 +4,7 @@ import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.damage.Damage;
+import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairSearch;
 import io.mooring.damage.StoreRepair;
 import io.mooring.log.LogConfig;
@@ -97,6 +98,7 @@ final class RepairProcess implements RepairSearch.Calls {
     if (world.leader() == null) {
       world.count("repaired without a leader");
     }
+    member.engines.dispute = Dispute.NONE;
     member.mark = null;
     member.stopped();
     world.start(member);
