@@ -171,8 +171,12 @@ final class CheckpointWriter {
     listener.durable(written.appliedIndex);
   }
 
-  private void fail(EngineException cause) {
+  /** Reports a fault of the engine, unless it has one already. Any thread. */
+  void fail(EngineException cause) {
     synchronized (lock) {
+      if (failure != null) {
+        return;
+      }
       failure = cause;
       busy = false;
       lock.notifyAll();

@@ -3,6 +3,7 @@ package io.mooring.storage.memory;
 import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.heap.HeapRow;
+import io.mooring.api.storage.heap.RowChecksum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,9 @@ final class LinkedRow extends HeapRow {
 
   final byte[] payload;
 
+  /** Takes the four bytes that would pad the object. */
+  private final int checksum;
+
   private @Nullable LinkedRow previous;
   private @Nullable LinkedRow jump;
 
@@ -38,6 +42,7 @@ final class LinkedRow extends HeapRow {
       Revision at, byte[] key, long createRevision, long version, long leaseId, byte[] payload) {
     super(key, at.main(), at.sub(), createRevision, version, leaseId);
     this.payload = payload;
+    this.checksum = RowChecksum.of(key, payload);
   }
 
   static LinkedRow put(
@@ -52,6 +57,11 @@ final class LinkedRow extends HeapRow {
   /** The bytes of this row in {@code EngineState.logicalBytes()}. */
   long logicalBytes() {
     return key.length + (long) payload.length;
+  }
+
+  /** Whether key and payload are still those of the write. */
+  boolean isIntact() {
+    return RowChecksum.of(key, payload) == checksum;
   }
 
   Version toVersion(boolean withPayload) {

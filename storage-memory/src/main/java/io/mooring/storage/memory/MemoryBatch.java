@@ -271,6 +271,11 @@ final class MemoryBatch extends MemoryReader implements WriteBatch {
   }
 
   @Override
+  MemoryEngine engine() {
+    return engine;
+  }
+
+  @Override
   long newestMain() {
     return Math.max(newest.main(), base.state().revision());
   }

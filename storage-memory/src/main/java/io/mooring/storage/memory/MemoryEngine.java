@@ -13,6 +13,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ReaderEpoch;
+import io.mooring.api.storage.heap.RowChecksum;
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.transfer.TransferReader;
 import java.io.IOException;
@@ -351,6 +352,15 @@ final class MemoryEngine implements MvccEngine {
 
   private static long heapUsed(Root root) {
     return root.heap().bytes(root.state().logicalBytes());
+  }
+
+  /** Stops the engine, and throws its fault, if a row has changed since its write. Any thread. */
+  void verify(LinkedRow row) {
+    if (!row.isIntact()) {
+      EngineException fault = RowChecksum.mismatch(row);
+      writer.fail(fault);
+      throw fault;
+    }
   }
 
   void checkOpen() {

@@ -7,6 +7,7 @@ import io.mooring.api.storage.TableCursor;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
+import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeReader;
@@ -17,6 +18,8 @@ abstract class MemoryReader implements VersionReader {
 
   /** Throws when this reader is closed. */
   abstract void checkOpen();
+
+  abstract MemoryEngine engine();
 
   /** The highest main revision that this reader can return. */
   abstract long newestMain();
@@ -37,6 +40,9 @@ abstract class MemoryReader implements VersionReader {
       newest = dead().get(key);
     }
     LinkedRow found = LinkedRow.aliveAt(newest, atRevision);
+    if (found != null && withPayload && this instanceof WriteBatch) {
+      engine().verify(found); // a write may copy the value, or depend on it
+    }
     return found == null ? null : found.toVersion(withPayload);
   }
 

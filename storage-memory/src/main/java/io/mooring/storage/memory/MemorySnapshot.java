@@ -40,6 +40,11 @@ final class MemorySnapshot extends MemoryReader implements Snapshot {
   }
 
   @Override
+  MemoryEngine engine() {
+    return engine;
+  }
+
+  @Override
   long newestMain() {
     return root.state().revision();
   }

@@ -75,9 +75,12 @@ abstract class RowCursor implements ChangeCursor {
     return row().leaseId;
   }
 
+  /** Checkpoints, backups, snapshots and verifications all read their values here. */
   @Override
   public final ByteBuffer payload() {
-    return ByteBuffer.wrap(row().payload).asReadOnlyBuffer();
+    LinkedRow current = row();
+    reader.engine().verify(current);
+    return ByteBuffer.wrap(current.payload).asReadOnlyBuffer();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.mooring.storage.memory;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
@@ -17,6 +18,7 @@ import io.mooring.api.storage.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -184,5 +186,24 @@ class MemoryEngineTest implements EngineListener {
   private static byte @Nullable [] payload(Peek peek) {
     Version version = peek.version();
     return version == null ? null : version.payload();
+  }
+
+  @Test
+  void noWriteReadsAValueThatHasChangedInMemory() {
+    List<EngineException> failures = new ArrayList<>();
+    EngineConfig config = EngineConfig.of(directory, failures::add, new PinRegistry());
+    try (MvccEngine engine = new MemoryEngineProvider().open(config)) {
+      byte[] key = {'k'};
+      byte[] value = {0};
+      WriteBatch batch = engine.begin();
+      batch.put(new Revision(2, 0), key, 2, 1, 0, value);
+      value[0] = 1;
+
+      assertThatThrownBy(() -> batch.latest(key, true)).hasMessageContaining("changed in memory");
+
+      assertThat(failures).hasSize(1);
+      batch.discard();
+      assertThatThrownBy(engine::begin).hasMessageContaining("has stopped");
+    }
   }
 }

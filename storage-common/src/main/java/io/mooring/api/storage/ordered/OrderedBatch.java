@@ -128,7 +128,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   }
 
   private void add(Row described) {
-    Row row = engine.slabs().add(described, codec.encode(described, true, 0));
+    Row row = engine.slabs().add(described, codec.encodeNew(described));
     row.replaced = overlay.put(row.key, row);
     lastLookupKey = row.key;
     lastLookup = row;
@@ -147,7 +147,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     }
     Version seed = new Version(key, createRevision, at.main(), at.sub(), version, leaseId, payload);
     Row described = new Row(seed, payload.length, Links.NONE, false);
-    Row row = engine.slabs().add(described, codec.encode(described, true, 0));
+    Row row = engine.slabs().add(described, codec.encodeNew(described));
     if (overlay.put(key, row) != null) {
       throw new IllegalStateException("a key was seeded twice");
     }

@@ -431,6 +431,8 @@ public final class OrderedEngine implements MvccEngine {
     HeapState root = enterHeap();
     try {
       return peek(root, key, atRevision);
+    } catch (EngineException e) {
+      throw reportFault(e);
     } finally {
       root.epoch().leave();
     }

@@ -71,17 +71,26 @@ final class RecordCodec {
   }
 
   /**
-   * Encodes a change.
+   * Verifies a change, and encodes it.
    *
    * @param keyInside whether the record contains the key
    * @param prefixBytes number of zero bytes before the record, for the caller to fill
    * @return a direct buffer, valid until the next call
    */
   ByteBuffer encode(Row row, boolean keyInside, int prefixBytes) {
-    if (row.slab != null) {
-      return encodeAgain(row, row.slab, keyInside, prefixBytes);
-    }
-    byte[] payload = row.hasPayload() ? row.payload() : Row.NO_BYTES;
+    row.verify();
+    return row.slab == null
+        ? encodeFromHeap(row, keyInside, prefixBytes)
+        : encodeAgain(row, row.slab, keyInside, prefixBytes);
+  }
+
+  /** Encodes a change that has just been made, with its key. Valid until the next call. */
+  ByteBuffer encodeNew(Row row) {
+    return encodeFromHeap(row, true, 0);
+  }
+
+  private ByteBuffer encodeFromHeap(Row row, boolean keyInside, int prefixBytes) {
+    byte[] payload = row.hasPayload() ? row.unverifiedPayload() : Row.NO_BYTES;
     Links links = row.links();
     int needed =
         prefixBytes

@@ -2,6 +2,7 @@ package io.mooring.api.storage.ordered;
 
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.heap.HeapRow;
+import io.mooring.api.storage.heap.RowChecksum;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ final class Row extends HeapRow {
 
   /** Null when the row is in a slab, and when only the description of the version was read. */
   private final byte @Nullable [] payload;
+
+  /** See {@link RowChecksum}; of no meaning without the payload. */
+  private final int checksum;
 
   /** Null when they must be read from the slab. */
   private final @Nullable Links links;
@@ -70,6 +74,7 @@ final class Row extends HeapRow {
         change.version(),
         change.leaseId());
     this.payload = change.payload();
+    this.checksum = payload == null ? 0 : RowChecksum.of(key, payload);
     this.payloadLength = payloadLength;
     this.links = links;
     this.deadBefore = deadBefore;
@@ -93,6 +98,7 @@ final class Row extends HeapRow {
     this.slab = slab;
     this.recordOffset = recordOffset;
     this.recordLength = recordLength;
+    checksum = described.hasPayload() ? described.checksum : RowChecksum.of(key, inSlab(slab));
   }
 
   /** The same change with its record in a slab. */
@@ -104,8 +110,15 @@ final class Row extends HeapRow {
     return slab != null || payload != null;
   }
 
-  /** The payload, which must be available. The array must not change. */
+  /** The verified payload, which must be available. The array must not change. */
   byte[] payload() {
+    byte[] bytes = unverifiedPayload();
+    check(RowChecksum.of(key, bytes));
+    return bytes;
+  }
+
+  /** Like {@link #payload}, for a row that has just been made or verified. */
+  byte[] unverifiedPayload() {
     SlabAllocator.Slab from = slab;
     if (from != null) {
       byte[] copy = new byte[payloadLength];
@@ -119,12 +132,34 @@ final class Row extends HeapRow {
     return own;
   }
 
-  /** A read-only view of the payload, valid as long as the row may be used. */
+  /** A read-only view of the verified payload, valid as long as the row may be used. */
   ByteBuffer payloadView() {
     SlabAllocator.Slab from = slab;
-    return from == null
-        ? ByteBuffer.wrap(payload()).asReadOnlyBuffer()
-        : from.view.slice(recordOffset + recordLength - payloadLength, payloadLength);
+    if (from == null) {
+      return ByteBuffer.wrap(payload()).asReadOnlyBuffer();
+    }
+    ByteBuffer view = inSlab(from);
+    check(RowChecksum.of(key, view));
+    return view;
+  }
+
+  /** Throws if the key or the payload has changed since the row was made. */
+  void verify() {
+    if (slab != null) {
+      check(RowChecksum.of(key, inSlab(slab)));
+    } else if (payload != null) {
+      check(RowChecksum.of(key, payload));
+    }
+  }
+
+  private ByteBuffer inSlab(SlabAllocator.Slab from) {
+    return from.view.slice(recordOffset + recordLength - payloadLength, payloadLength);
+  }
+
+  private void check(int found) {
+    if (found != checksum) {
+      throw RowChecksum.mismatch(this);
+    }
   }
 
   /** The links. For a row in a slab they are decoded on each call. */
