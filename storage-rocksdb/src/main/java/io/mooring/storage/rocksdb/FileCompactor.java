@@ -208,8 +208,8 @@ final class FileCompactor implements AutoCloseable {
     }
     if (complete && reclaimedBytes != compactedAtBytes()) {
       // Stored, or a restart would forget what is left to do.
-      db.put(COMPACTED_AT, ByteBuffer.allocate(Long.BYTES).putLong(reclaimedBytes).array());
-      store.written();
+      store.putDefault(
+          COMPACTED_AT, ByteBuffer.allocate(Long.BYTES).putLong(reclaimedBytes).array());
       compactedAtBytes = reclaimedBytes;
     }
   }

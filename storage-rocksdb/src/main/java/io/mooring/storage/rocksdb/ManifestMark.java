@@ -13,9 +13,9 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Records how much of RocksDB's manifest is durable. RocksDB takes a manifest that was cut for one
- * that a crash has interrupted. It opens the older state, replays its newest log on top of that,
- * and deletes all table files that the lost part names. That needs a manifest with several changes:
- * one of an earlier release, or of jobs that ended together. RocksDB itself refuses any other.
+ * that a crash has interrupted. It opens the older state, and deletes all table files that the lost
+ * part names. That needs a manifest with several changes: one of an earlier release, or of jobs
+ * that ended together. RocksDB itself refuses any other.
  *
  * <pre>
  *   | number of the manifest 8 | its durable length 8 | CRC32C 4 |

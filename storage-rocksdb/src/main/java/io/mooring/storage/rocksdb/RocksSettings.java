@@ -21,7 +21,6 @@ import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksObject;
-import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 
@@ -121,9 +120,8 @@ final class RocksSettings implements AutoCloseable {
         dbOptions,
         tuning.backgroundJobs(),
         own(new WriteBufferManager(cacheBytes / 2, cache, false)));
-    // The write-ahead log is on but not synced. The member's log has every commit, but after a
-    // killed process RocksDB reads its own log much faster than a freshly started JVM applies ours.
-    writeOptions = own(new WriteOptions());
+    // The member's log has every commit that is not flushed; see EarlierLogs.
+    writeOptions = own(new WriteOptions().setDisableWAL(true));
     // Wait for the files, but do not wait for space in level 0: the engine's backlog limits the
     // writer.
     flushOptions = own(new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true));
@@ -144,11 +142,6 @@ final class RocksSettings implements AutoCloseable {
         // A new database or family deletes the table files that it finds.
         .setCreateIfMissing(create)
         .setCreateMissingColumnFamilies(create)
-        // A system crash may leave any part of the unsynced log; recover only the prefix before the
-        // damage.
-        .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
-        // Flush what the log contained: the engine reports everything found at opening as durable.
-        .setAvoidFlushDuringRecovery(false)
         // Flush all families or none: the rows of META describe the state of the others.
         .setAtomicFlush(true)
         .setParanoidChecks(true)
@@ -180,10 +173,9 @@ final class RocksSettings implements AutoCloseable {
         .setMaxOpenFiles(openFiles)
         .setTableCacheNumshardbits(Integer.numberOfTrailingZeros(Integer.highestOneBit(shards)))
         .setSkipStatsUpdateOnDbOpen(true)
-        // Each new write-ahead log would take 64 MiB at once, which a small disk may not have.
+        // Each new file would take its largest size at once, which a small disk may not have.
         .setAllowFAllocate(false)
         .setBytesPerSync(SYNC_EVERY_BYTES)
-        .setWalBytesPerSync(SYNC_EVERY_BYTES)
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
         .setMaxLogFileSize(MIB)
         .setKeepLogFileNum(2)

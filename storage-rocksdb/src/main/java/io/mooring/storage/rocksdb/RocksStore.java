@@ -35,8 +35,7 @@ import org.rocksdb.WriteBatch;
  * <p>A commit counts as durable only after a flush that this class requested: {@link Flusher}
  * remembers the newest commit, flushes all families atomically, and then reports that commit.
  * RocksDB may also flush by itself, which is atomic too; a crash then leaves more than was
- * reported. So does RocksDB's write-ahead log, which is never synced: it survives a killed process,
- * but usually not a system crash.
+ * reported. RocksDB writes no log of its own.
  */
 final class RocksStore implements OrderedStore {
 
@@ -131,6 +130,9 @@ final class RocksStore implements OrderedStore {
         checkCurrent(directory, errors);
       }
       new ManifestMark(directory).check(errors);
+      if (!readOnly) {
+        EarlierLogs.delete(directory);
+      }
       path = NativePath.of(directory);
     } catch (IOException e) {
       throw errors.unexpected(e);
@@ -139,6 +141,9 @@ final class RocksStore implements OrderedStore {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       DBOptions options = settings.dbOptions();
+      if (readOnly) {
+        EarlierLogs.hide(options, path);
+      }
       RocksDB db =
           readOnly
               ? RocksDB.openReadOnly(options, path.name(), settings.families(), handles)
@@ -182,9 +187,9 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Whether a table file or a log has rows. A creation that was killed leaves only other files. */
+  /** Whether a table file has rows. A creation that was killed leaves only other files. */
   private static boolean hasData(Path directory) throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.{sst,log}")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
       for (Path file : files) {
         if (Files.size(file) > 0) {
           return true;
@@ -254,8 +259,15 @@ final class RocksStore implements OrderedStore {
     compactor.committed(batch.getDataSize(), deleted);
   }
 
+  /** Stores a row of the default column family, durably. Any thread of the store. */
+  void putDefault(byte[] key, byte[] value) throws RocksDBException {
+    db.put(settings.writeOptions(), key, value);
+    written();
+    db.flush(settings.flushOptions(), handles);
+  }
+
   /** Gives up the shared snapshot, which would keep a compaction from dropping what is deleted. */
-  void written() {
+  private void written() {
     leaveSnapshot(shared.getAndSet(null));
   }
 

@@ -152,40 +152,37 @@ class RocksStoreTest {
     }
   }
 
-  /** A start replays from the log what the engine lacks, so keeping more data makes it faster. */
+  /** The member's log has the rest. */
   @Test
-  void commitsSurviveAKilledProcessAndAreDurableAfterwards() {
+  void aKilledProcessLeavesWhatWasFlushedAndNoLog() throws Exception {
     put(Space.LATEST, "a", "1");
+    store.sync();
     put(Space.LATEST, "b", "2");
     store.abandon();
-    assertThat(durable).isEmpty();
+    assertThat(logBytes()).isZero();
     open();
     try (StoreView view = store.view()) {
-      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=2");
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1");
     }
-    assertThat(logBytes()).as("what was found is in flushed files").isZero();
   }
 
   @Test
-  void thePrefixOfADamagedLogIsRecovered() throws IOException {
+  void theLogOfAnEarlierReleaseIsNotReplayed() throws Exception {
     put(Space.LATEST, "a", "1");
-    put(Space.LATEST, "b", "2");
-    put(Space.LATEST, "c", "3");
+    store.sync();
+    store.db().put(store.family(Space.LATEST), new byte[] {'b'}, new byte[] {'2'});
     store.abandon();
-    for (Path log : logs()) {
-      try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "rw")) {
-        if (file.length() > 0) {
-          file.seek(file.length() - 1);
-          int last = file.read();
-          file.seek(file.length() - 1);
-          file.write(last ^ 1);
-        }
-      }
+
+    try (OrderedStore checked = RocksStore.openReadOnly(directory, RocksTuning.of(CACHE_BYTES));
+        StoreView view = checked.view()) {
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1");
     }
+    assertThat(logBytes()).isPositive();
     open();
     try (StoreView view = store.view()) {
-      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1", "b=2");
+      assertThat(rows(view, Space.LATEST, null)).containsExactly("a=1");
     }
+    assertThat(logBytes()).isZero();
   }
 
   private List<Path> logs() {
@@ -431,6 +428,7 @@ class RocksStoreTest {
     put(Space.LATEST, "b", "2");
     store.sync();
     put(Space.LATEST, "c", "3");
+    store.sync();
     store.abandon();
     Path manifest = manifest();
     byte[] whole = Files.readAllBytes(manifest);
@@ -534,6 +532,7 @@ class RocksStoreTest {
   @Test
   void aMissingCurrentIsNoNewStore() throws IOException {
     put(Space.LATEST, "a", "1");
+    store.sync();
     store.abandon();
     Files.delete(directory.resolve("CURRENT"));
     assertThatThrownBy(this::open).hasMessageContaining("CURRENT is missing");

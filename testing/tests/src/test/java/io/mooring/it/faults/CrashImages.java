@@ -23,7 +23,8 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>A write is safe after a sync of its file. Until then it is kept, lost, or torn at sectors,
- *       whatever happens to the writes around it.
+ *       whatever happens to the writes around it. Or the file ends exactly after one such write,
+ *       whatever happens to the other files.
  *   <li>A name is safe after a sync of its directory, not of its file. Of the later changes to a
  *       directory only the first ones are kept. A rename within one directory is atomic.
  * </ul>
@@ -69,6 +70,10 @@ final class CrashImages {
   private record PowerLoss(long position, double survival, Random random) {
     boolean keepsChange() {
       return random.nextDouble() < survival;
+    }
+
+    boolean cutsFile() {
+      return survival > 0 && survival < 1 && random.nextBoolean();
     }
   }
 
@@ -198,13 +203,14 @@ final class CrashImages {
 
     @Override
     void write(Path target, PowerLoss loss) throws IOException {
-      List<Change<Call>> changes = before(loss);
+      boolean cut = loss.cutsFile();
+      List<Change<Call>> changes = cut ? cut(before(loss), loss) : before(loss);
       byte[] content =
           new byte[changes.stream().mapToInt(change -> endOf(change.edit)).max().orElse(0)];
       int size = 0;
       for (Change<Call> change : changes) {
         Call call = change.edit;
-        boolean whole = change.syncedAt <= loss.position || loss.keepsChange();
+        boolean whole = cut || change.syncedAt <= loss.position || loss.keepsChange();
         if (call.kind() != Kind.RESIZE && (whole || loss.keepsChange())) {
           copySectors(call, content, whole, loss.random);
           size = Math.max(size, endOf(call));
@@ -214,6 +220,17 @@ final class CrashImages {
         }
       }
       writeSparse(target, content, size);
+    }
+
+    /** Returns the changes up to one at which a log of commits looks whole, and all synced ones. */
+    private static List<Change<Call>> cut(List<Change<Call>> changes, PowerLoss loss) {
+      List<Change<Call>> unsynced =
+          changes.stream().filter(change -> change.syncedAt > loss.position).toList();
+      int kept = loss.random.nextInt(unsynced.size() + 1);
+      long end = kept == 0 ? 0 : unsynced.get(kept - 1).position;
+      return changes.stream()
+          .filter(change -> change.position <= end || change.syncedAt <= loss.position)
+          .toList();
     }
 
     private static int endOf(Call call) {

@@ -4,7 +4,8 @@
  *
  *   SYNCS_HELD_WHILE              HeldSyncs: syncs block while this file exists
  *   FAULT_PLAN                    SystemCallFaults: failing writes and syncs, and a wrong wall clock
- *   RECORDED, JOURNAL, KILL_PLAN  DiskRecorder: a journal of all changes below a directory, and a kill
+ *   RECORDED, JOURNAL, KILL_PLAN  DiskRecorder: a journal of all changes below a directory, and a kill.
+ *                                 With UNEVEN_SYNCS some syncs take much longer than the others
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -84,7 +85,7 @@ static long long clock_shift(void) {
 enum { CREATE, MKDIR, RENAME, REMOVE, WRITE, SYNCED_WRITE, RESIZE, SYNC };
 
 static const char *root, *kill_plan;
-static int journal;
+static int journal, uneven_syncs;
 
 /* Held from a change until its record, so the journal has the order of the changes. */
 static pthread_mutex_t order = PTHREAD_MUTEX_INITIALIZER;
@@ -153,6 +154,7 @@ static int record_sync(long number, int fd) {
   long covered = status(journal).st_size;
   unlock();
   usleep(2000); /* A reply that does not wait for this sync must reach its client first. */
+  if (uneven_syncs && random() % 4 == 0) usleep(50000); /* Other threads overtake this one. */
   int result = syscall(number, fd);
   if (call.recorded && !result) {
     lock();
@@ -202,6 +204,7 @@ __attribute__((constructor)) static void begin(void) {
   }
   if (getenv("RECORDED")) {
     kill_plan = getenv("KILL_PLAN");
+    uneven_syncs = getenv("UNEVEN_SYNCS") != NULL;
     journal = syscall(SYS_openat, AT_FDCWD, getenv("JOURNAL"), O_WRONLY | O_APPEND);
     root = getenv("RECORDED");
   }
