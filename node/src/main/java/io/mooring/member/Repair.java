@@ -187,7 +187,7 @@ final class Repair {
               ? DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
-        close(); // no store that is still on its way may replace the log
+        closeParts().end(); // no store that is still on its way may replace the log
         directory.mark(found, mark.foundUnixMs());
       }
       return false;
@@ -295,12 +295,17 @@ final class Repair {
 
     @Override
     public void close() {
+      closeParts();
+    }
+
+    private CloseSequence closeParts() {
       CloseSequence closing = new CloseSequence();
       while (!toClose.isEmpty()) {
         Supplier<Future<?>> part = toClose.pop();
         closing.then(
             "ending the repair", () -> Futures.awaitWithoutLimit(part.get(), "ending the repair"));
       }
+      return closing;
     }
   }
 }

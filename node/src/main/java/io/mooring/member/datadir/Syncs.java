@@ -58,7 +58,7 @@ public enum Syncs {
       open.write(content);
       open.setLength(content.length);
       if (this == ON) {
-        open.getFD().sync();
+        open.getChannel().force(true); // unlike FileDescriptor.sync, a full sync on a Mac
       }
     }
   }
