@@ -13,6 +13,7 @@ import io.mooring.base.FileStore;
 import io.mooring.base.StartException;
 import io.mooring.config.NodeConfig;
 import io.mooring.damage.Damage;
+import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairDecision;
 import io.mooring.damage.RepairSearch;
 import io.mooring.damage.StoreRepair;
@@ -186,7 +187,7 @@ final class Repair {
               ? DataDirectory.refuse(directory.root(), String.valueOf(e.getMessage()))
               : e;
         }
-        close(); // no store that is still on its way may replace the log
+        closeParts().end(); // no store that is still on its way may replace the log
         directory.mark(found, mark.foundUnixMs());
       }
       return false;
@@ -237,6 +238,7 @@ final class Repair {
       repair.installed().onComplete(installed::tryComplete, installed::tryFail);
       search(request).onFailure(installed::tryFail);
       EntryId last = await(installed.future());
+      directory.dispute().write(Dispute.NONE); // it was about the replaced store
 
       directory.repairs().repaired(mark);
       directory.clearMark();
@@ -293,12 +295,17 @@ final class Repair {
 
     @Override
     public void close() {
+      closeParts();
+    }
+
+    private CloseSequence closeParts() {
       CloseSequence closing = new CloseSequence();
       while (!toClose.isEmpty()) {
         Supplier<Future<?>> part = toClose.pop();
         closing.then(
             "ending the repair", () -> Futures.awaitWithoutLimit(part.get(), "ending the repair"));
       }
+      return closing;
     }
   }
 }

@@ -7,6 +7,7 @@ import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.damage.Damage;
+import io.mooring.membership.CopyDecision.Location;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -57,7 +58,8 @@ public final class DataDirectory implements AutoCloseable {
       List.of(DirectoryLock.FILE, FormatFile.COPY, MemberFolder.NAME, "fixtures");
 
   private final Path root;
-  private final DirectoryLock lock;
+  private final @Nullable DirectoryLock lock;
+  private final LogDirectory logDirectory;
   private final Syncs syncs;
   private final EngineGenerations engines;
   private final boolean fresh;
@@ -66,23 +68,67 @@ public final class DataDirectory implements AutoCloseable {
   private volatile boolean closed;
 
   private DataDirectory(
-      Path root, DirectoryLock lock, FormatFile wanted, @Nullable Path walDir, Syncs syncs)
+      Path root, DirectoryLock lock, LogDirectory logDirectory, FormatFile wanted, Syncs syncs)
       throws IOException {
     this.root = root;
     this.lock = lock;
+    this.logDirectory = logDirectory;
     this.syncs = syncs;
     this.engines = new EngineGenerations(root, syncs);
     FormatFile stored = MemberFolder.format(root);
-    LogDirectory logDirectory = new LogDirectory(root, walDir);
     this.fresh = stored == null;
     if (stored == null) {
       this.format = wanted;
-      this.log = createMember(logDirectory);
+      this.log = createMember();
     } else {
       stored.checkReadableBy(wanted, root);
       checkEngine();
       this.format = stored;
       this.log = logDirectory.open(stored.identity());
+    }
+  }
+
+  private DataDirectory(
+      Path root, @Nullable DirectoryLock shared, LogDirectory logDirectory, FormatFile wanted)
+      throws IOException {
+    this.root = root;
+    this.lock = shared;
+    this.logDirectory = logDirectory;
+    this.syncs = Syncs.ON;
+    this.engines = new EngineGenerations(root, syncs);
+    this.fresh = false;
+    FormatFile stored = MemberFolder.format(root);
+    if (stored == null) {
+      throw refuse(root, "holds no member");
+    }
+    stored.checkReadableBy(wanted, root);
+    checkEngine();
+    this.format = stored;
+    this.log = logDirectory.openReadOnly();
+  }
+
+  /**
+   * Opens the directory of a member that has started before, without changing it, and keeps members
+   * out. Of the methods that write, the caller may use only {@link #clearMark}.
+   *
+   * @throws StartException names the path and the remedy
+   */
+  public static DataDirectory openReadOnly(Path path, FormatFile wanted) {
+    Path root = path.toAbsolutePath().normalize();
+    try {
+      DirectoryLock shared =
+          DirectoryLock.share(root, DirectoryLock.FILE, rule -> refuse(root, rule));
+      LogDirectory log = new LogDirectory(root, null);
+      try {
+        return new DataDirectory(root, shared, log, wanted);
+      } catch (IOException | RuntimeException e) {
+        try (shared;
+            log) {
+          throw e;
+        }
+      }
+    } catch (IOException e) {
+      throw refuse(root, e);
     }
   }
 
@@ -120,11 +166,14 @@ public final class DataDirectory implements AutoCloseable {
     try {
       createOrCheck(root);
       DirectoryLock lock = DirectoryLock.take(root);
+      LogDirectory log = new LogDirectory(root, walDir);
       try {
-        return new DataDirectory(root, lock, wanted, walDir, syncs);
+        return new DataDirectory(root, lock, log, wanted, syncs);
       } catch (IOException | RuntimeException e) {
-        lock.close();
-        throw e;
+        try (lock;
+            log) {
+          throw e;
+        }
       }
     } catch (IOException e) {
       throw refuse(root, e);
@@ -175,9 +224,12 @@ public final class DataDirectory implements AutoCloseable {
         FileOps.syncDirectory(root);
         Files.deleteIfExists(root.resolve(FormatFile.FILE));
         Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
+        Files.deleteIfExists(root.resolve(DisputeFile.FILE));
         KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
-        new LogDirectory(root, null).discard();
+        try (LogDirectory log = new LogDirectory(root, null)) {
+          log.discard();
+        }
         new EngineGenerations(root).discard();
         Files.delete(root.resolve(MemberFolder.FIRST_START));
         removeIfEmpty(root.resolve(MemberFolder.NAME));
@@ -251,6 +303,12 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /** Returns the name and the peer URLs of the previous start; null if it has recorded none. */
+  public @Nullable Location previousLocation() throws IOException {
+    DirectoryFile stored = DirectoryFile.read(root);
+    return stored == null ? null : stored.location();
+  }
+
   /** Replaces the ids of directories. One thread at a time; blocks. */
   public void store(DirectoryFile directories) throws IOException {
     directories.write(root, syncs);
@@ -284,6 +342,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public void seal() {
     try {
+      logDirectory.recordOwner(syncs);
       if (fresh) {
         engines.syncLive();
         format.write(root.resolve(FormatFile.FILE), syncs);
@@ -293,6 +352,16 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw refuse(root, e);
     }
+  }
+
+  /**
+   * Begins a recovery: makes this directory the owner of its log, as {@link #seal} does.
+   *
+   * @throws StartException if the log may be that of another directory
+   */
+  public void beginRecovery() throws IOException {
+    logDirectory.checkRecoverable();
+    logDirectory.recordOwner(syncs);
   }
 
   /**
@@ -331,6 +400,11 @@ public final class DataDirectory implements AutoCloseable {
       format = sound;
       completeFormatFiles();
     }
+  }
+
+  /** Where a dispute about the store is kept. */
+  public DisputeFile dispute() {
+    return new DisputeFile(root, syncs);
   }
 
   /** What repairs have left in this directory. */
@@ -385,8 +459,8 @@ public final class DataDirectory implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    try {
-      lock.close();
+    try (lock) {
+      logDirectory.close();
     } catch (IOException e) {
       throw refuse(root, e);
     }
@@ -443,7 +517,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Begins a first start, or repeats one that was killed. Returns the directory of the log. */
-  private Path createMember(LogDirectory logDirectory) throws IOException {
+  private Path createMember() throws IOException {
     checkNoRestore(root);
     logDirectory.checkCreatable();
     FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);

@@ -13,6 +13,7 @@ import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.heap.ReaderEpoch;
+import io.mooring.api.storage.heap.RowChecksum;
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.api.storage.transfer.TransferReader;
 import java.io.IOException;
@@ -74,6 +75,19 @@ final class MemoryEngine implements MvccEngine {
     CheckpointFiles files = new CheckpointFiles(config.directory(), disk);
     try {
       files.removeTemporaries();
+    } catch (IOException e) {
+      throw unreadable(config, e);
+    }
+    return loadNewest(config, files);
+  }
+
+  /** Like {@link #open}, but changes no file unless the engine gets a commit. */
+  static MemoryEngine openReadOnly(EngineConfig config) {
+    return loadNewest(config, new CheckpointFiles(config.directory(), new CheckpointDisk()));
+  }
+
+  private static MemoryEngine loadNewest(EngineConfig config, CheckpointFiles files) {
+    try {
       List<Path> found = files.list();
       if (found.isEmpty()) {
         MemoryEngine empty = new MemoryEngine(config, files);
@@ -99,8 +113,12 @@ final class MemoryEngine implements MvccEngine {
       throw new EngineException(
           Kind.CORRUPT, "no usable snapshot file in " + config.directory() + damage, null);
     } catch (IOException e) {
-      throw new EngineException(Kind.IO, "cannot read " + config.directory() + ": " + e, e);
+      throw unreadable(config, e);
     }
+  }
+
+  private static EngineException unreadable(EngineConfig config, IOException cause) {
+    return new EngineException(Kind.IO, "cannot read " + config.directory() + ": " + cause, cause);
   }
 
   /**
@@ -334,6 +352,15 @@ final class MemoryEngine implements MvccEngine {
 
   private static long heapUsed(Root root) {
     return root.heap().bytes(root.state().logicalBytes());
+  }
+
+  /** Stops the engine, and throws its fault, if a row has changed since its write. Any thread. */
+  void verify(LinkedRow row) {
+    if (!row.isIntact()) {
+      EngineException fault = RowChecksum.mismatch(row);
+      writer.fail(fault);
+      throw fault;
+    }
   }
 
   void checkOpen() {

@@ -25,7 +25,10 @@ final class Flusher {
   private final RocksSettings settings;
   private final RocksErrors errors;
   private final long flushBytes;
-  private final ManifestMark mark;
+
+  /** Null in a store that must not change. */
+  private final @Nullable ManifestMark mark;
+
   private final StoreThread thread;
 
   private final AtomicReference<@Nullable EngineException> failure = new AtomicReference<>();
@@ -49,7 +52,7 @@ final class Flusher {
       List<ColumnFamilyHandle> families,
       RocksSettings settings,
       RocksErrors errors,
-      ManifestMark mark,
+      @Nullable ManifestMark mark,
       RefCount users,
       long flushBytes) {
     this.db = db;
@@ -121,7 +124,7 @@ final class Flusher {
       db.flush(settings.flushOptions(), families);
       failOnBackgroundError();
     } catch (RocksDBException e) {
-      fail(errors.of("cannot flush", e));
+      fail(errors.ofWrite("cannot flush", e));
     }
     if (failure.get() == null) {
       measure(); // first: the report lets the member delete its log
@@ -142,19 +145,18 @@ final class Flusher {
   }
 
   private void failOnBackgroundError() throws RocksDBException {
-    long errorCount = db.getAggregatedLongProperty("rocksdb.background-errors");
-    if (errorCount > 0) {
-      fail(backgroundError(errorCount));
+    if (db.getAggregatedLongProperty("rocksdb.background-errors") > 0) {
+      fail(backgroundError());
     }
   }
 
   /** RocksDB tells the cause, such as a damaged block in a compaction, only to the next write. */
-  private EngineException backgroundError(long errorCount) {
+  private EngineException backgroundError() {
     try (WriteBatch nothing = new WriteBatch()) {
       db.write(settings.writeOptions(), nothing);
-      return errors.inBackground(errorCount);
+      return errors.noSpaceInBackground();
     } catch (RocksDBException e) {
-      return errors.of("a background job has failed", e);
+      return errors.ofWrite("a background job has failed", e);
     }
   }
 
@@ -176,7 +178,7 @@ final class Flusher {
               inUseBytes,
               Math.min(allocatedBytes, RocksSettings.COMPACTION_BYTES),
               settings.cacheUsageBytes());
-      if (otherFiles) {
+      if (otherFiles && mark != null) {
         mark.update(db);
       }
     } catch (RocksDBException e) {

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -34,8 +35,7 @@ import org.rocksdb.WriteBatch;
  * <p>A commit counts as durable only after a flush that this class requested: {@link Flusher}
  * remembers the newest commit, flushes all families atomically, and then reports that commit.
  * RocksDB may also flush by itself, which is atomic too; a crash then leaves more than was
- * reported. So does RocksDB's write-ahead log, which is never synced: it survives a killed process,
- * but usually not a system crash.
+ * reported. RocksDB writes no log of its own.
  */
 final class RocksStore implements OrderedStore {
 
@@ -73,7 +73,8 @@ final class RocksStore implements OrderedStore {
       List<ColumnFamilyHandle> handles,
       Preloader preloader,
       long flushBytes,
-      long closeWaitMs) {
+      long closeWaitMs,
+      boolean readOnly) {
     this.path = path;
     this.errors = new RocksErrors(directory);
     this.settings = settings;
@@ -83,7 +84,7 @@ final class RocksStore implements OrderedStore {
     for (Space space : Space.values()) {
       families[space.ordinal()] = handles.get(1 + space.ordinal());
     }
-    ManifestMark mark = new ManifestMark(directory);
+    ManifestMark mark = readOnly ? null : new ManifestMark(directory);
     flusher = new Flusher(db, handles, settings, errors, mark, users, flushBytes);
     compactor = new FileCompactor(this);
     compactorThread = new StoreThread("rocksdb-compact", users, errors);
@@ -102,6 +103,24 @@ final class RocksStore implements OrderedStore {
   /** {@link #open(Path, RocksTuning, long)} with the time that closing waits for open views. */
   static RocksStore open(Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs) {
     NativeLibrary.load(directory);
+    return open(directory, tuning, flushBytes, closeWaitMs, false);
+  }
+
+  /** Opens the database without changing a file. An empty store stands in for none. */
+  static OrderedStore openReadOnly(Path directory, RocksTuning tuning) {
+    try {
+      if (!hasData(directory)) {
+        return OrderedStore.empty();
+      }
+    } catch (IOException e) {
+      throw new RocksErrors(directory).unexpected(e);
+    }
+    NativeLibrary.loadApart();
+    return open(directory, tuning, Long.MAX_VALUE, CLOSE_WAIT_MS, true);
+  }
+
+  private static RocksStore open(
+      Path directory, RocksTuning tuning, long flushBytes, long closeWaitMs, boolean readOnly) {
     RocksErrors errors = new RocksErrors(directory);
     boolean create;
     NativePath path;
@@ -111,6 +130,9 @@ final class RocksStore implements OrderedStore {
         checkCurrent(directory, errors);
       }
       new ManifestMark(directory).check(errors);
+      if (!readOnly) {
+        EarlierLogs.delete(directory);
+      }
       path = NativePath.of(directory);
     } catch (IOException e) {
       throw errors.unexpected(e);
@@ -118,16 +140,35 @@ final class RocksStore implements OrderedStore {
     RocksSettings settings = new RocksSettings(tuning, create);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
-      RocksDB db = RocksDB.open(settings.dbOptions(), path.name(), settings.families(), handles);
+      DBOptions options = settings.dbOptions();
+      if (readOnly) {
+        EarlierLogs.hide(options, path);
+      }
+      RocksDB db =
+          readOnly
+              ? RocksDB.openReadOnly(options, path.name(), settings.families(), handles)
+              : RocksDB.open(options, path.name(), settings.families(), handles);
       Preloader preloader =
           new Preloader(
               directory, tuning.mmapReads() ? Preloader::halfOfMemory : () -> 0, System::nanoTime);
-      return new RocksStore(
-          directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs);
+      RocksStore store =
+          new RocksStore(
+              directory, path, settings, db, handles, preloader, flushBytes, closeWaitMs, readOnly);
+      store.checkTableFiles(directory);
+      return store;
     } catch (RocksDBException e) {
       settings.close();
       path.close();
       throw errors.of("cannot open", e);
+    }
+  }
+
+  private void checkTableFiles(Path directory) {
+    try {
+      new TableFileCheck(db, errors).checkSizes(directory);
+    } catch (EngineException e) {
+      close(false);
+      throw e;
     }
   }
 
@@ -146,9 +187,9 @@ final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Whether a table file or a log has rows. A creation that was killed leaves only other files. */
+  /** Whether a table file has rows. A creation that was killed leaves only other files. */
   private static boolean hasData(Path directory) throws IOException {
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.{sst,log}")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
       for (Path file : files) {
         if (Files.size(file) > 0) {
           return true;
@@ -171,7 +212,7 @@ final class RocksStore implements OrderedStore {
           try {
             compactor.poll(usage, System::nanoTime);
           } catch (RocksDBException e) {
-            compactionFailed(errors.of("cannot compact", e));
+            compactionFailed(errors.ofWrite("cannot compact", e));
           } catch (RuntimeException | Error e) {
             compactionFailed(errors.unexpected(e));
           }
@@ -208,7 +249,7 @@ final class RocksStore implements OrderedStore {
     try {
       db.write(settings.writeOptions(), batch);
     } catch (RocksDBException e) {
-      throw errors.of("cannot write", e);
+      throw errors.ofWrite("cannot write", e);
     }
     // Count the commit only after the write: a snapshot taken in between is newer than required,
     // which is harmless.
@@ -218,8 +259,15 @@ final class RocksStore implements OrderedStore {
     compactor.committed(batch.getDataSize(), deleted);
   }
 
+  /** Stores a row of the default column family, durably. Any thread of the store. */
+  void putDefault(byte[] key, byte[] value) throws RocksDBException {
+    db.put(settings.writeOptions(), key, value);
+    written();
+    db.flush(settings.flushOptions(), handles);
+  }
+
   /** Gives up the shared snapshot, which would keep a compaction from dropping what is deleted. */
-  void written() {
+  private void written() {
     leaveSnapshot(shared.getAndSet(null));
   }
 
@@ -360,7 +408,7 @@ final class RocksStore implements OrderedStore {
           try {
             compactor.compactNow(known);
           } catch (RocksDBException e) {
-            throw compactionFailed(errors.of("cannot compact", e));
+            throw compactionFailed(errors.ofWrite("cannot compact", e));
           }
         });
     flusher.refreshSizes();

@@ -4,7 +4,8 @@
  *
  *   SYNCS_HELD_WHILE              HeldSyncs: syncs block while this file exists
  *   FAULT_PLAN                    SystemCallFaults: failing writes and syncs, and a wrong wall clock
- *   RECORDED, JOURNAL, KILL_PLAN  DiskRecorder: a journal of all changes below a directory, and a kill
+ *   RECORDED, JOURNAL, KILL_PLAN  DiskRecorder: a journal of all changes below a directory, and a kill.
+ *                                 With UNEVEN_SYNCS some syncs take much longer than the others
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -47,7 +48,7 @@ static void wait_while_held(void) {
 
 /* ---- Faults ---- */
 
-enum { FAIL_SYNC = 1, FAIL_WRITE = 2 };
+enum { FAIL_SYNC = 1, FAIL_WRITE = 2, FAIL_ONE_WRITE = 3, FAIL_ONE_SYNCED_WRITE = 4 };
 
 /* Shared with the test, which knows these offsets. */
 static struct {
@@ -59,7 +60,7 @@ static int hit(int call, int fd) {
   if (faults->call != call) return 0;
   char path[PATH_BYTES] = {0};
   if (!path_of(fd, path) || fnmatch(faults->files, path, 0) || random() % faults->one_in) return 0;
-  if (call == FAIL_SYNC) faults->call = 0;
+  if (call != FAIL_WRITE) faults->call = 0;
   faults->hits++;
   errno = faults->error;
   return 1;
@@ -67,7 +68,8 @@ static int hit(int call, int fd) {
 
 /* Returns whether a write fails. A short write does not fail, but loses half of its size. */
 static int write_fails(int fd, size_t *size) {
-  if (!hit(FAIL_WRITE, fd)) return 0;
+  int synced = faults->call == FAIL_ONE_SYNCED_WRITE && fcntl(fd, F_GETFL) & O_DSYNC;
+  if (!hit(FAIL_WRITE, fd) && !hit(synced ? FAIL_ONE_SYNCED_WRITE : FAIL_ONE_WRITE, fd)) return 0;
   *size = (*size + 1) / 2;
   return errno != 0;
 }
@@ -83,7 +85,7 @@ static long long clock_shift(void) {
 enum { CREATE, MKDIR, RENAME, REMOVE, WRITE, SYNCED_WRITE, RESIZE, SYNC };
 
 static const char *root, *kill_plan;
-static int journal;
+static int journal, uneven_syncs;
 
 /* Held from a change until its record, so the journal has the order of the changes. */
 static pthread_mutex_t order = PTHREAD_MUTEX_INITIALIZER;
@@ -152,6 +154,7 @@ static int record_sync(long number, int fd) {
   long covered = status(journal).st_size;
   unlock();
   usleep(2000); /* A reply that does not wait for this sync must reach its client first. */
+  if (uneven_syncs && random() % 4 == 0) usleep(50000); /* Other threads overtake this one. */
   int result = syscall(number, fd);
   if (call.recorded && !result) {
     lock();
@@ -201,6 +204,7 @@ __attribute__((constructor)) static void begin(void) {
   }
   if (getenv("RECORDED")) {
     kill_plan = getenv("KILL_PLAN");
+    uneven_syncs = getenv("UNEVEN_SYNCS") != NULL;
     journal = syscall(SYS_openat, AT_FDCWD, getenv("JOURNAL"), O_WRONLY | O_APPEND);
     root = getenv("RECORDED");
   }
