@@ -76,7 +76,7 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_refused_client",
-        "Always 1. The address of the client that the log has last named for a reason; may be empty.",
+        "Always 1. The address that the log has last named for a reason; may be empty.",
         new String[] {"reason", "address"},
         series -> {
           for (BackPressure.Reason reason : BackPressure.Reason.values()) {
