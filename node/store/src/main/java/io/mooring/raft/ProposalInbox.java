@@ -26,7 +26,7 @@ final class ProposalInbox {
 
   private final DriverConfig config;
   private final Loop loop;
-  private final WriteWindow window;
+  private final WriteWindows windows;
   private final Mailbox<Proposal> ordinary;
   private final Mailbox<Proposal> privileged;
   private final MemoryAccount memory;
@@ -35,11 +35,11 @@ final class ProposalInbox {
       DriverConfig config,
       MemoryAccount inboxMemory,
       Loop loop,
-      WriteWindow window,
+      WriteWindows windows,
       Consumer<List<Proposal>> receiver) {
     this.config = config;
     this.loop = loop;
-    this.window = window;
+    this.windows = windows;
     this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
     this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
@@ -70,7 +70,8 @@ final class ProposalInbox {
         change != null || command.hasUpdateMember()
             ? remainingNs
             : Math.min(remainingNs, config.requestTimeoutNs());
-    if (write != null && !isPrivileged && !window.admits(ordinary.size(), timeoutNs)) {
+    long nowNs = loop.nowNs();
+    if (write != null && !isPrivileged && !windows.admits(ordinary.size(), timeoutNs, nowNs)) {
       return BackPressure.Reason.DEADLINE.exception();
     }
     int bytes = CommandCodec.HEADER_BYTES + command.getSerializedSize();
@@ -83,7 +84,6 @@ final class ProposalInbox {
       return BackPressure.Reason.WRITE_MEMORY.exception();
     }
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
-    long nowNs = loop.nowNs();
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
     if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {

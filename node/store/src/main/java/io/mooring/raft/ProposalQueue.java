@@ -58,7 +58,7 @@ final class ProposalQueue {
 
   private final DriverConfig config;
   private final ReplyBatch replies;
-  private final WriteWindow window = new WriteWindow();
+  private final WriteWindows windows = new WriteWindows();
 
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
   private final MemoryAccount heldMemory;
@@ -70,10 +70,6 @@ final class ProposalQueue {
   private long inLogBytes;
   private final ArrayDeque<Applying> applying = new ArrayDeque<>();
   private long sequence;
-
-  // How far the log has got with the writes of this member, also with those that have timed out.
-  private final ArrayDeque<Progress> committedProgress = new ArrayDeque<>();
-  private long appliedSequence;
 
   /** Whether the leader has refused held writes for now, so that they wait for {@link #retry}. */
   private boolean paused;
@@ -97,20 +93,16 @@ final class ProposalQueue {
   /** A write that apply will answer, unless its deadline passes first. */
   private record Applying(long index, Waiting waiting) {}
 
-  /** The last write of this member in a batch of committed entries. */
-  private record Progress(long index, long sequence) {}
-
   ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
     this.heldMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
     // Begins at random, so that a late refusal for a former process of this member matches nothing.
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
-    this.appliedSequence = sequence;
   }
 
-  WriteWindow window() {
-    return window;
+  WriteWindows windows() {
+    return windows;
   }
 
   /** Adds the writes of a turn; those above a bound are refused. */
@@ -128,8 +120,7 @@ final class ProposalQueue {
   }
 
   private void publishPending() {
-    window.setQueue(
-        held.size() + inLog.size() + applying.size(), held.size() + sequence - appliedSequence);
+    windows.setPending(held.size() + inLog.size() + applying.size());
   }
 
   private boolean tryAcquire(Proposal proposal) {
@@ -273,8 +264,6 @@ final class ProposalQueue {
    */
   Committed committed(List<Entry> entries, long nowNs, long logWriteNs) {
     List<@Nullable Reply<Outcome>> callers = new ArrayList<>(entries.size());
-    long ownIndex = 0;
-    long ownSequence = 0;
     for (Entry entry : entries) {
       if (entry.term() > committedTerm) {
         committedTerm = entry.term();
@@ -284,18 +273,13 @@ final class ProposalQueue {
       Waiting waiting = null;
       if (command != null
           && CommandEntry.isFrom(command, config.core().memberId(), config.processEpoch())) {
-        ownIndex = entry.index();
-        ownSequence = CommandEntry.sequence(command);
-        waiting = removeFromLog(ownSequence);
+        waiting = removeFromLog(CommandEntry.sequence(command));
       }
       callers.add(waiting == null ? null : waiting.reply());
       if (waiting != null) {
         waiting.committed(nowNs, logWriteNs);
         applying.add(new Applying(entry.index(), waiting));
       }
-    }
-    if (ownIndex != 0) {
-      committedProgress.add(new Progress(ownIndex, ownSequence));
     }
     return new Committed(entries, callers);
   }
@@ -375,16 +359,12 @@ final class ProposalQueue {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
         first = applying.peek()) {
-      window.ended(nowNs - applying.remove().waiting.beganNs());
+      Waiting done = applying.remove().waiting;
+      windows.applied(
+          nowNs - done.beganNs(), done.deadlineNs() - done.beganNs(), done.isAbandoned());
     }
-    long before = appliedSequence;
-    while (!committedProgress.isEmpty() && committedProgress.element().index <= index) {
-      appliedSequence = Math.max(appliedSequence, committedProgress.remove().sequence);
-    }
+    windows.adjust(nowNs);
     publishPending();
-    if (appliedSequence > before) {
-      window.completed(appliedSequence - before, nowNs);
-    }
   }
 
   /**
@@ -428,7 +408,7 @@ final class ProposalQueue {
   private boolean expireProposed(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
     boolean expired = expire(waiting, nowNs, reason);
     if (expired) {
-      window.ended(nowNs - waiting.beganNs());
+      windows.expired(waiting.deadlineNs() - waiting.beganNs());
     }
     return expired;
   }

@@ -170,7 +170,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
     this.proposalInbox =
-        new ProposalInbox(config, inboxMemory, loop, proposals.window(), this::onProposals);
+        new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
     this.lagGrace = new LagGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.

@@ -3,97 +3,144 @@ package io.mooring.raft;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Refuses a write that would miss its own deadline behind those that wait (O14, O15). A write in
- * the log cannot be withdrawn. So a queue that is longer than the clients' timeout does all its
- * work for calls that have ended, and their retries keep it that long.
+ * Limits the writes under way while the clients with some timeout run out of time (O14, O15). A
+ * write in the log cannot be withdrawn. So a queue that is longer than the clients' timeout does
+ * all its work for calls that have ended, and their retries keep it that long.
  *
- * <p>The window measures how long the queue takes for each write, and knows nothing of the
- * deadlines of the writes in it. So impatient clients keep the queue short for themselves, and a
- * patient one is admitted behind them.
+ * <p>A write is <i>slow</i> after a quarter of its timeout, and <i>late</i> after half of it. The
+ * window has no limit until most of its writes in an interval are slow, so many wait that a new one
+ * would be late, and either the queue still grows or deadlines are missed. A steady queue whose
+ * writes end in time is no overload. Waiting for a growing one to miss deadlines would be too late:
+ * an overloaded member is also slow to read and to reply, which the queue does not show.
+ *
+ * <p>The window then admits as many writes as the member completes in a quarter of the timeout
+ * (Little's law). It opens again when it has refused none for a while.
  *
  * <p>Confined to the raft loop, except for {@link #admits}.
  */
 final class WriteWindow {
 
-  /** Enough to fill batches, whatever the clients' timeouts are. No shorter queue is measured. */
+  /** Enough to fill batches, whatever the clients' timeouts are. */
   static final int MIN_WRITES = 64;
 
-  /** The rest of a timeout is for the ways to and from the member, and for the estimate's error. */
-  private static final double USABLE_TIMEOUT_FRACTION = 0.75;
+  private static final int OPEN = Integer.MAX_VALUE;
+  private static final int TARGET_TIMEOUT_PART = 4;
+  private static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long CALM_NS = TimeUnit.SECONDS.toNanos(3);
 
-  /**
-   * While writes take less of a timeout, the estimate does not count: a longer queue makes larger
-   * batches, so the member may be much faster than it has had to be so far.
-   */
-  private static final double SLOW_TIMEOUT_FRACTION = 0.25;
+  private volatile int limit = OPEN;
 
-  private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  /** When writes were last late or refused. */
+  private volatile long overloadedNs;
 
-  // What admits reads. The times are 0 until the queue has been long for two intervals.
-  private volatile int awaited;
-  private volatile long queued;
-  private volatile long writeNs;
-  private volatile long latencyNs;
+  private long targetNs;
 
-  // The current interval.
+  /** The longest queue since writes have begun to be slow, before the current interval. */
+  private int formerMostPending;
+
+  // The current interval. While the window is open, one begins with a slow write.
   private boolean measuring;
   private long beganNs;
-  private long completed;
-  private long slowestNs;
+  private int completedOfAll;
+  private int mostPending;
+  private int completed;
+  private int expired;
+  private int slow;
+  private boolean anyLate;
+  private boolean anyMissed;
+  private long slowTimeoutsNs;
 
-  private long previousWriteNs;
+  /** Returns whether a further write may follow so many. */
+  boolean admits(int ahead, long nowNs) {
+    if (limit == OPEN || ahead < limit || isCalm(nowNs)) {
+      return true;
+    }
+    overloadedNs = nowNs;
+    return false;
+  }
 
-  /**
-   * Returns whether a further write would end in time.
-   *
-   * @param arriving writes before it that the raft loop has not taken yet
-   */
-  boolean admits(int arriving, long timeoutNs) {
-    return latencyNs <= SLOW_TIMEOUT_FRACTION * timeoutNs
-        || awaited + arriving <= MIN_WRITES
-        || (queued + arriving) * writeNs <= USABLE_TIMEOUT_FRACTION * timeoutNs;
+  private boolean isCalm(long nowNs) {
+    return nowNs - overloadedNs > CALM_NS;
+  }
+
+  /** Counts a write that was applied, and returns whether it was slow. */
+  boolean applied(long tookNs, long timeoutNs, boolean abandoned) {
+    boolean isSlow = tookNs > timeoutNs / TARGET_TIMEOUT_PART;
+    completed += measuring ? 1 : 0;
+    if (isSlow) {
+      slow++;
+      slowTimeoutsNs += timeoutNs;
+      anyMissed |= abandoned;
+      anyLate |= abandoned || tookNs > timeoutNs / 2;
+    }
+    return isSlow;
+  }
+
+  /** Counts a write whose deadline has passed in the log. */
+  void expired(long timeoutNs) {
+    expired++;
+    slow++;
+    anyLate = true;
+    anyMissed = true;
+    slowTimeoutsNs += timeoutNs;
   }
 
   /**
-   * Takes the length of the queue.
+   * Follows a batch that was applied, and returns whether the window still measures.
    *
-   * @param awaitedWrites those whose callers wait
-   * @param queuedWrites also those that have timed out in the log, or were lost on their way to it
+   * @param batchWrites how many writes it had, of all timeouts
+   * @param pending the writes that are left, of all timeouts
+   * @param batchMostPending the most that were pending since the batch before
    */
-  void setQueue(int awaitedWrites, long queuedWrites) {
-    awaited = awaitedWrites;
-    queued = queuedWrites;
+  boolean adjust(int batchWrites, int pending, int batchMostPending, long nowNs) {
+    long elapsedNs = nowNs - beganNs;
+    completedOfAll += batchWrites;
+    mostPending = Math.max(mostPending, batchMostPending);
+    if (!measuring) {
+      beginInterval(true, nowNs);
+    } else if (completedOfAll + expired > 0
+        && elapsedNs >= (limit == OPEN ? MIN_INTERVAL_NS : targetNs)) {
+      resize(pending, elapsedNs, nowNs);
+      beginInterval(limit != OPEN || slow > 0, nowNs);
+    }
+    return measuring;
   }
 
-  /** Takes the time after which a write was applied, or has timed out. */
-  void ended(long tookNs) {
-    slowestNs = Math.max(slowestNs, tookNs);
-  }
-
-  /** Counts writes that have left the queue, after {@link #setQueue}. */
-  void completed(long writes, long nowNs) {
-    completed += writes;
-    if (queued <= MIN_WRITES) {
-      measuring = false;
-      previousWriteNs = 0;
-      writeNs = 0;
-      latencyNs = 0;
-    } else if (!measuring) {
-      beginInterval(nowNs); // only now, since the outage that may have come before is no overload
-    } else if (nowNs - beganNs >= INTERVAL_NS) {
-      // The better of two intervals, so that one stall does not make the member look slow.
-      long measuredNs = (nowNs - beganNs) / completed;
-      writeNs = Math.min(measuredNs, previousWriteNs);
-      previousWriteNs = measuredNs;
-      latencyNs = slowestNs;
-      beginInterval(nowNs);
+  private void resize(int pending, long elapsedNs, long nowNs) {
+    if (isOverloaded(pending, elapsedNs)) {
+      targetNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_PART);
+      overloadedNs = nowNs;
+    } else if (limit == OPEN || isCalm(nowNs)) {
+      limit = OPEN;
+      return;
+    }
+    double fitting = (double) completedOfAll * targetNs / elapsedNs;
+    // Fewer writes with none late mean a lack of CPU time or of demand, and no long queue.
+    if (limit == OPEN || anyLate || fitting > limit) {
+      limit = (int) Math.max(MIN_WRITES, limit == OPEN ? fitting : (limit + fitting) / 2);
     }
   }
 
-  private void beginInterval(long nowNs) {
-    measuring = true;
+  private boolean isOverloaded(int pending, long elapsedNs) {
+    long queued = (long) pending + expired; // an expired write stays in the log
+    double waitNs = (double) queued * elapsedNs / Math.max(1, completedOfAll);
+    return (limit != OPEN || anyMissed || mostPending > formerMostPending + MIN_WRITES)
+        && 2 * slow > completed + expired
+        && queued > MIN_WRITES
+        && waitNs > slowTimeoutsNs / 2.0 / slow;
+  }
+
+  private void beginInterval(boolean measure, long nowNs) {
+    measuring = measure;
     beganNs = nowNs;
+    formerMostPending = measure ? Math.max(formerMostPending, mostPending) : 0;
+    mostPending = 0;
+    completedOfAll = 0;
     completed = 0;
-    slowestNs = 0;
+    expired = 0;
+    slow = 0;
+    anyLate = false;
+    anyMissed = false;
+    slowTimeoutsNs = 0;
   }
 }

@@ -26,7 +26,7 @@ class WriteWindowTest {
 
   private record Write(Client client, long arrivedNs) {}
 
-  private final WriteWindow window = new WriteWindow();
+  private final WriteWindows window = new WriteWindows();
   private final ArrayDeque<Write> log = new ArrayDeque<>();
   private final Client client = new Client(SECOND_NS);
   private long nowNs;
@@ -37,20 +37,25 @@ class WriteWindowTest {
     for (; completed < capacity && !log.isEmpty(); completed++) {
       Write write = log.remove();
       long tookNs = nowNs - write.arrivedNs;
-      window.ended(Math.min(tookNs, write.client.timeoutNs));
+      long timeoutNs = write.client.timeoutNs;
+      if (tookNs > timeoutNs) {
+        window.expired(timeoutNs);
+      } else {
+        window.applied(tookNs, timeoutNs, false);
+      }
       write.client.answered += tookNs > write.client.timeoutNs ? 0 : 1;
     }
-    window.setQueue(log.size(), log.size());
     if (completed > 0) {
-      window.completed(completed, nowNs);
+      window.adjust(nowNs);
     }
+    window.setPending(log.size());
   }
 
   private void send(Client sender, int writes) {
     for (int i = 0; i < writes; i++) {
-      if (window.admits(0, sender.timeoutNs)) {
+      if (window.admits(0, sender.timeoutNs, nowNs)) {
         log.add(new Write(sender, nowNs));
-        window.setQueue(log.size(), log.size());
+        window.setPending(log.size());
       } else {
         sender.refused++;
       }
@@ -98,7 +103,7 @@ class WriteWindowTest {
 
   @Test
   void aLongQueueThatEndsInTimeIsNotRefused() {
-    run(1, 70 * CAPACITY, CAPACITY);
+    run(1, 90 * CAPACITY, CAPACITY);
     run(1_000, CAPACITY, CAPACITY);
     assertThat(client.refused).isZero();
   }
