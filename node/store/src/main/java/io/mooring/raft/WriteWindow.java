@@ -13,6 +13,10 @@ import java.util.concurrent.TimeUnit;
  * writes end in time is no overload. Waiting for a growing one to miss deadlines would be too late:
  * an overloaded member is also slow to read and to reply, which the queue does not show.
  *
+ * <p>A timeout runs from when the member has read the call. A client that leaves before it has
+ * passed has lost time on the way, so its write counts with half of it. It never counts with less,
+ * or clients that cancel at will would decide for the others.
+ *
  * <p>The window then admits as many writes as the member completes in a quarter of the timeout
  * (Little's law). It opens again when it has refused none for a while.
  *
@@ -65,11 +69,12 @@ final class WriteWindow {
 
   /** Counts a write that was applied, and returns whether it was slow. */
   boolean applied(long tookNs, long timeoutNs, boolean abandoned) {
-    boolean isSlow = tookNs > timeoutNs / TARGET_TIMEOUT_PART;
+    long allowedNs = abandoned ? timeoutNs / 2 : timeoutNs;
+    boolean isSlow = tookNs > allowedNs / TARGET_TIMEOUT_PART;
     completed += measuring ? 1 : 0;
     if (isSlow) {
       slow++;
-      slowTimeoutsNs += timeoutNs;
+      slowTimeoutsNs += allowedNs;
       anyMissed |= abandoned;
       anyLate |= abandoned || tookNs > timeoutNs / 2;
     }
@@ -108,7 +113,8 @@ final class WriteWindow {
 
   private void resize(int pending, long elapsedNs, long nowNs) {
     if (isOverloaded(pending, elapsedNs)) {
-      targetNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_PART);
+      long wantedNs = Math.max(MIN_INTERVAL_NS, slowTimeoutsNs / slow / TARGET_TIMEOUT_PART);
+      targetNs = limit == OPEN ? wantedNs : Math.min(targetNs, wantedNs);
       overloadedNs = nowNs;
     } else if (limit == OPEN || isCalm(nowNs)) {
       limit = OPEN;
