@@ -16,6 +16,7 @@ class WriteWindowTest {
 
   private static final class Client {
     final long timeoutNs;
+    long leavesAfterNs = Long.MAX_VALUE;
     int answered;
     int refused;
 
@@ -38,12 +39,13 @@ class WriteWindowTest {
       Write write = log.remove();
       long tookNs = nowNs - write.arrivedNs;
       long timeoutNs = write.client.timeoutNs;
+      boolean abandoned = tookNs > write.client.leavesAfterNs;
       if (tookNs > timeoutNs) {
         window.expired(timeoutNs);
       } else {
-        window.applied(tookNs, timeoutNs, false);
+        window.applied(tookNs, timeoutNs, abandoned);
       }
-      write.client.answered += tookNs > write.client.timeoutNs ? 0 : 1;
+      write.client.answered += abandoned || tookNs > timeoutNs ? 0 : 1;
     }
     if (completed > 0) {
       window.adjust(nowNs);
@@ -99,6 +101,26 @@ class WriteWindowTest {
     assertThat(patient.refused).isZero();
     assertThat(impatient.refused).isPositive();
     assertThat(impatient.answered).isGreaterThan(1_000 * CAPACITY * 85 / 100);
+  }
+
+  @Test
+  void clientsThatHaveLostMostOfTheirTimeOnTheWayAreAnswered() {
+    client.leavesAfterNs = SECOND_NS / 5;
+    run(1_000, 2 * CAPACITY, CAPACITY);
+    assertThat(client.answered).isGreaterThan(1_000 * CAPACITY * 85 / 100);
+  }
+
+  @Test
+  void aClientThatCancelsAtWillDoesNotDecideForOthersWithItsTimeout() {
+    Client cancelling = new Client(SECOND_NS);
+    cancelling.leavesAfterNs = TICK_NS;
+    send(cancelling, 20 * CAPACITY);
+    for (int tick = 0; tick < 1_000; tick++) {
+      apply(CAPACITY);
+      send(cancelling, CAPACITY - 1);
+      send(client, 1);
+    }
+    assertThat(client.refused).isZero();
   }
 
   @Test
