@@ -5,7 +5,13 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One pinned revision. Closing it releases the revision. */
+/**
+ * Revisions that must stay readable although compaction has passed them, each with an owner and a
+ * deadline. An engine removes history only below the lowest pin. A broken pin protects nothing, so
+ * its owner asks {@link Pin#broken()} before it trusts a read.
+ *
+ * <p>Any thread. Times are nanoseconds of a monotonic clock.
+ */
 public final class PinRegistry {
 
   private final Object lock = new Object();
@@ -18,7 +24,7 @@ public final class PinRegistry {
   private long nextId;
   private long brokenCount;
 
-  /** One pinned revision. */
+  /** One pinned revision. Closing it releases the revision. */
   public final class Pin implements AutoCloseable {
     private final long id;
     private final long revision;

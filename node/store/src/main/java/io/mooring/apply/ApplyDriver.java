@@ -90,6 +90,9 @@ public final class ApplyDriver implements Applier {
    */
   private static final long MAINTAIN_PAUSE_NS = 10_000_000;
 
+  /** Interval between attempts to remove compacted history that a reader has held back. */
+  private static final long RECLAIM_RETRY_NS = 100_000_000;
+
   /** How long a deferred read of a reply may hold back the physical removal of old revisions. */
   private static final long DEFERRED_PIN_NS = 30_000_000_000L;
 
@@ -136,6 +139,7 @@ public final class ApplyDriver implements Applier {
   private int batchEntries;
   private long batchBytes;
   private boolean maintaining;
+  private Loop.Timer reclaimRetry = () -> {};
   private boolean stopped;
 
   private volatile View view;
@@ -595,8 +599,12 @@ public final class ApplyDriver implements Applier {
     maintaining = false;
     boolean more = engine.maintain();
     release(engine.reclaimedRevision());
+    reclaimRetry.cancel();
     if (more) {
       scheduleMaintenance();
+    } else if (view.compactRevision() > Math.max(1, engine.reclaimedRevision())) {
+      // Nothing reports the end of a pin or a snapshot, and a full store gets no further commit.
+      reclaimRetry = loop.timer(RECLAIM_RETRY_NS, () -> guarded(this::scheduleMaintenance));
     }
   }
 

@@ -297,9 +297,7 @@ class ApplyDriverTest {
     assertThat(future.result().refusal()).isEqualTo(EtcdError.FUTURE_REVISION);
     assertThat(compaction.isComplete()).isFalse();
     assertThat(late.isComplete()).isFalse();
-    pin.close();
-    fixture.add(put("b", "1"));
-    fixture.run();
+    pin.close(); // no write follows, as in a store that is full
     fixture.scheduler.advance(1_000_000_000);
     assertThat(compaction.result().refusal()).isNull();
     assertThat(late.result().refusal()).isEqualTo(EtcdError.COMPACTED);
