@@ -29,7 +29,10 @@ public enum Release {
   AUTO_MEMBERSHIP("eca7e0e8"),
 
   /** The last whose followers trust the hash of their leader, and that repairs no damage. */
-  LEADER_HASH("728e54ad");
+  LEADER_HASH("728e54ad"),
+
+  /** The first that marks and repairs damage, and the last whose RocksDB writes a log. */
+  REPAIRS("a7cd60e4");
 
   private final String commit;
 

@@ -76,7 +76,9 @@ class RollingUpgradeIT {
     "AUTO_MEMBERSHIP, false",
     "AUTO_MEMBERSHIP, true",
     "LEADER_HASH, false",
-    "LEADER_HASH, true"
+    "LEADER_HASH, true",
+    "REPAIRS, false",
+    "REPAIRS, true"
   })
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
     Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);

@@ -77,7 +77,10 @@ class StoredDataIT {
     "AUTO_MEMBERSHIP, memory, 0,",
     "LEADER_HASH, lmdb, 3, " + SEPARATE,
     "LEADER_HASH, rocksdb, 3, " + SEPARATE,
-    "LEADER_HASH, memory, 0,"
+    "LEADER_HASH, memory, 0,",
+    "REPAIRS, lmdb, 3, " + SEPARATE,
+    "REPAIRS, rocksdb, 3, " + SEPARATE,
+    "REPAIRS, memory, 0,"
   })
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
     List<String> old = with(release.command(temp), flag);
