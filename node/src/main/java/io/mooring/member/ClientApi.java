@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import io.mooring.admission.Admission;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
@@ -32,7 +31,6 @@ import io.mooring.dialect.DialectServer;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseExpiry;
-import io.mooring.lease.LeaseVerticle;
 import io.mooring.membership.JoinService;
 import io.mooring.metrics.ConnectionMetrics;
 import io.mooring.metrics.GrpcMetrics;
@@ -63,6 +61,7 @@ import io.mooring.service.ClusterService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
+import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
 import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.WatchHub;
@@ -91,6 +90,8 @@ import org.jspecify.annotations.Nullable;
 final class ClientApi {
 
   private final MemberCore core;
+  private final OpenedMember opened;
+  private final ServiceLimits limits;
   private final Vertx vertx;
   private final MemberInfo member;
   private final NodeConfig.Timing timing;
@@ -98,7 +99,6 @@ final class ClientApi {
   private final LeaseExpiry leases;
   private final HistoryFigures history;
   private final Readers readers;
-  private final Admission.Shared admission;
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
   private final LargeRequests requests;
@@ -125,40 +125,40 @@ final class ClientApi {
    */
   ClientApi(
       MemberCore core,
-      LeaseVerticle background,
-      HistoryFigures history,
-      Readers readers,
-      Admission.Shared admission,
+      BackgroundTasks background,
       GrpcStats grpcStats,
       Logins logins,
       Catalogue catalogue,
       @Nullable DnsServer dns,
       Auditor.@Nullable Log auditLog) {
     this.core = core;
-    this.history = history;
+    this.opened = core.opened;
+    this.limits =
+        new ServiceLimits(
+            opened.config.limits().maxRequestBytes(), opened.config.limits().maxTxnOps());
+    this.history = background.ofReplica.history();
     this.catalogue = catalogue;
     this.dns = dns;
-    this.admission = admission;
-    this.vertx = core.loops().vertx();
-    this.member = core.info();
-    this.timing = core.config().timing();
+    this.vertx = opened.loops.vertx();
+    this.member = opened.info;
+    this.timing = opened.config.timing();
     this.consensus = core.raft();
-    this.leases = background.leases();
-    this.readers = readers;
+    this.leases = background.ofReplica.leases();
+    this.readers = opened.readers;
     this.requests =
         new LargeRequests(
-            core.limits().maxMessageBytes(),
-            core.resources().streamWindowBytes(),
-            core.ledger().account(MemoryUse.LARGE_REQUESTS),
-            core.ledger().account(MemoryUse.WAITING_REQUESTS));
+            limits.maxMessageBytes(),
+            opened.host.resources().streamWindowBytes(),
+            opened.ledger.account(MemoryUse.LARGE_REQUESTS),
+            opened.ledger.account(MemoryUse.WAITING_REQUESTS));
     this.grpcStats = grpcStats;
-    NodeConfig.Logs.Slow slow = core.config().logs().slow();
+    NodeConfig.Logs.Slow slow = opened.config.logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
     this.traffic = new Traffic(serviceStats, grpcStats, () -> System.nanoTime() - startedNs);
-    traffic.sampleOn(background.loop());
+    traffic.sampleOn(background.loop);
     this.contacts = new LastContacts(consensus, consensus.links(), System::nanoTime);
-    contacts.sampleOn(background.loop());
+    contacts.sampleOn(background.loop);
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(memory, logins, serviceStats, auditLog);
@@ -167,11 +167,11 @@ final class ClientApi {
         new RegistryParts(
             core, catalogue, services, logins, readers, () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
-    delays.add(LoopDelay.of("background", background.loop()));
-    delays.add(LoopDelay.of("log", core.loops().log()));
-    delays.add(LoopDelay.of("apply", core.loops().apply()));
-    Registrar metrics = core.metrics();
-    ConnectionMetrics.register(metrics, core.loops().connections(), requests);
+    delays.add(LoopDelay.of("background", background.loop));
+    delays.add(LoopDelay.of("log", opened.loops.log()));
+    delays.add(LoopDelay.of("apply", opened.loops.apply()));
+    Registrar metrics = opened.metrics;
+    ConnectionMetrics.register(metrics, opened.loops.connections(), requests);
     GrpcMetrics.register(metrics, grpcStats);
     RequestMetrics.register(metrics, serviceStats, readers, memory.replies());
     StoreMetrics.registerCapacity(metrics, core.apply()::view, administration.capacity());
@@ -214,25 +214,25 @@ final class ClientApi {
   }
 
   private Router guarded(Router router) {
-    NodeConfig.Http http = core.config().http();
+    NodeConfig.Http http = opened.config.http();
     router.route().handler(new BrowserGuard(http.origins(), http.hosts()));
     return router;
   }
 
   private void addRoutes(
       Router router, VertxLoop loop, GrpcHandler grpc, WatchHub hub, ServiceFactory.Services own) {
-    NodeConfig.Http http = core.config().http();
+    NodeConfig.Http http = opened.config.http();
     if (http.gateway()) {
       new JsonGateway(
               grpc.calls(),
-              core.ledger().account(MemoryUse.GATEWAY_REQUESTS),
+              opened.ledger.account(MemoryUse.GATEWAY_REQUESTS),
               () -> consensus.view().auth().enabled())
           .addTo(router);
     }
     CatalogueService access = registry.catalogueService(hub, own);
     new CatalogueRoutes(
             registry.pipeline(loop, own),
-            core.config().catalogue().enabled(),
+            opened.config.catalogue().enabled(),
             () ->
                 registry.handlers(loop, access, readers, clusterParts().heldLeases(), grpc.calls()))
         .addTo(router);
@@ -264,7 +264,7 @@ final class ClientApi {
   /** Builds the handler of the metrics URLs. */
   Handler<HttpServerRequest> metricsHandler(VertxLoop loop) {
     return new HttpRouter(
-        vertx, pagesOf(loop, core.loops().connections()::listening)::addMonitoringTo);
+        vertx, pagesOf(loop, opened.loops.connections()::listening)::addMonitoringTo);
   }
 
   private StatusPages pagesOf(VertxLoop loop, BooleanSupplier listening) {
@@ -272,7 +272,7 @@ final class ClientApi {
         member,
         services.probes(loop, listening, this::isDisputed),
         new PrometheusPage(
-            loop, core.metrics().registry(), core.metrics().countersWithoutTotal(), readers::offer),
+            loop, opened.metrics.registry(), opened.metrics.countersWithoutTotal(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));
   }
 
@@ -284,8 +284,8 @@ final class ClientApi {
   /** Builds the service that answers newcomers, whose changes the audit log records. */
   JoinService joinService() {
     JoinService joins = Newcomers.service(core);
-    if (core.config().audit().file() != null) {
-      Auditor auditor = Objects.requireNonNull(services.core(core.loops().peer()).auditor());
+    if (opened.config.audit().file() != null) {
+      Auditor auditor = Objects.requireNonNull(services.core(opened.loops.peer()).auditor());
       joins.onProposal(auditor::proposedByMember);
     }
     return joins;
@@ -293,7 +293,7 @@ final class ClientApi {
 
   /** Responds to a question of another member's console. On the peer loop. */
   Future<String> inquire(String question, long deadlineNs) {
-    return clusterParts().inquiries().respond(core.loops().peer(), question, deadlineNs);
+    return clusterParts().inquiries().respond(opened.loops.peer(), question, deadlineNs);
   }
 
   /** Any loop. Of two that make the parts at the same time, both get those of the first. */
@@ -303,8 +303,8 @@ final class ClientApi {
   }
 
   private ClusterParts newClusterParts() {
-    ServiceFactory.Core own = services.core(core.loops().peer());
-    MemberStorage storage = core.storage();
+    ServiceFactory.Core own = services.core(opened.loops.peer());
+    MemberStorage storage = opened.storage;
     Inquiries inquiries = new Inquiries(member.memberId(), own.access(), core.network()::inquire);
     registry.verticle().addTo(inquiries);
     return new ClusterParts(
@@ -316,14 +316,14 @@ final class ClientApi {
             core.network().meters(),
             new MemberFigures.Storage(
                 administration.capacity(),
-                core.disk(),
+                core.replica().disk(),
                 history,
                 storage.log().meter().fsyncNs(),
                 storage.engineEvents().writesNs()),
             hubs,
             traffic,
             () -> System.nanoTime() - startedNs,
-            core.dangers()),
+            opened.dangers),
         activity,
         new ServiceWatchers(hubs, catalogue.sources()),
         services.maintenanceService(own, administration),
@@ -340,12 +340,13 @@ final class ClientApi {
     return new ServiceFactory(
         new ServiceFactory.Settings(
             member,
-            core.limits(),
+            limits,
             timing.electionTimeoutNs(),
             LeaseService.minTtlSeconds(timing.heartbeatMs(), timing.electionTimeoutMs()),
             new SecureRandom()::nextLong),
-        new ServiceFactory.Cluster(consensus, admission, core.network().leaderClient(), leases),
-        new ServiceFactory.Store(apply::view, apply::addEventSink, core.storage().pins(), readers),
+        new ServiceFactory.Cluster(
+            consensus, core.replica().admission(), core.network().leaderClient(), leases),
+        new ServiceFactory.Store(apply::view, apply::addEventSink, opened.storage.pins(), readers),
         memory,
         logins.tokens(),
         stats,
@@ -353,31 +354,32 @@ final class ClientApi {
   }
 
   private ServiceFactory.Memory memory() {
-    MemoryLedger ledger = core.ledger();
+    MemoryLedger ledger = opened.ledger;
     long chunkBytes =
         Math.min(
-            Limits.REPLY_POOL_BYTES, MemoryUse.REPLIES.limitBytes(core.resources().heapBytes()));
+            Limits.REPLY_POOL_BYTES,
+            MemoryUse.REPLIES.limitBytes(opened.host.resources().heapBytes()));
     return new ServiceFactory.Memory(
         ledger.account(MemoryUse.REPLIES),
         new ChunkPool(chunkBytes),
         WatchLimits.of(
-            core.resources(), ledger, core.limits().maxRequestBytes(), timing.progressNotifyNs()),
+            opened.host.resources(), ledger, limits.maxRequestBytes(), timing.progressNotifyNs()),
         WatchService.Bounds.of(timing.electionTimeoutNs()),
         ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
   private ServiceFactory.Administration administration(Logins logins) {
-    Resources resources = core.resources();
-    NodeConfig.Rules rules = core.config().rules();
+    Resources resources = opened.host.resources();
+    NodeConfig.Rules rules = opened.config.rules();
     return new ServiceFactory.Administration(
-        new StoreCapacity(core.quota(), core.disk()::spareBytes, resources),
+        new StoreCapacity(core.replica().quota(), core.replica().disk()::spareBytes, resources),
         new StoreScans(
                 resources,
-                core.ledger().account(MemoryUse.STORE_SCANS),
+                opened.ledger.account(MemoryUse.STORE_SCANS),
                 readers,
-                core.storage().pins(),
-                core.storage().temporaryFiles())
-            .rewritingWith(new StoreRewrite(core)),
+                opened.storage.pins(),
+                opened.storage.temporaryFiles())
+            .rewritingWith(new StoreRewrite(core.replica(), opened.storage)),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),
@@ -387,6 +389,6 @@ final class ClientApi {
   }
 
   private boolean isDisputed() {
-    return core.dangers().isRaised(DamageWatch.DISPUTED);
+    return opened.dangers.isRaised(DamageWatch.DISPUTED);
   }
 }

@@ -1,18 +1,44 @@
 package io.mooring.member;
 
+import io.mooring.admission.SpaceQuota;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.config.NodeConfig;
+import io.mooring.lease.LeaseTiming;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
+import io.mooring.replica.ReplicaConfig;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Converts the settings of a member to those of its Raft driver. */
+/** Converts the settings of a member to those of its replica and its Raft driver. */
 final class ConsensusSettings {
 
   private ConsensusSettings() {}
+
+  static ReplicaConfig ofReplica(
+      NodeConfig config, Resources resources, long memberId, SpaceQuota quota) {
+    long electionTimeoutNs = config.timing().electionTimeoutNs();
+    return new ReplicaConfig(
+        of(config, resources, memberId),
+        electionTimeoutNs,
+        LeaseTiming.of(electionTimeoutNs),
+        quota,
+        retention(config.compaction()),
+        config.limits().maxRequestBytes(),
+        config.logs().slow().applyNs(),
+        Limits.LARGE_DELETE_KEYS,
+        config.limits().snapshotSendRateBytes());
+  }
+
+  private static ReplicaConfig.Retention retention(NodeConfig.Compaction settings) {
+    return switch (settings.mode()) {
+      case OFF -> new ReplicaConfig.Retention(0, 0, settings.bySpace());
+      case PERIODIC -> new ReplicaConfig.Retention(settings.retention(), 0, settings.bySpace());
+      case REVISION -> new ReplicaConfig.Retention(0, settings.retention(), settings.bySpace());
+    };
+  }
 
   /**
    * Returns the settings of the driver. As in etcd, a tick is one heartbeat interval, and an

@@ -5,16 +5,11 @@ import io.mooring.base.IoReason;
 import io.mooring.base.LogThrottle;
 import io.mooring.damage.Dispute;
 import io.mooring.damage.RepairDecision;
-import io.mooring.damage.RepairService;
-import io.mooring.damage.StateComparison;
-import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.KnownClusterFile;
-import io.mooring.member.peers.ClusterNetwork;
 import io.mooring.metrics.DamageMetrics;
-import io.mooring.raft.RaftDriver;
-import io.vertx.core.Future;
+import io.mooring.replica.Replica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the package {@code damage} with a running member: it compares states, helps damaged
- * members, and tells the operator. It also keeps {@link KnownClusterFile#PEERS} up to date.
+ * Tells the operator of damage and disputes, by dangers and metrics. It also keeps {@link
+ * KnownClusterFile#PEERS} up to date.
  */
 final class DamageWatch {
 
@@ -38,10 +33,9 @@ final class DamageWatch {
   /** The danger of a dispute, which the member's health and status show, too. */
   static final String DISPUTED = "disputed-state";
 
-  private final MemberCore core;
+  private final OpenedMember opened;
+  private final Replica replica;
   private final DataDirectory directory;
-  private final StateComparison comparison;
-  private final RepairService repairs;
   private final long lastDamageUnixMs;
   private final Dangers.Danger damagedMember;
   private final Dangers.Danger repairedDamage;
@@ -49,84 +43,49 @@ final class DamageWatch {
   private final Dangers.Danger disputedState;
   private final Periodic timer;
 
-  /** The newest one, which may not be on the disk yet. */
-  private volatile Dispute dispute;
-
   // Confined to the thread for files.
   private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
   private @Nullable List<String> recordedPeers;
-  private Dispute recordedDispute;
   private boolean hasKeptFiles;
 
-  /** Answers other members from now on, with or without a leader. Raft has started. Blocks. */
+  /** Shows a stored dispute at once, also without a leader. Blocks. */
   DamageWatch(MemberCore core) {
-    this.core = core;
-    this.directory = core.storage().directory();
-    Loop loop = core.loops().peer();
-    RaftDriver raft = core.raft();
-    ClusterNetwork network = core.network();
-    recordedDispute = directory.dispute().read();
-    dispute = recordedDispute;
-    comparison =
-        new StateComparison(
-            loop,
-            core.info().memberId(),
-            raft,
-            network::compare,
-            new Store(),
-            this::markedMembers,
-            core.fatal());
-    repairs =
-        new RepairService(
-            loop,
-            raft,
-            raft.links(),
-            comparison::isDisputed,
-            index -> raft.appliedTerm(loop, index),
-            memberId -> network.sendForRepair(memberId, core.snapshots().source()));
-    core.snapshots().sendOnlyTo(comparison::admitsSnapshot);
-    network.leaderRequests().openForDamage(comparison, repairs);
-
+    this.opened = core.opened;
+    this.replica = core.replica();
+    this.directory = opened.storage.directory();
     lastDamageUnixMs = directory.repairs().lastDamageUnixMs();
     hasKeptFiles = true; // until the first check has looked
     DamageMetrics.register(
-        core.metrics(),
-        core.scrubber()::lastCompletedUnixMs,
-        repairs::damagedMembers,
+        opened.metrics,
+        replica.scrubber()::lastCompletedUnixMs,
+        replica.repairs()::damagedMembers,
         lastDamageUnixMs);
-    Dangers dangers = core.dangers();
+    Dangers dangers = opened.dangers;
     damagedMember = dangers.declare("damaged-member", "Another member is damaged");
     repairedDamage = dangers.declare("repaired-damage", "This member has repaired damage");
     outvotedStore = dangers.declare("outvoted-store", "An outvoted store waits for a decision");
     disputedState = dangers.declare(DISPUTED, "The state of this member is disputed");
     checkDispute();
-    timer = new Periodic(core.loops().files(), CHECK_INTERVAL_NS, this::check);
+    timer = new Periodic(opened.loops.files(), CHECK_INTERVAL_NS, this::check);
   }
 
   /** Starts the periodic work, once the member has caught up and has its place in the cluster. */
   void start() {
-    comparison.start();
     timer.start();
   }
 
   void stop() {
-    comparison.stop();
     timer.stop();
-  }
-
-  private Set<Long> markedMembers() {
-    return repairs.damagedMembers().keySet();
   }
 
   private void check() {
     checkOtherMembers();
     checkDispute();
-    if (core.clock().unixMs() - lastDamageUnixMs < RepairDecision.PROBATION_MS) {
+    if (opened.clock.unixMs() - lastDamageUnixMs < RepairDecision.PROBATION_MS) {
       repairedDamage.raise("Check its disk: a second damage within a day stops the member.");
     } else {
       repairedDamage.clear();
     }
-    recordDispute();
     try {
       recordPeers();
       if (hasKeptFiles) {
@@ -147,12 +106,12 @@ final class DamageWatch {
   }
 
   private void checkDispute() {
-    Dispute undecided = comparison.undecidedDispute();
+    Dispute undecided = replica.comparison().undecidedDispute();
     if (undecided.isOpen()) {
       String names =
           undecided.dissenters().keySet().stream()
               .sorted()
-              .map(core.names()::of)
+              .map(opened.names::of)
               .collect(Collectors.joining(" and "));
       disputedState.raise(
           "It differs from that of "
@@ -164,25 +123,12 @@ final class DamageWatch {
     }
   }
 
-  /** The next check repeats a write that fails. */
-  private void recordDispute() {
-    Dispute newest = dispute;
-    try {
-      if (!newest.equals(recordedDispute)) {
-        directory.dispute().write(newest);
-        recordedDispute = newest;
-      }
-    } catch (IOException e) {
-      warnNotRecorded(e);
-    }
-  }
-
   private void checkOtherMembers() {
-    Set<Long> damaged = markedMembers();
+    Set<Long> damaged = replica.markedMembers();
     if (damaged.isEmpty()) {
       damagedMember.clear();
     } else {
-      String names = damaged.stream().map(core.names()::of).collect(Collectors.joining(" and "));
+      String names = damaged.stream().map(opened.names::of).collect(Collectors.joining(" and "));
       damagedMember.raise(
           "The log of " + names + " says whether it repairs itself, or what to do.");
     }
@@ -190,8 +136,8 @@ final class DamageWatch {
 
   private void recordPeers() throws IOException {
     List<String> peers =
-        core.apply().view().members().list().stream()
-            .filter(member -> member.getID() != core.info().memberId())
+        replica.apply().view().members().list().stream()
+            .filter(member -> member.getID() != opened.info.memberId())
             .flatMap(member -> member.getPeerURLsList().stream())
             .toList();
     if (!peers.equals(recordedPeers)) {
@@ -213,44 +159,6 @@ final class DamageWatch {
               + " in the data directory.");
     } else {
       outvotedStore.clear();
-    }
-  }
-
-  private final class Store implements StateComparison.Store {
-    @Override
-    public Future<Void> verify() {
-      return core.scrubber().verifyNow(core.loops().peer());
-    }
-
-    @Override
-    public boolean isInherited() {
-      return directory.engines().isInherited();
-    }
-
-    @Override
-    public void confirm(long index) {
-      if (isInherited()) {
-        core.loops().transfer().execute(() -> recordConfirmation(index));
-      }
-    }
-
-    @Override
-    public Dispute storedDispute() {
-      return dispute;
-    }
-
-    @Override
-    public void store(Dispute changed) {
-      dispute = changed;
-      core.loops().files().execute(DamageWatch.this::recordDispute);
-    }
-
-    private void recordConfirmation(long index) {
-      try {
-        directory.engines().confirm(index);
-      } catch (IOException e) {
-        LOG.debug("the store is confirmed again after the next start", e);
-      }
     }
   }
 }

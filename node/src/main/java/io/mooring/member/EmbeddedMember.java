@@ -125,7 +125,7 @@ public final class EmbeddedMember {
   private volatile @Nullable Path temporary;
   private volatile EmbeddedSettings inForce;
   private volatile @Nullable MemberInfo info;
-  private volatile @Nullable MemberCore core;
+  private volatile @Nullable OpenedMember abortable;
   private volatile @Nullable RunningMember member;
 
   /** Prepares a member; nothing runs before {@link #start}. */
@@ -260,7 +260,7 @@ public final class EmbeddedMember {
     NodeConfig config = config();
     settings.notes().forEach(note -> LOG.info("{}", note));
     settings.config().warnings().forEach(warning -> LOG.warn("{}", warning));
-    RunningMember serving = RunningMember.start(config, host, this::checked);
+    RunningMember serving = MemberStart.run(config, host, this::checked);
     member = serving;
     if (FreePorts.hasAnyPort(settings.config().urls().advertisePeer())) {
       publishPeerUrls(serving.core());
@@ -271,7 +271,7 @@ public final class EmbeddedMember {
         config.name(),
         config.urls().listenClient(),
         Version.MOORING,
-        serving.core().info().engine(),
+        info().engine(),
         config.dataDir());
   }
 
@@ -285,11 +285,11 @@ public final class EmbeddedMember {
     }
   }
 
-  private void checked(MemberCore built) {
-    info = built.info();
-    core = built;
+  private void checked(OpenedMember built) {
+    info = built.info;
+    abortable = built;
     if (isStopping()) {
-      built.abort(); // the stop may have found no core
+      built.abort(); // the stop may have found nothing to abort
     }
   }
 
@@ -297,8 +297,8 @@ public final class EmbeddedMember {
    * The member table has the peer port of an earlier life, at which no new member would find it.
    */
   private static void publishPeerUrls(MemberCore core) {
-    long memberId = core.info().memberId();
-    List<String> urls = PeerUrls.texts(core.config().urls().advertisePeer());
+    long memberId = core.opened.info.memberId();
+    List<String> urls = PeerUrls.texts(core.opened.config.urls().advertisePeer());
     if (core.raft().view().members().list().stream()
         .anyMatch(m -> m.getID() == memberId && m.getPeerURLsList().equals(urls))) {
       return;
@@ -308,7 +308,8 @@ public final class EmbeddedMember {
     String action = "publishing the peer URLs " + urls;
     Outcome outcome =
         Futures.await(
-            core.fatal().or(core.raft().propose(core.loops().caller(), command, Long.MAX_VALUE)),
+            core.opened.fatal.or(
+                core.raft().propose(core.loops().caller(), command, Long.MAX_VALUE)),
             action);
     if (outcome.refusal() != null) {
       throw new StartException(action + ": " + outcome.refusal().text());
@@ -379,14 +380,14 @@ public final class EmbeddedMember {
       failure = e;
     } finally {
       // The program may keep this object, and must not keep the store with it.
-      core = null;
+      abortable = null;
       member = null;
       ended.complete(new End(cause, Thread.currentThread(), failure));
     }
   }
 
   private void endStart(CloseSequence closing) {
-    MemberCore starting = core;
+    OpenedMember starting = abortable;
     if (starting != null && !opened.isDone()) {
       closing.then("ending the start", starting::abort);
     }

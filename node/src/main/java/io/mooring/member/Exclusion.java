@@ -12,6 +12,7 @@ import io.mooring.raft.InitialEntries;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +34,8 @@ final class Exclusion implements DirectoryGuard.Listener {
     }
   }
 
-  private final MemberCore core;
-  private final Runnable reportRemoval;
+  private final OpenedMember opened;
+  private final LongSupplier lastIndex;
   private final AtomicBoolean ended = new AtomicBoolean();
 
   /** Why the start was aborted; null unless it was, here. */
@@ -43,16 +44,16 @@ final class Exclusion implements DirectoryGuard.Listener {
   /**
    * Prepares the end of a member.
    *
-   * @param reportRemoval tells the host that the cluster has removed a member with data
+   * @param lastIndex of the member's log
    */
-  Exclusion(MemberCore core, Runnable reportRemoval) {
-    this.core = core;
-    this.reportRemoval = reportRemoval;
+  Exclusion(OpenedMember opened, LongSupplier lastIndex) {
+    this.opened = opened;
+    this.lastIndex = lastIndex;
   }
 
   @Override
   public void changed(DirectoryIds ids) {
-    core.storage().directories().store(ids);
+    opened.storage.directories().store(ids);
   }
 
   @Override
@@ -63,9 +64,9 @@ final class Exclusion implements DirectoryGuard.Listener {
             "initial-cluster: member %x has already been bootstrapped, with another data directory"
                 + " than %s, as member %s knows: restore that one; or remove the member, add"
                 + " it anew, and start it with initial-cluster-state existing",
-            core.info().memberId(),
-            core.config().dataDir(),
-            core.names().of(witnessId));
+            opened.info.memberId(),
+            opened.config.dataDir(),
+            opened.names.of(witnessId));
     if (hasReceivedNothing()) {
       refuseStart(reason);
     } else {
@@ -78,12 +79,12 @@ final class Exclusion implements DirectoryGuard.Listener {
     if (mayBeRecovered()) {
       return;
     }
-    String voters = voterIds.stream().map(core.names()::of).collect(Collectors.joining(", "));
+    String voters = voterIds.stream().map(opened.names::of).collect(Collectors.joining(", "));
     stop(
         ("the cluster of %s has another history than this member: one of the two was begun anew on"
                 + " empty data directories. %s is unchanged; see \"A lost disk\" in"
                 + " docs/reference/membership.md")
-            .formatted(voters, core.config().dataDir()));
+            .formatted(voters, opened.config.dataDir()));
   }
 
   /** See {@link io.mooring.peer.PeerEvents#refusedAsCopy}. */
@@ -91,25 +92,25 @@ final class Exclusion implements DirectoryGuard.Listener {
     if (mayBeRecovered()) {
       return;
     }
-    long memberId = core.info().memberId();
+    long memberId = opened.info.memberId();
     String finding =
         String.format(
             Locale.ROOT,
             "member %s is connected to another process with the id of this member, %x: ",
-            core.names().of(witnessId),
+            opened.names.of(witnessId),
             memberId);
-    Member listed = core.apply().view().members().get(memberId);
-    Location now = CopyCheck.location(core.config());
+    Member listed = opened.restored.apply().view().members().get(memberId);
+    Location now = CopyCheck.location(opened.config);
     if (listed == null
         || now.sharesAddressWith(new Location(listed.getName(), listed.getPeerURLsList()))) {
       stop(finding + "one of the two runs on a copy of the other's data; stop the copy for good");
       return;
     }
     // A supervisor would start it again and again, until it finds the original down.
-    DirectoryRecords records = core.storage().directories();
+    DirectoryRecords records = opened.storage.directories();
     records.refusedAsCopy();
     records
-        .flush(core.loops().peer())
+        .flush(opened.loops.peer())
         .onComplete(stored -> stop(finding + CopyCheck.remedy(now.name())));
   }
 
@@ -118,17 +119,17 @@ final class Exclusion implements DirectoryGuard.Listener {
     if (mayBeRecovered()) {
       return;
     }
-    if (core.config().cluster().auto() && mayBeginAnew()) {
-      refuseStart(dropped(core.info().memberId()));
+    if (opened.config.cluster().auto() && mayBeginAnew()) {
+      refuseStart(dropped(opened.info.memberId()));
     } else if (hasReceivedNothing()) {
       refuseStart(
           String.format(
               Locale.ROOT,
               "initial-cluster-state: member %x has been permanently removed from the cluster; add"
                   + " it anew (member add), and start it with initial-cluster-state existing",
-              core.info().memberId()));
+              opened.info.memberId()));
     } else if (ended.compareAndSet(false, true)) {
-      reportRemoval.run();
+      opened.host.removed().run();
     }
   }
 
@@ -141,7 +142,7 @@ final class Exclusion implements DirectoryGuard.Listener {
     String reason = refusal;
     if (reason != null) {
       if (mayBeginAnew()) { // entries may have arrived while the member stopped
-        DataDirectory.discardMember(core.storage().directory().root());
+        DataDirectory.discardMember(opened.storage.directory().root());
       }
       throw new StartException(reason);
     }
@@ -161,33 +162,32 @@ final class Exclusion implements DirectoryGuard.Listener {
    * excluded. A member that was not recovered is refused again after its replay, and exits then.
    */
   private boolean mayBeRecovered() {
-    View view = core.apply().view();
-    return view.appliedIndex() < core.storage().replayIndex()
-        || view.members().voters().equals(List.of(core.info().memberId()));
+    View view = opened.restored.apply().view();
+    return view.appliedIndex() < opened.storage.replayIndex()
+        || view.members().voters().equals(List.of(opened.info.memberId()));
   }
 
   /** A newcomer that has never asked to vote holds only a copy of what the leader has. */
   private boolean mayBeginAnew() {
-    boolean joining = core.storage().directories().isJoining();
+    boolean joining = opened.storage.directories().isJoining();
     return hasReceivedNothing()
-        || (joining && core.config().cluster().auto() && !core.config().rules().forceNewCluster());
+        || (joining && opened.config.cluster().auto() && !opened.config.rules().forceNewCluster());
   }
 
   private boolean hasReceivedNothing() {
-    return core.storage().wasBlank()
-        && core.raft().status().lastIndex() <= InitialEntries.FIRST_INDEX;
+    return opened.storage.wasBlank() && lastIndex.getAsLong() <= InitialEntries.FIRST_INDEX;
   }
 
   private void refuseStart(String reason) {
     if (ended.compareAndSet(false, true)) {
       refusal = reason;
-      core.abort();
+      opened.abort();
     }
   }
 
   private void stop(String reason) {
     if (ended.compareAndSet(false, true)) {
-      core.fatal().fatal("peers", new ExcludedException(reason));
+      opened.fatal.fatal("peers", new ExcludedException(reason));
     }
   }
 }

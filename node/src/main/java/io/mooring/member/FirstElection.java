@@ -41,13 +41,13 @@ final class FirstElection {
 
   /** Begins, if it is this member's turn. Any thread, once Raft is deployed. */
   static void hasten(MemberCore core) {
-    Bootstrap bootstrap = core.storage().bootstrap();
+    Bootstrap bootstrap = core.opened.storage.bootstrap();
     List<Member> founders = bootstrap.members();
     if (bootstrap.founding() != null
         && founders.size() > 1
-        && founders.get(0).getID() == core.info().memberId()
-        && core.config().rules().preVote()) {
-      long timeoutNs = core.config().timing().electionTimeoutNs();
+        && founders.get(0).getID() == core.opened.info.memberId()
+        && core.opened.config.rules().preVote()) {
+      long timeoutNs = core.opened.config.timing().electionTimeoutNs();
       core.raftLoop()
           .execute(new FirstElection(core.raft(), core.raftLoop(), founders, timeoutNs)::attempt);
     }

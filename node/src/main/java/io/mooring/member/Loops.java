@@ -12,8 +12,10 @@ import io.mooring.net.tls.HandshakeLimit;
 import io.mooring.net.vertx.VerticleLoops;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.RaftVerticle;
+import io.mooring.read.ReaderPool;
+import io.mooring.replica.Environment;
 import io.mooring.snapshot.SnapshotService;
-import io.vertx.core.Deployable;
+import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
 import java.util.ArrayList;
@@ -186,11 +188,26 @@ public final class Loops {
    * Deploys a verticle and waits until it has started.
    *
    * @param name for the error message when it does not start in time
-   * @return undeploys the verticle, and waits until it has stopped
    */
-  Runnable deploy(Deployable verticle, String name) {
-    String id = Futures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
-    return () -> Futures.await(vertx.undeploy(id), "stopping " + name);
+  void deploy(VerticleBase verticle, String name) {
+    Futures.await(VerticleLoops.deploy(vertx, verticle), "starting " + name);
+  }
+
+  /**
+   * Undeploys a verticle, and waits until it has stopped. One whose start has failed is gone
+   * already.
+   */
+  void undeploy(VerticleBase verticle, String name) {
+    String id = verticle.deploymentID();
+    if (vertx.deploymentIDs().contains(id)) {
+      Futures.await(vertx.undeploy(id), "stopping " + name);
+    }
+  }
+
+  /** Returns the threads on which the replica runs. */
+  Environment.Threads ofReplica(ReaderPool readers) {
+    return new Environment.Threads(
+        log, files, apply, delete, transfer, verify, peer, prefetch, rangeReaders, readers);
   }
 
   Vertx vertx() {
@@ -233,24 +250,12 @@ public final class Loops {
     return apply;
   }
 
-  ThreadLoop delete() {
-    return delete;
-  }
-
-  Executor prefetch() {
-    return prefetch;
-  }
-
   ThreadLoop transfer() {
     return transfer;
   }
 
   ThreadLoop verify() {
     return verify;
-  }
-
-  Executor rangeReaders() {
-    return rangeReaders;
   }
 
   /** Ends the threads that use log and engine, after their remaining tasks. */

@@ -39,6 +39,8 @@ import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.Recovery;
+import io.mooring.raft.core.Configuration;
+import io.mooring.replica.Environment;
 import io.mooring.snapshot.EngineDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * The data directory, the log and the storage engine of a member. They are opened together, since
  * each must fit the others: the engine must not be ahead of the log, for example.
  */
-public final class MemberStorage {
+public final class MemberStorage implements Environment.Storage {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
@@ -325,12 +327,23 @@ public final class MemberStorage {
     return memory;
   }
 
-  PinRegistry pins() {
+  @Override
+  public @Nullable Configuration joining() {
+    return bootstrap.joining();
+  }
+
+  @Override
+  public EngineListener successorListener() {
+    return engineEvents.ofSuccessors();
+  }
+
+  @Override
+  public PinRegistry pins() {
     return pins;
   }
 
-  /** The engine at the start; a snapshot from another member replaces it. */
-  MvccEngine engine() {
+  @Override
+  public MvccEngine engine() {
     return Check.present(engine, "not open");
   }
 
@@ -357,18 +370,18 @@ public final class MemberStorage {
     return engineEvents;
   }
 
-  /** The directories of the engine and of its successors. */
-  EngineDirectories engineDirectories() {
+  @Override
+  public EngineDirectories engineDirectories() {
     return directory.engines();
   }
 
-  /** The disk that holds the engine. Blocks. */
-  DiskSpace.Disk engineDisk() {
+  @Override
+  public DiskSpace.Disk engineDisk() {
     return host.hooks().disk(DiskSpace.Disk.of(directory.root().resolve("member")));
   }
 
-  /** The disk that holds the log. Blocks. */
-  DiskSpace.Disk logDisk() {
+  @Override
+  public DiskSpace.Disk logDisk() {
     return host.hooks().disk(DiskSpace.Disk.of(directory.log()));
   }
 
@@ -381,27 +394,32 @@ public final class MemberStorage {
     return directory;
   }
 
-  /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
-  MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
+  @Override
+  public MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes) {
     return configured.open(
         EngineConfig.of(empty, listener, pins, storeBytes, host.resources().heapBytes()));
   }
 
-  /** The log. It belongs to the log thread once a Raft driver has taken it. */
-  SegmentLog log() {
+  @Override
+  public SegmentLog log() {
     return Check.present(log, "not open");
   }
 
   /** Closes everything. Only before a Raft driver has taken the log. */
   void close() {
     CloseSequence closing = new CloseSequence();
+    closeLogAndEngine(closing);
+    closing.then("releasing the data directory", this::release);
+  }
+
+  /** Leaves the directory locked. Only before a Raft driver has taken the log. */
+  void closeLogAndEngine(CloseSequence closing) {
     if (log != null) {
       closing.then("closing the log", () -> log().close(false));
     }
     if (engine != null) {
       closing.then("closing the engine", engine::close);
     }
-    closing.then("releasing the data directory", this::release);
   }
 
   /** Unlocks the directory, after the drivers of log and engine have closed them. */

@@ -26,8 +26,8 @@ final class MissingQuorum {
   private MissingQuorum(MemberCore core) {
     this.loop = core.loops().caller();
     this.consensus = core.raft();
-    this.memberId = core.info().memberId();
-    this.electionTimeoutNs = core.config().timing().electionTimeoutNs();
+    this.memberId = core.opened.info.memberId();
+    this.electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
   }
 
   /**
@@ -38,7 +38,8 @@ final class MissingQuorum {
   static boolean await(MemberCore core) {
     MissingQuorum quorum = new MissingQuorum(core);
     quorum.loop.execute(quorum::start);
-    return Futures.awaitWithoutLimit(core.fatal().or(quorum.missing.future()), "replaying the log");
+    return Futures.awaitWithoutLimit(
+        core.opened.fatal.or(quorum.missing.future()), "replaying the log");
   }
 
   private void start() {

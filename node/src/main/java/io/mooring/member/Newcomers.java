@@ -30,12 +30,12 @@ final class Newcomers {
 
   /** Returns the service with which the member answers newcomers, on the peer loop. */
   static JoinService service(MemberCore core) {
-    NodeConfig config = core.config();
+    NodeConfig config = core.opened.config;
     return new JoinService(
         core.loops().peer(),
-        core.info().memberId(),
+        core.opened.info.memberId(),
         new LeaderDecision.Rules(
-            core.info().clusterId(),
+            core.opened.info.clusterId(),
             config.cluster().auto(),
             Newcomer.tokenDigest(config.cluster().token()),
             config.rules().maxLearners()),
@@ -49,7 +49,7 @@ final class Newcomers {
   /** Opens a new connection, since an open one may lead to an earlier address of the host. */
   private static Future<ClusterDescription> probe(
       MemberCore core, String url, long newcomerId, long timeoutNs) {
-    NodeConfig config = core.config();
+    NodeConfig config = core.opened.config;
     // A newcomer of an older version runs with auto, and reveals its id only for this digest.
     ByteString digest =
         Newcomer.foundingDigest(AutoBootstrap.founders(config), config.cluster().token(), false);
@@ -61,7 +61,7 @@ final class Newcomers {
 
   /** Starts the {@link ClusterAnnouncer} of a member, and returns what stops it. Blocks. */
   static Runnable announce(MemberCore core) {
-    NodeConfig config = core.config();
+    NodeConfig config = core.opened.config;
     List<String> founderUrls =
         config.cluster().auto()
             ? AutoBootstrap.founders(config).values().stream().flatMap(List::stream).toList()
@@ -70,7 +70,7 @@ final class Newcomers {
         KnownClusterFile.FORMER_PEERS.read(config.dataDir()).getPeerUrlsList();
     KnownCluster self =
         KnownCluster.newBuilder()
-            .setClusterId(core.info().clusterId())
+            .setClusterId(core.opened.info.clusterId())
             .addAllPeerUrls(PeerUrls.texts(config.urls().advertisePeer()))
             .build();
     Loop loop = core.loops().peer();
@@ -92,7 +92,9 @@ final class Newcomers {
 
   private static NewcomerNetwork network(MemberCore core) {
     return new NewcomerNetwork(
-        core.loops().peer(), core.tls().peers(), core.config().timing().electionTimeoutNs());
+        core.loops().peer(),
+        core.opened.tls.peers(),
+        core.opened.config.timing().electionTimeoutNs());
   }
 
   /**
@@ -102,13 +104,13 @@ final class Newcomers {
    * @throws io.mooring.api.error.EtcdException when the start is aborted
    */
   static void awaitVote(MemberCore core) {
-    long memberId = core.info().memberId();
+    long memberId = core.opened.info.memberId();
     Loop loop = core.loops().peer();
-    DirectoryRecords records = core.storage().directories();
-    if (core.config().cluster().auto()
+    DirectoryRecords records = core.opened.storage.directories();
+    if (core.opened.config.cluster().auto()
         && MemberIds.isAutomatic(memberId)
         && !core.raft().view().members().voters().contains(memberId)) {
-      long electionTimeoutNs = core.config().timing().electionTimeoutNs();
+      long electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
       long timeoutNs = PROMOTE_TIMEOUTS * electionTimeoutNs;
       Promotion promotion =
           new Promotion(
@@ -120,10 +122,11 @@ final class Newcomers {
                       .endJoining(loop)
                       .compose(stored -> core.network().promoteSelf(loop, leaderId, timeoutNs)),
               electionTimeoutNs);
-      Futures.awaitWithoutLimit(core.fatal().or(promotion.start()), "waiting for the promotion");
+      Futures.awaitWithoutLimit(
+          core.opened.fatal.or(promotion.start()), "waiting for the promotion");
     }
     if (records.isJoining()) { // an operator has promoted it, or has taken it over
-      Futures.await(core.fatal().or(records.endJoining(loop).otherwiseEmpty()), "storing");
+      Futures.await(core.opened.fatal.or(records.endJoining(loop).otherwiseEmpty()), "storing");
     }
   }
 }

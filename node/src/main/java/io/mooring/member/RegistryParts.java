@@ -58,6 +58,7 @@ final class RegistryParts {
   private final AtomicInteger streams = new AtomicInteger();
   private final ServiceFactory services;
   private final MemberCore core;
+  private final OpenedMember opened;
 
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final HttpMemory budget;
@@ -76,51 +77,52 @@ final class RegistryParts {
     this.catalogue = catalogue;
     this.services = services;
     this.core = core;
+    this.opened = core.opened;
 
     this.policy =
         new ProbePolicy(
-            core.config().catalogue().probedNetworks(),
-            ListenAddresses.ports(core.config()),
+            opened.config.catalogue().probedNetworks(),
+            ListenAddresses.ports(opened.config),
             () -> core.apply().view().members(),
             HostResolver.ofSystem()); // so that silent names of instances delay no peer
     this.logins = new PasswordLogins(core.raft(), logins.passwords());
-    this.budget = new HttpMemory(core.ledger());
-    this.duties = new Duties(core.info().memberId(), core.raft()::status);
+    this.budget = new HttpMemory(opened.ledger);
+    this.duties = new Duties(opened.info.memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();
     MemberSurvey.Cluster cluster =
         new MemberSurvey.Cluster(
-            core.info().memberId(), core.raft(), core.raft().links(), duties, inquiries);
+            opened.info.memberId(), core.raft(), core.raft().links(), duties, inquiries);
     this.verticle =
         new RegistryVerticle(
             new RegistryVerticle.Parts(
-                core.clock(),
+                opened.clock,
                 cluster,
                 catalogue,
                 policy,
                 this::registrar,
                 meter,
-                RegistrySettings.of(core.config()),
+                RegistrySettings.of(opened.config),
                 holds(readers),
-                core.dangers()));
+                opened.dangers));
     CatalogueMetrics.register(
-        core.metrics(), catalogue, streams::get, () -> core.apply().view().auth().enabled());
-    CatalogueMetrics.registerMemory(core.metrics(), budget);
-    CatalogueMetrics.registerChecks(core.metrics(), meter);
+        opened.metrics, catalogue, streams::get, () -> core.apply().view().auth().enabled());
+    CatalogueMetrics.registerMemory(opened.metrics, budget);
+    CatalogueMetrics.registerChecks(opened.metrics, meter);
     reportEndlessHistory();
     reportFullCatalogue();
-    for (DialectSettings settings : core.config().dialects()) {
+    for (DialectSettings settings : opened.config.dialects()) {
       Dialect dialect = Dialect.named(settings.name());
       apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, budget)));
     }
     if (!apis.isEmpty()) {
-      CatalogueMetrics.registerDialects(core.metrics(), requests);
+      CatalogueMetrics.registerDialects(opened.metrics, requests);
     }
   }
 
   private RegistryVerticle.Holds holds(ReaderPool readers) {
     return new RegistryVerticle.Holds(
-        core.config().limits().guardedPrefixes(),
-        core.outages(),
+        opened.config.limits().guardedPrefixes(),
+        core.outages,
         new Dependents(Dialect.formats()),
         readers,
         () -> core.apply().view().engine());
@@ -130,8 +132,8 @@ final class RegistryParts {
    * A user of etcd's API knows of compaction. One who has turned on a part of the registry may not.
    */
   private void reportEndlessHistory() {
-    NodeConfig config = core.config();
-    Dangers.Danger danger = core.dangers().declare("no-compaction", "History is never compacted");
+    NodeConfig config = opened.config;
+    Dangers.Danger danger = opened.dangers.declare("no-compaction", "History is never compacted");
     boolean isRegistry =
         !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
     NodeConfig.Compaction compaction = config.compaction();
@@ -144,7 +146,7 @@ final class RegistryParts {
 
   private void reportFullCatalogue() {
     Dangers.Danger danger =
-        core.dangers().declare("catalogue-full", "The catalogue of services is nearly full");
+        opened.dangers.declare("catalogue-full", "The catalogue of services is nearly full");
     catalogue.addListener(
         () -> {
           if (catalogue.view().shares().isOnReserve()) {
@@ -170,7 +172,7 @@ final class RegistryParts {
   /** Creates what the catalogue's API needs on the loop of a hub. */
   CatalogueService catalogueService(WatchHub hub, ServiceFactory.Services own) {
     return new CatalogueService(
-        core.info(), core.raft(), own.access(), services.leaseClient(hub.loop()));
+        opened.info, core.raft(), own.access(), services.leaseClient(hub.loop()));
   }
 
   /** Creates the registrar of a loop, with services of its own. */
@@ -233,7 +235,7 @@ final class RegistryParts {
         dialect,
         loop,
         new RegistryAccess.Shared(
-            core.raft(), core.outages(), catalogue, policy, undrainers, readers),
+            core.raft(), core.outages, catalogue, policy, undrainers, readers),
         catalogueService(hub, own),
         registrar(loop),
         new StoreAccess(

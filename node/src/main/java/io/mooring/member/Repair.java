@@ -274,7 +274,7 @@ final class Repair {
               "data_corruption",
               () -> "this member is damaged, and repairs itself: " + progress.get(),
               DamageMetrics.pageDuringRepair(identity.memberId()));
-      toClose.push(RunningMember.listenForMonitors(loops.peer(), config, tls, probes)::close);
+      toClose.push(OpenedMember.listenForMonitors(loops.peer(), config, tls, probes)::close);
     }
 
     /** Waits for a step, unless the member fails or its host closes it. */

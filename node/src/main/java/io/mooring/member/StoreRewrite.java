@@ -3,9 +3,8 @@ package io.mooring.member;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.backup.StoreScans;
 import io.mooring.eventloop.Loop;
-import io.mooring.raft.RaftDriver;
+import io.mooring.replica.Replica;
 import io.vertx.core.Future;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * The defragmentation of an engine whose files never shrink: the member changes to a copy of its
  * store. It applies nothing meanwhile, so a leader hands over if that takes long.
  */
-record StoreRewrite(MemberCore core) implements StoreScans.Rewrite {
+record StoreRewrite(Replica replica, MemberStorage storage) implements StoreScans.Rewrite {
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreRewrite.class);
 
@@ -26,26 +25,23 @@ record StoreRewrite(MemberCore core) implements StoreScans.Rewrite {
 
   @Override
   public Future<Void> run(Loop loop) {
-    MvccEngine engine = core.apply().view().engine();
+    MvccEngine engine = replica.apply().view().engine();
     long mostGainBytes = engine.stats().diskBytes() - engine.state().logicalBytes();
-    if (core.storage().shrinksFiles() || mostGainBytes < MIN_GAIN_BYTES) {
+    if (storage.shrinksFiles() || mostGainBytes < MIN_GAIN_BYTES) {
       return Future.succeededFuture();
     }
     Loop.Timer handOver = loop.timer(HAND_OVER_NS, () -> handOver(loop));
-    return core.snapshots()
+    return replica
+        .snapshots()
         .rewriteStore(loop)
         .andThen(copied -> handOver.cancel())
-        .compose(switched -> core.snapshots().retiredDeleted(loop));
+        .compose(switched -> replica.snapshots().retiredDeleted(loop));
   }
 
   private void handOver(Loop loop) {
-    RaftDriver raft = core.raft();
-    Optional<Long> successor = core.successor();
-    if (successor.isPresent()) {
-      long deadlineNs = loop.nowNs() + core.config().timing().electionTimeoutNs();
-      raft.transfer(loop, successor.get(), deadlineNs)
-          .onFailure(
-              cause -> LOG.warn("this member leads while it defragments: {}", cause.getMessage()));
-    }
+    replica
+        .handOver(loop)
+        .onFailure(
+            cause -> LOG.warn("this member leads while it defragments: {}", cause.getMessage()));
   }
 }

@@ -109,6 +109,7 @@ class DefragmentTest {
   private CompletableFuture<Void> defragmentAndPause() {
     member()
         .core()
+        .replica()
         .snapshots()
         .keepFree(
             () -> {
@@ -162,13 +163,14 @@ class DefragmentTest {
       AtomicInteger asked = new AtomicInteger();
       member()
           .core()
+          .replica()
           .snapshots()
           .keepFree(() -> isFull.test(asked.incrementAndGet()) ? 1L << 60 : 0);
       assertThatThrownBy(this::defragment).hasMessageContaining("of the disk must be free");
       assertThat(engines()).containsExactly("engine-1");
       cluster.put("a", "later");
     }
-    member().core().snapshots().keepFree(() -> 0);
+    member().core().replica().snapshots().keepFree(() -> 0);
     defragment();
     assertThat(cluster.status("a").getDbSize()).isLessThan(MIB);
   }

@@ -201,7 +201,7 @@ class EngineConversionTest {
           return real;
         };
     try (RunningMember member = start("lmdb", Resources.PROCESS, probing, () -> false)) {
-      assertThat(member.core().info().engine()).isEqualTo("lmdb");
+      assertThat(member.core().opened.info.engine()).isEqualTo("lmdb");
       assertThat(probe("/readyz")).startsWith("200");
     }
     assertThat(answers)
@@ -331,7 +331,7 @@ class EngineConversionTest {
         };
     Host host =
         new Host(resources, "", 4 * MEBIBYTE, (where, cause) -> {}, () -> {}, closing, hooks);
-    return RunningMember.start(NodeConfig.read(settings, Engines.find().names()), host, core -> {});
+    return MemberStart.run(NodeConfig.read(settings, Engines.find().names()), host, core -> {});
   }
 
   private String probe(String path) {

@@ -43,7 +43,7 @@ class FlippedValueTest {
   void theDailyPassFindsIt() {
     flipAfterFounding(a);
 
-    a.core().scrubber().verifySoon();
+    a.core().replica().scrubber().verifySoon();
 
     assertEndsAndStartsWithTheRightValue();
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,20 @@ class MemberStartTest {
       }
     }
     assertThat(fault.get()).isNull();
+  }
+
+  @Test
+  @Timeout(30)
+  void aHostThatThrowsDuringTheStartLeavesTheDirectoryUnlocked() {
+    NodeConfig config = oneOfThree();
+    Consumer<Runnable> refuses =
+        abort -> {
+          throw new StartException("the host refuses");
+        };
+    for (int i = 0; i < 2; i++) {
+      assertThatThrownBy(() -> RunningMember.start(config, (where, cause) -> {}, refuses, () -> {}))
+          .hasMessage("the host refuses");
+    }
   }
 
   @Test

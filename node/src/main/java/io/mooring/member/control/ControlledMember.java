@@ -247,7 +247,7 @@ public final class ControlledMember implements AutoCloseable {
     RunningMember running = member.running();
     if (running != null) {
       Loop files = running.core().loops().files();
-      files.execute(running.core().disk()::check);
+      files.execute(running.core().replica().disk()::check);
       runOnAll(List.of(files::execute), () -> {});
     }
   }

@@ -33,8 +33,8 @@ import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.core.Message;
+import io.mooring.replica.Peers;
 import io.mooring.service.leader.LeaderClient;
-import io.mooring.snapshot.SnapshotService;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
 import java.net.URI;
@@ -56,8 +56,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Runs on the event loop that it shares with Raft, except where a method says otherwise.
  */
-public final class ClusterNetwork
-    implements RaftVerticle.Network, PeerEvents, SnapshotService.Carrier {
+public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEvents {
 
   /**
    * The largest entry that another member may send. It may allow larger requests than this one, as
@@ -127,12 +126,7 @@ public final class ClusterNetwork
             leaderRequests);
   }
 
-  /**
-   * Connects the other side, before the start.
-   *
-   * @param driver takes the messages of other members
-   * @param snapshots takes the snapshots that they send
-   */
+  @Override
   public void connect(RaftDriver driver, SnapshotSink snapshots) {
     raft = driver;
     network.receiveSnapshots(snapshots);
@@ -299,11 +293,13 @@ public final class ClusterNetwork
   }
 
   /** See {@link PeerNetwork#compare}; on the peer loop. */
+  @Override
   public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
     return network.compare(peerLoop, memberId, request, timeoutNs);
   }
 
   /** See {@link PeerNetwork#sendForRepair}. */
+  @Override
   public boolean sendForRepair(long memberId, SnapshotSource source) {
     return network.sendForRepair(memberId, source);
   }

@@ -127,7 +127,7 @@ public final class AutoCompaction {
     return new AutoCompaction(loop, clock, consensus, proposals, memberId, true, retentionNs);
   }
 
-  /** Keeps a number of revisions. */
+  /** Keeps a number of revisions; with 0, all of them. */
   public static AutoCompaction byRevision(
       Loop loop,
       Clock clock,
@@ -136,12 +136,6 @@ public final class AutoCompaction {
       long memberId,
       long revisions) {
     return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, revisions);
-  }
-
-  /** Keeps history of any age. */
-  public static AutoCompaction withoutRetention(
-      Loop loop, Clock clock, Consensus consensus, Proposals proposals, long memberId) {
-    return new AutoCompaction(loop, clock, consensus, proposals, memberId, false, 0);
   }
 
   /** Also drops the oldest history when it does not fit. Call it before {@link #start}. */

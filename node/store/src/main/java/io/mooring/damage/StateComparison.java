@@ -53,11 +53,8 @@ public final class StateComparison {
     Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs);
   }
 
-  /** This member's store. No method blocks. */
+  /** What is recorded about this member's store. No method blocks. */
   public interface Store {
-    /** Verifies all of it, from now on. Completes on the loop; never succeeds if it is damaged. */
-    Future<Void> verify();
-
     /** Whether it has come from another member, and has not been confirmed since. Durable. */
     boolean isInherited();
 
@@ -76,6 +73,7 @@ public final class StateComparison {
   private final Consensus consensus;
   private final Calls calls;
   private final Store store;
+  private final Supplier<Future<Void>> verifier;
   private final Supplier<Set<Long>> marked;
   private final FatalHandler fatal;
   private final Periodic timer;
@@ -105,6 +103,8 @@ public final class StateComparison {
   /**
    * Creates a comparison that answers at once, and asks after {@link #start}.
    *
+   * @param verifier verifies the whole store, from now on. Its future completes on the loop, and
+   *     never succeeds if the store is damaged
    * @param marked the members that have reported damage, see {@link RepairService#damagedMembers}
    */
   public StateComparison(
@@ -113,6 +113,7 @@ public final class StateComparison {
       Consensus consensus,
       Calls calls,
       Store store,
+      Supplier<Future<Void>> verifier,
       Supplier<Set<Long>> marked,
       FatalHandler fatal) {
     this.loop = loop;
@@ -120,6 +121,7 @@ public final class StateComparison {
     this.consensus = consensus;
     this.calls = calls;
     this.store = store;
+    this.verifier = verifier;
     this.marked = marked;
     this.fatal = fatal;
     this.dispute = store.storedDispute();
@@ -187,7 +189,7 @@ public final class StateComparison {
     dissenters.removeIf(id -> view.members().get(id) == null);
     remember(ComparisonDecision.withoutVoidDissent(cluster(), dispute));
     if (dispute.isOpen() && (verification == null || verification.failed())) {
-      verification = store.verify();
+      verification = verifier.get();
     }
     if (own != null
         && !asking
@@ -288,7 +290,7 @@ public final class StateComparison {
           "member {} has another state at index {}; verifying this member's store",
           Long.toHexString(otherId),
           own.index());
-      verification = store.verify();
+      verification = verifier.get();
     }
   }
 

@@ -4,7 +4,6 @@ import io.mooring.base.Check;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -22,17 +21,15 @@ import org.jspecify.annotations.Nullable;
  * the deployment is complete. The replay ends when a quorum is reachable, which can take any length
  * of time: {@link #serving} completes then, and {@link #abort} ends the wait.
  *
- * <p>The verticle also passes the progress of the state machine on to its parts. The apply thread
- * reports to the verticle because it exists before them: they start from the state that it
- * restores.
+ * @param <P> the parts, which are built on that loop
  */
-public final class RaftVerticle extends VerticleBase implements AppliedListener {
+public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBase {
 
   /** How long a stop waits for writes and reads that are in progress, as in etcd. */
   private static final long STOP_GRACE_NS = TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS;
 
   /** The network between members, as this verticle starts and stops it. */
-  public interface Network extends RaftTransport {
+  public interface Network {
 
     /**
      * Connects to the other members and listens for them. Called on the event loop.
@@ -41,22 +38,25 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
      */
     Future<Void> start();
 
-    /** Adapts the links to the members of a view. Called on the apply thread after each commit. */
-    void follow(View view);
-
     /** Closes listeners and links. Called on the event loop. */
     Future<Void> close();
   }
 
-  /**
-   * What runs on the event loop.
-   *
-   * @param applier takes the committed entries; runs on a thread of its own
-   */
-  public record Parts(RaftDriver driver, Network network, Applier applier) {}
+  /** What runs on the event loop. */
+  public interface Parts {
+    RaftDriver raft();
+
+    Network network();
+
+    /** Takes the committed entries; runs on a thread of its own. */
+    Applier apply();
+
+    /** The loop that the builder was given for Raft. */
+    VertxLoop raftLoop();
+  }
 
   /** Builds the parts, which need their loops from the start. */
-  public interface Builder {
+  public interface Builder<B> {
 
     /**
      * Builds the parts; nothing runs yet. Called once, on the event loop.
@@ -64,14 +64,13 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
      * @param raftLoop an exception in one of its tasks ends the member
      * @param linkLoop the same event loop; an exception is logged, and only ends a connection
      */
-    Parts build(VertxLoop raftLoop, VertxLoop linkLoop);
+    B build(VertxLoop raftLoop, VertxLoop linkLoop);
   }
 
   private final FatalHandler fatal;
-  private final Builder builder;
+  private final Builder<P> builder;
   private final Promise<View> serving = Promise.promise();
-  private volatile @Nullable VertxLoop loop;
-  private volatile @Nullable Parts parts;
+  private volatile @Nullable P parts;
   private volatile boolean aborted;
 
   /**
@@ -79,7 +78,7 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
    *
    * @param fatal ends the member after a defect or a fault of the log
    */
-  public RaftVerticle(FatalHandler fatal, Builder builder) {
+  public RaftVerticle(FatalHandler fatal, Builder<P> builder) {
     this.fatal = fatal;
     this.builder = builder;
   }
@@ -88,16 +87,15 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
   @Override
   public Future<?> start() {
     VertxLoop raftLoop = new VertxLoop(context, "raft", fatal);
-    loop = raftLoop;
-    Parts built = builder.build(raftLoop, new VertxLoop(context));
+    P built = builder.build(raftLoop, new VertxLoop(context));
     parts = built;
     if (aborted) {
-      built.driver.stop(raftLoop, 0); // abort() has found no driver
+      built.raft().stop(raftLoop, 0); // abort() has found no driver
     }
     return built
-        .network
+        .network()
         .start()
-        .onSuccess(listening -> built.driver.start(raftLoop, built.applier).onComplete(serving))
+        .onSuccess(listening -> built.raft().start(raftLoop, built.apply()).onComplete(serving))
         .recover(cause -> stop(built, 0).transform(stopped -> Future.failedFuture(cause)));
   }
 
@@ -111,7 +109,7 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
   }
 
   private Future<Void> stop(Parts running, long graceNs) {
-    return running.driver.stop(loop(), graceNs).eventually(running.network::close);
+    return running.raft().stop(running.raftLoop(), graceNs).eventually(running.network()::close);
   }
 
   /**
@@ -128,7 +126,7 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
     aborted = true;
     Parts running = parts;
     if (running != null) {
-      running.driver.stop(loop(), 0);
+      running.raft().stop(running.raftLoop(), 0);
     }
   }
 
@@ -137,29 +135,8 @@ public final class RaftVerticle extends VerticleBase implements AppliedListener 
     return parts != null;
   }
 
-  /** The driver of Raft. Any thread, once deployed. */
-  public RaftDriver driver() {
-    return parts().driver;
-  }
-
-  /** The event loop. Any thread, once deployed. */
-  public VertxLoop loop() {
-    return Check.present(loop, "Raft is not deployed");
-  }
-
-  @Override
-  public void configured(long index, boolean accepted, Membership now) {
-    parts().driver.configured(index, accepted, now);
-  }
-
-  @Override
-  public void applied(View view) {
-    Parts running = parts();
-    running.driver.applied(view);
-    running.network.follow(view);
-  }
-
-  private Parts parts() {
+  /** Returns what the builder has made. Any thread, once {@link #isBuilt}. */
+  public P parts() {
     return Check.present(parts, "Raft is not deployed");
   }
 }

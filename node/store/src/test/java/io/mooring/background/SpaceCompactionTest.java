@@ -73,7 +73,7 @@ class SpaceCompactionTest {
             liveBytes -> limitBytes,
             reach);
     reach.start();
-    AutoCompaction.withoutRetention(member.loop, member.clock, member, proposals, member.id)
+    AutoCompaction.byRevision(member.loop, member.clock, member, proposals, member.id, 0)
         .within(budget)
         .reportingTo(reach)
         .start();

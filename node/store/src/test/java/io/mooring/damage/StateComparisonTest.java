@@ -123,6 +123,7 @@ class StateComparisonTest {
             replica,
             replica,
             replica,
+            Future::succeededFuture,
             () -> marked,
             (where, cause) -> stop(replica.id));
     comparisons.put(replica.id, comparison);
@@ -172,11 +173,6 @@ class StateComparisonTest {
       return silent.contains(memberId)
           ? Future.failedFuture("silent")
           : Future.succeededFuture(comparisons.get(memberId).answer(greeted));
-    }
-
-    @Override
-    public Future<Void> verify() {
-      return Future.succeededFuture();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.mooring.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.eventloop.Clock;
+import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.Commands;
 import io.mooring.net.http.DirectConsensus;
 import io.mooring.raft.Consensus;
@@ -29,63 +30,50 @@ class LeaseVerticleTest {
   private final List<String> events = new CopyOnWriteArrayList<>();
   private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
 
-  private LeaseVerticle verticle(Consensus consensus) {
-    return new LeaseVerticle(
-        (where, cause) -> fatal.add(cause),
-        loop ->
-            new LeaseVerticle.Tasks(
-                new LeaseExpiry(
-                    loop,
-                    Clock.SYSTEM,
-                    consensus,
-                    consensus,
-                    MEMBER,
-                    LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)),
-                    () -> 0),
-                List.of(task("report")),
-                List.of(task("compaction"), task("alarms"))));
-  }
+  private final class Tasks implements LeaseVerticle.Tasks {
+    final VertxLoop loop;
+    final LeaseExpiry leases;
 
-  private LeaseVerticle.Task task(String name) {
-    return new LeaseVerticle.Task(
-        () -> events.add("start " + name), () -> events.add("stop " + name));
+    Tasks(VertxLoop loop, Consensus consensus) {
+      this.loop = loop;
+      LeaseTiming timing = LeaseTiming.of(TimeUnit.SECONDS.toNanos(1));
+      leases = new LeaseExpiry(loop, Clock.SYSTEM, consensus, consensus, MEMBER, timing, () -> 0);
+    }
+
+    @Override
+    public void start() {
+      events.add("start");
+      leases.start();
+    }
+
+    @Override
+    public void stop() {
+      leases.stop();
+      loop.execute(() -> events.add("stop"));
+    }
   }
 
   @Test
-  void theClockRunsFromServeUntilTheVerticleIsUndeployed(Vertx vertx, VertxTestContext context)
+  void theTasksRunUntilTheVerticleIsUndeployed(Vertx vertx, VertxTestContext context)
       throws IOException {
     DirectConsensus consensus = new DirectConsensus(directory);
     consensus.applyNow(Commands.grant(LEASE, 60));
-    LeaseVerticle verticle = verticle(consensus);
+    LeaseVerticle<Tasks> verticle =
+        new LeaseVerticle<>((where, cause) -> fatal.add(cause), loop -> new Tasks(loop, consensus));
     vertx
         .deployVerticle(verticle)
+        .compose(id -> verticle.tasks().leases.renew(verticle.tasks().loop, new long[] {LEASE}))
         .compose(
-            id -> {
-              context.verify(() -> assertThat(events).containsExactly("start report"));
-              verticle.serve(sink -> events.add("subscribe"));
-              return verticle
-                  .leases()
-                  .renew(verticle.loop(), new long[] {LEASE})
-                  .compose(
-                      ttlSeconds -> {
-                        context.verify(() -> assertThat(ttlSeconds).containsExactly(60));
-                        return vertx.undeploy(id);
-                      });
+            ttlSeconds -> {
+              context.verify(() -> assertThat(ttlSeconds).containsExactly(60));
+              return vertx.undeploy(verticle.deploymentID());
             })
         .onComplete(
             context.succeeding(
                 undeployed -> {
                   context.verify(
                       () -> {
-                        assertThat(events)
-                            .containsExactly(
-                                "start report",
-                                "subscribe",
-                                "start compaction",
-                                "start alarms",
-                                "stop report",
-                                "stop compaction",
-                                "stop alarms");
+                        assertThat(events).containsExactly("start", "stop");
                         assertThat(fatal).isEmpty();
                       });
                   consensus.close();
@@ -96,32 +84,22 @@ class LeaseVerticleTest {
   @Test
   void aTaskThatThrowsEndsTheMember(Vertx vertx, VertxTestContext context) throws IOException {
     DirectConsensus consensus = new DirectConsensus(directory);
-    LeaseVerticle verticle =
-        new LeaseVerticle(
+    LeaseVerticle<Tasks> verticle =
+        new LeaseVerticle<>(
             (where, cause) -> {
               context.verify(
                   () -> assertThat(where + ": " + cause.getMessage()).isEqualTo("lease: defect"));
               consensus.close();
               context.completeNow();
             },
-            loop ->
-                new LeaseVerticle.Tasks(
-                    new LeaseExpiry(
-                        loop,
-                        Clock.SYSTEM,
-                        consensus,
-                        consensus,
-                        MEMBER,
-                        LeaseTiming.of(TimeUnit.SECONDS.toNanos(1)),
-                        () -> 0),
-                    List.of(),
-                    List.of()));
+            loop -> new Tasks(loop, consensus));
     vertx
         .deployVerticle(verticle)
         .onSuccess(
             id ->
                 verticle
-                    .loop()
+                    .tasks()
+                    .loop
                     .execute(
                         () -> {
                           throw new IllegalStateException("defect");

@@ -11,7 +11,6 @@ import io.mooring.log.LogFixture;
 import io.mooring.log.LogWriter;
 import io.mooring.log.SegmentLog;
 import io.mooring.machine.Outcome;
-import io.mooring.machine.View;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Message;
 import io.mooring.simulated.ConfigBuilder;
@@ -39,7 +38,7 @@ class RaftVerticleTest {
   private final ThreadLoop files = new ThreadLoop("files", this::fatal);
   private final ThreadLoop logLoop = new ThreadLoop("log", this::fatal);
   private final ThreadLoop apply = new ThreadLoop("apply", this::fatal);
-  private final RaftVerticle verticle = new RaftVerticle(this::fatal, this::build);
+  private final RaftVerticle<Parts> verticle = new RaftVerticle<>(this::fatal, this::build);
   private Configuration members = Configuration.of(MEMBER);
   private Future<Void> listening = Future.succeededFuture();
 
@@ -47,7 +46,10 @@ class RaftVerticleTest {
     fatal.add(cause);
   }
 
-  private RaftVerticle.Parts build(VertxLoop raftLoop, VertxLoop peerLoop) {
+  private record Parts(RaftDriver raft, Network network, Applier apply, VertxLoop raftLoop)
+      implements RaftVerticle.Parts {}
+
+  private Parts build(VertxLoop raftLoop, VertxLoop peerLoop) {
     DriverConfig config =
         ConfigBuilder.from(RaftFixture.config(MEMBER))
             .with(DriverConfig::tickNs, 10 * MILLISECOND)
@@ -63,7 +65,7 @@ class RaftVerticleTest {
             network,
             SnapshotTransport.NONE,
             this::fatal);
-    return new RaftVerticle.Parts(driver, network, machine.listener(verticle));
+    return new Parts(driver, network, machine.listener(driver), raftLoop);
   }
 
   private SegmentLog newLog() {
@@ -95,9 +97,9 @@ class RaftVerticleTest {
                           context.verify(
                               () -> {
                                 assertThat(refused.cause()).hasMessage(EtcdError.STOPPED.text());
-                                assertThat(events).startsWith("start", "follow").endsWith("close");
+                                assertThat(events).containsExactly("start", "close");
                               });
-                          return verticle.driver().closeLog(verticle.loop());
+                          return verticle.parts().raft().closeLog(verticle.parts().raftLoop());
                         }))
         .onComplete(context.succeedingThenComplete());
   }
@@ -148,21 +150,19 @@ class RaftVerticleTest {
   }
 
   private Future<Outcome> put(String value) {
-    return verticle.driver().propose(verticle.loop(), RaftFixture.command(value), Long.MAX_VALUE);
+    return verticle
+        .parts()
+        .raft()
+        .propose(verticle.parts().raftLoop(), RaftFixture.command(value), Long.MAX_VALUE);
   }
 
   /** Records what the verticle does with the network. */
-  private final class Network implements RaftVerticle.Network {
+  private final class Network implements RaftVerticle.Network, RaftTransport {
 
     @Override
     public Future<Void> start() {
       events.add("start");
       return listening;
-    }
-
-    @Override
-    public void follow(View view) {
-      events.add("follow");
     }
 
     @Override

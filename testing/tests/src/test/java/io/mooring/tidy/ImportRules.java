@@ -84,6 +84,7 @@ final class ImportRules {
       config.catalogue
 
       # node/store
+      replica
       admission   backup   background   damage   membership   watch
       read
       lease   snapshot

@@ -163,7 +163,10 @@ public final class DamageRun {
       }
     } else if (calm && life.flaw != Flaw.NONE && random.nextInt(10) == 0) {
       // Later writes or a snapshot may have undone the damage. A start then ends the exemption.
-      life.damage.verify().onSuccess(passed -> loop.execute(() -> restartUnlessDiverged(life)));
+      life.replica
+          .scrubber()
+          .verifyNow(life.peerLoop)
+          .onSuccess(passed -> loop.execute(() -> restartUnlessDiverged(life)));
     }
   }
 

@@ -26,6 +26,7 @@ final class FaultInjector {
   private final SplittableRandom random;
   private final SimLoop loop;
   private boolean over;
+  private long endedNs = Long.MAX_VALUE;
 
   FaultInjector(World world) {
     this.world = world;
@@ -45,6 +46,7 @@ final class FaultInjector {
 
   /** Ends all faults and restarts the members that are down. */
   void end() {
+    endedNs = world.nowNs();
     calm();
     for (Member member : world.members()) {
       member.disk.crashAtCall = Long.MAX_VALUE;
@@ -67,6 +69,11 @@ final class FaultInjector {
     over = true;
     world.network.calm();
     world.transport.calm = true;
+  }
+
+  /** Returns the time since which there has been no fault; in the future while they go on. */
+  long calmSinceNs() {
+    return world.settings.hasFaults() || world.settings.fileCrashes() ? endedNs : 0;
   }
 
   boolean isOver() {

@@ -1,10 +1,7 @@
 package io.mooring.sim.cluster;
 
-import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.SpaceQuota;
-import io.mooring.api.error.EtcdError;
-import io.mooring.api.etcdserverpb.MemberPromoteRequest;
-import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.FoundCluster;
 import io.mooring.api.storage.EngineException;
@@ -12,10 +9,9 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.apply.ApplyDriver;
-import io.mooring.apply.largedelete.LargeDeleteDriver;
 import io.mooring.auth.SimpleTokens;
-import io.mooring.background.PinExpiry;
 import io.mooring.base.ChunkPool;
+import io.mooring.base.Dangers;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryAccount;
@@ -33,30 +29,26 @@ import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
-import io.mooring.log.LogWriter;
 import io.mooring.log.SegmentLog;
-import io.mooring.machine.Membership;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
-import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.outage.Outages;
-import io.mooring.peer.SnapshotSource;
-import io.mooring.raft.AppliedListener;
 import io.mooring.raft.Committed;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
-import io.mooring.raft.RaftTransport;
 import io.mooring.raft.Recovery;
-import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Entry;
-import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.raft.core.SnapshotMetadata;
 import io.mooring.read.LeaseKeysReader;
+import io.mooring.replica.Environment;
+import io.mooring.replica.Replica;
+import io.mooring.replica.ReplicaConfig;
+import io.mooring.replica.ReplicaTasks;
+import io.mooring.replica.RestoredReplica;
 import io.mooring.service.KvService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.Proposer;
@@ -64,39 +56,42 @@ import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
 import io.mooring.service.leader.LeaderClient;
-import io.mooring.service.leader.LeaderRouter;
 import io.mooring.simulated.ConfigBuilder;
 import io.mooring.simulated.SimScheduler.SimLoop;
-import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.StoreVerifier;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process of a member. It connects the real components as the {@code member} package does,
- * except that the network is simulated and that {@link ReferenceStore} checks the outcomes of
- * entries.
+ * One process of a member: the production {@link Replica} in a simulated {@link Environment}, and
+ * the services above it. {@link ReferenceStore} checks the outcomes of its entries.
  */
 @SuppressWarnings("NullAway.Init") // open() sets the fields
-final class Incarnation implements AppliedListener, RaftTransport, SnapshotService.Carrier {
+final class Incarnation {
 
   static final long CLUSTER = 11;
+
+  private static final long MAX_SCRUB_INTERVAL_NS = 10 * Settings.SECOND;
 
   final Member member;
   final World world;
   final PinRegistry pins = new PinRegistry();
 
-  /** Equal on every host, so that a seed has one outcome. Runs reach the limit of watchers. */
+  /**
+   * Equal on every host, so that a seed has one outcome. Runs reach the limit of watchers, and
+   * about twenty writes are applied during a large delete.
+   */
   private final MemoryLedger ledger =
-      new MemoryLedger(1L << 30, Map.of(MemoryUse.WATCHERS, 50_000L));
+      new MemoryLedger(
+          1L << 30, Map.of(MemoryUse.WATCHERS, 50_000L, MemoryUse.DELETE_PREVIEW, 10_000L));
 
   final MemoryAccount budget = ledger.account(MemoryUse.REPLIES);
   private final List<SimLoop> loops = new ArrayList<>();
@@ -108,26 +103,27 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   final SimLoop applyLoop;
   private final SimLoop deleteLoop;
   private final SimLoop transferLoop;
+  private final SimLoop verifyLoop;
   private final SimLoop backgroundLoop;
   private final SimLoop readerLoop;
   private final SimLoop engineLoop;
   private boolean engineFails;
   final SimLoop peerLoop;
   final SimLoop clientLoop;
+  final SimulatedCapacity capacity;
 
   SegmentLog log;
+  RestoredReplica restored;
+  Replica replica;
+  private ReplicaTasks tasks;
   ApplyDriver apply;
   RaftDriver raft;
-  SnapshotService states;
   LeaseExpiry leases;
-  SimulatedCapacity capacity;
   WatchHub hub;
   Proposer proposer;
   KvService kv;
   LeaseService lease;
   private ServiceFactory services;
-  private PinExpiry pinExpiry;
-  DamageServices damage;
   private boolean verified;
 
   /** Exempts its answers and its state from the checks. It stays, since reads outlive a store. */
@@ -158,6 +154,8 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     engineLoop = loop("engine");
     peerLoop = loop("peer");
     clientLoop = loop("client");
+    verifyLoop = loop("verify");
+    capacity = new SimulatedCapacity(this, filesLoop);
   }
 
   /**
@@ -168,44 +166,70 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     world.trace.note("member %d starts", member.id);
     usualDisk();
     MvccEngine engine = openStores();
-    // In most lives one key is large already. About twenty writes are applied while it is deleted.
-    LargeDeleteDriver.Config largeDeletes =
-        new LargeDeleteDriver.Config(
-            deleteLoop, member.random.nextInt(3) == 0 ? 2 : 1, new MemoryAccount(10_000));
-    ApplyDriver.Settings applySettings =
-        new ApplyDriver.Settings(
-            100 * Settings.MS, ledger.account(MemoryUse.PREVIOUS_VALUES), task -> {}, largeDeletes);
-    apply = new ApplyDriver(applySettings, applyLoop, engine, pins, this, this::fatal);
+    restored = new RestoredReplica(environment(engine), config());
+    apply = restored.apply();
     deleteLoop.slowDown(() -> member.random.nextLong(Settings.MS << member.random.nextInt(10)));
+    // Writes, compactions and snapshots come between the steps of a verification.
+    verifyLoop.slowDown(() -> member.random.nextLong(100 * Settings.MS));
     checkOpenedState(apply.view());
     world.invariants.opened(this);
-    states =
-        new SnapshotService(
-            transferLoop,
-            this::readRange,
-            apply,
-            member.engines,
-            (directory, listener, bytes) -> member.engines.open(directory, listener, pins),
-            new Listener(),
-            this);
-    raft =
-        new RaftDriver(
-            driverConfig(),
-            ledger.account(MemoryUse.RAFT_INBOX),
-            raftLoop,
-            new Recovery(
-                new LogWriter(raftLoop, logLoop, log, log.meter()::lacksSpace),
-                apply.view(),
-                member.joining),
-            this,
-            new SlowLoading(),
-            this::fatal);
-    serve();
-    damage = new DamageServices(this, loop("verify"), this::fatal);
+
+    SimulatedPeers peers = new SimulatedPeers(this);
+    replica = restored.join(raftLoop, peers);
+    raft = replica.raft();
+
+    tasks = replica.tasks(backgroundLoop, null, () -> world.operator.removed(this));
+    leases = tasks.leases();
+    enableGuard();
+    createServices(peers);
+
+    tasks.start();
     apply.start();
     raft.start(clientLoop, this::committed).onSuccess(this::begin);
     syncLater();
     writeLater();
+  }
+
+  private Environment environment(MvccEngine engine) {
+    SimulatedStorage storage = new SimulatedStorage(this, engine, log, new Listener());
+    Executor noPrefetch = task -> {}; // a simulated store is never cold
+    return new Environment(
+        new Environment.Threads(
+            logLoop,
+            filesLoop,
+            applyLoop,
+            deleteLoop,
+            transferLoop,
+            verifyLoop,
+            peerLoop,
+            noPrefetch,
+            this::readRange,
+            this::offerRead),
+        Clock.of(backgroundLoop),
+        new Environment.Memory(ledger, capacity.revisionBytes(), () -> ClusterCapacity.UNLIMITED),
+        storage,
+        storage,
+        new Dangers(),
+        this::fatal);
+  }
+
+  private ReplicaConfig config() {
+    Switches switches = world.settings.switches();
+    LeaseTiming leaseTiming =
+        ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
+            .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
+            .build();
+    int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
+    return new ReplicaConfig(
+        driverConfig(),
+        Settings.SECOND,
+        leaseTiming,
+        new SpaceQuota(switches.quotaBytes(), 0),
+        new ReplicaConfig.Retention(switches.retentionNs(), 0, switches.compactionBySpace()),
+        Limits.REQUEST_BYTES,
+        100 * Settings.MS,
+        largeDeleteKeys,
+        Limits.SNAPSHOT_SEND_RATE_BYTES);
   }
 
   private MvccEngine openStores() {
@@ -301,36 +325,12 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
   }
 
   /** Creates the services that answer clients. */
-  private void serve() {
-    LeaseTiming timing =
-        ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
-            .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
-            .build();
-    capacity = new SimulatedCapacity(this, filesLoop);
-    Admission.Shared admission =
-        new Admission.Shared(
-            member.id,
-            raft,
-            this::offerRead,
-            capacity.cluster,
-            SpaceQuota.NONE,
-            ledger.account(MemoryUse.TRANSACTIONS),
-            log.meter()::lacksSpace);
-    leases =
-        new LeaseExpiry(
-            backgroundLoop,
-            Clock.of(backgroundLoop),
-            raft,
-            new Admission(admission, 0),
-            member.id,
-            timing,
-            apply.meter()::expiryNs);
-    enableGuard();
+  private void createServices(LeaderClient otherLeader) {
     services =
         new ServiceFactory(
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
-            new ServiceFactory.Cluster(raft, admission, new OtherLeader(), leases),
+            new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leases),
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, this::offerRead),
             new ServiceFactory.Memory(
                 budget,
@@ -346,7 +346,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     proposer = core.proposer();
     kv = core.kv();
     lease = core.lease();
-    pinExpiry = new PinExpiry(backgroundLoop, pins);
   }
 
   /** No simulated client asks for the versions. */
@@ -409,12 +408,23 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     world.trace.note("member %d serves, applied %d", member.id, view.appliedIndex());
     serving = true;
     hub = services.startHub(clientLoop);
-    apply.addLeaseSink(leases);
-    leases.start();
-    capacity.measure();
-    pinExpiry.start();
-    damage.start(verified);
+    tasks.serve();
+    capacity.report();
+    replica.scrubber().start(verified, () -> world.count("store verified"));
+    scrubLater();
     world.injector.serves(this);
+  }
+
+  /** Verifies the store every few seconds, instead of once a day. */
+  private void scrubLater() {
+    peerLoop.timer(
+        member.random.nextLong(MAX_SCRUB_INTERVAL_NS),
+        () -> {
+          if (!world.injector.isOver()) {
+            replica.scrubber().verifySoon();
+            scrubLater();
+          }
+        });
   }
 
   /** Reads a part of a snapshot after a random time, so that its ranges overtake each other. */
@@ -501,58 +511,20 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     }
   }
 
-  @Override
-  public void configured(long index, boolean accepted, Membership now) {
-    raft.configured(index, accepted, now);
-  }
-
-  @Override
-  public void applied(View view) {
+  /** Checks a view that the machine has published. */
+  void applied(View view) {
     world.trace.detail(
         "member %d applied %d, revision %d", member.id, view.appliedIndex(), view.revision());
     checkState(view);
     if (view.engine() instanceof RangeTombstoneEngine) {
       world.count("large delete");
     }
-    raft.applied(view);
-  }
-
-  // Between members.
-
-  @Override
-  public void send(List<Message> messages) {
-    for (Message message : messages) {
-      world.invariants.sends(this, message);
-      world.network.send(message);
-      world.injector.sends(this, message);
+    if (view.alarms().noSpace()) {
+      world.count("applied under NOSPACE");
     }
-  }
-
-  @Override
-  public long connectedNs(long to) {
-    boolean down = world.settings.linksKnow() && world.network.isCut(member.id, to);
-    return down ? -1 : world.nowNs();
-  }
-
-  @Override
-  public void send(long to, long term, SnapshotSource source) {
-    world.network.carry(this, to, term, source);
-  }
-
-  @Override
-  public void cancelSends() {
-    world.network.cancelSends(this);
-  }
-
-  @Override
-  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
-    return raft.received(caller, snapshot)
-        .onSuccess(
-            installed -> {
-              if (installed) {
-                world.injector.installed(this, snapshot);
-              }
-            });
+    if (tasks.history().spaceCompactions().getAsLong() > 0) {
+      world.count("applied after a compaction for space");
+    }
   }
 
   // The end.
@@ -598,16 +570,24 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     ReferenceStore.that(snapshots == 0, "S14 engine snapshots left at " + who);
   }
 
-  /** Stops the process in the same order as the {@code member} package. */
-  Future<Void> stop(Loop caller) {
+  /** Stops the process, as a signal does. A leader first hands over. */
+  Future<?> stop(Loop caller) {
     stopping = true;
-    leases.stop();
-    pinExpiry.stop();
-    damage.stop();
-    return raft.stop(caller, 0)
-        .compose(done -> apply.stop(caller))
-        .compose(durable -> states.stop(caller))
-        .compose(done -> raft.closeLog(caller));
+    serving = false;
+    tasks.stop();
+    Future<?> stopped =
+        replica
+            .handOver(caller)
+            .onSuccess(successor -> successor.ifPresent(id -> world.count("hand-over at a stop")))
+            .transform(
+                ended -> {
+                  replica.cancelMaintenance();
+                  return raft.stop(caller, 0);
+                });
+    for (Replica.StopStep step : replica.closingSteps(caller)) {
+      stopped = stopped.compose(done -> step.begin().get());
+    }
+    return stopped;
   }
 
   /**
@@ -660,61 +640,6 @@ final class Incarnation implements AppliedListener, RaftTransport, SnapshotServi
     loop.onFailure(failure -> failedByDamage(name, failure));
     loops.add(loop);
     return loop;
-  }
-
-  /** Sends requests to a leader on another member, as the {@code member} package does. */
-  private final class OtherLeader implements LeaderClient {
-    @Override
-    public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
-      return world.network.call(
-          member,
-          loop,
-          leaderId,
-          timeoutNs,
-          leader ->
-              leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
-                  ? leader.leases.renew(leader.peerLoop, ids)
-                  : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
-    }
-
-    @Override
-    public Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs) {
-      throw new AssertionError("simulated clients make no such call");
-    }
-
-    @Override
-    public Future<MemberPromoteResponse> promote(
-        Loop loop, long leaderId, Caller caller, MemberPromoteRequest request, long timeoutNs) {
-      throw new AssertionError("simulated clients make no such call");
-    }
-  }
-
-  /** Delays the loading of a received snapshot, as if its size were gigabytes. */
-  private final class SlowLoading implements SnapshotTransport {
-    @Override
-    public void send(long memberId, long term) {
-      states.send(memberId, term);
-    }
-
-    @Override
-    public void cancelSends() {
-      states.cancelSends();
-    }
-
-    @Override
-    public Future<Void> load(Loop caller, SnapshotMetadata transfer) {
-      world.count("loading");
-      world.invariants.loads(Incarnation.this, transfer.last());
-      world.injector.loads();
-      Promise<Void> begins = caller.promise();
-      raftLoop.timer(member.nextLoadingNs(), begins::complete);
-      return begins.future().compose(begun -> states.load(caller, transfer));
-    }
-
-    @Override
-    public Future<View> install(Loop caller, SnapshotMetadata transfer) {
-      return states.install(caller, transfer);
-    }
   }
 
   /**

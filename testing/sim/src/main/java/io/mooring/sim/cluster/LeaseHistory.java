@@ -114,6 +114,11 @@ final class LeaseHistory {
       return world.reference.leaseGoneNs(id);
     }
 
+    /** Returns when the last answered renewal was sent; 0 if there is only the grant. */
+    long lastRenewedNs() {
+      return renewals.size() > 1 ? renewals.get(renewals.size() - 1).askedNs : 0;
+    }
+
     void attach(String key) {
       PutRequest request =
           PutRequest.newBuilder()

@@ -152,7 +152,7 @@ final class Member {
     }
     return life == null || term == Transmission.REPAIR_TERM
         ? null
-        : new Transmission.Receiver(this, life.peerLoop, life.states.sink());
+        : new Transmission.Receiver(this, life.peerLoop, life.replica.snapshots().sink());
   }
 
   /** Starts a process on the present content of the disk. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Acts as the cluster's administrator. It compacts the store, transfers leadership, adds, promotes
- * and removes members, and starts the members that were added.
+ * and removes members, restarts them, and starts those that were added.
  */
 final class Operator {
 
@@ -57,7 +57,41 @@ final class Operator {
     stopped = true;
   }
 
+  /** Takes the report of a process that the cluster has removed its member. */
+  void removed(Incarnation life) {
+    if (world.settings.switches().exitOnRemoval()) {
+      ReferenceStore.that(
+          world.reference.members().wasRemoved(life.member.id),
+          life.member + " exits, and was not removed");
+      world.count("exit after a removal");
+      restart(life.member); // as a supervisor does, until the member is deleted
+    }
+  }
+
+  /** Stops a member that serves, and starts it again. A fault may end its process in between. */
+  private void restart(Member member) {
+    Incarnation life = member.life();
+    if (life == null || !life.serving) {
+      return;
+    }
+    world.trace.note("member %d stops", member.id);
+    life.stop(life.peerLoop)
+        .onSuccess(closed -> world.transport.loop.execute(() -> startAgain(life)));
+  }
+
+  private void startAgain(Incarnation stoppedLife) {
+    Member member = stoppedLife.member;
+    if (member.life() == stoppedLife) {
+      member.stopped();
+      world.start(member);
+    }
+  }
+
   private void act(Member asked) {
+    if (world.settings.switches().cleanRestarts() && random.nextInt(3) == 0) {
+      restart(asked);
+      return;
+    }
     switch (random.nextInt(4)) {
       case 0 -> handOver(asked);
       case 1 -> {

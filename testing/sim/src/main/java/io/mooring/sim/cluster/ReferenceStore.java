@@ -25,8 +25,10 @@ import io.mooring.raft.core.EntryId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -218,6 +220,23 @@ final class ReferenceStore implements AutoCloseable {
     return machine.view(engine).alarms().list(AlarmType.CORRUPT).stream()
         .map(AlarmMember::getMemberID)
         .toList();
+  }
+
+  boolean noSpace() {
+    return machine.view(engine).alarms().noSpace();
+  }
+
+  /** Returns whether a change after the compact revision has replaced or deleted a key. */
+  boolean hasHistoryToDrop() {
+    Set<String> live = new HashSet<>();
+    for (Change change : changes()) {
+      boolean existed =
+          change.value() == null ? live.remove(change.key()) : !live.add(change.key());
+      if (existed && change.revision() > compactRevision()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   AuthTable auth() {

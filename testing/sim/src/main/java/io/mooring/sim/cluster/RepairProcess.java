@@ -131,6 +131,6 @@ final class RepairProcess implements RepairSearch.Calls {
         peerLoop,
         to,
         timeoutNs,
-        other -> other.damage.repairs.answer(greeted, other.peerLoop.nowNs() + timeoutNs));
+        other -> other.replica.repairs().answer(greeted, other.peerLoop.nowNs() + timeoutNs));
   }
 }

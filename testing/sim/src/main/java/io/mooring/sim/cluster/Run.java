@@ -136,6 +136,7 @@ final class Run {
     world.leases.start();
     world.leaseHolder.start();
     world.longLeaseHolder.start();
+    world.steadyLeaseHolder.start();
     world.registry.start();
     world.permissions.start();
     world.operator.start();
@@ -168,6 +169,7 @@ final class Run {
     world.followers.forEach(WatchingClient::stay);
     world.run(CALM_LOAD_NS);
     world.longLeaseHolder.stop();
+    world.steadyLeaseHolder.stop();
     world.registry.stop();
     world.clients.forEach(Client::stop);
     settle();
@@ -190,7 +192,18 @@ final class Run {
     world.await("every call ends", CONVERGE_NS, world.transport::isIdle);
     world.await("members come and go", CONVERGE_NS, world.operator::settled);
     world.await("leases end", CONVERGE_NS, world.leases::allGone);
+    world.await("NOSPACE ends", CONVERGE_NS, this::isWritableOrFull);
     world.await("members agree", CONVERGE_NS, this::agreed);
+  }
+
+  /** Without faults, only data that the leader cannot drop may keep the alarm raised. */
+  private boolean isWritableOrFull() {
+    Switches switches = world.settings.switches();
+    if (!world.reference.noSpace()) {
+      return true;
+    }
+    boolean canShrink = switches.compactionBySpace() && world.reference.hasHistoryToDrop();
+    return switches.quotaBytes() > 0 && !canShrink;
   }
 
   private boolean agreed() {

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param membership whether members are added, promoted and removed
  * @param compactions whether clients compact the store
  * @param guard what the expiry guard of all members counts
+ * @param switches what else is turned on
  */
 record Settings(
     int voters,
@@ -61,7 +62,8 @@ record Settings(
     boolean encodes,
     boolean membership,
     boolean compactions,
-    Guard guard) {
+    Guard guard,
+    Switches switches) {
 
   /** The ways to set the expiry guard. */
   enum Guard {
@@ -124,7 +126,8 @@ record Settings(
         true,
         false,
         false,
-        guard);
+        guard,
+        Switches.OFF);
   }
 
   /**
@@ -162,7 +165,8 @@ record Settings(
         random.nextBoolean(),
         random.nextInt(3) == 0,
         random.nextInt(3) > 0,
-        guards[random.nextInt(guards.length)]);
+        guards[random.nextInt(guards.length)],
+        Switches.random(random));
   }
 
   /**
@@ -195,7 +199,8 @@ record Settings(
         some.encodes,
         false,
         false,
-        Guard.OFF);
+        Guard.OFF,
+        Switches.OFF);
   }
 
   /** Returns random settings for a {@link DamageRun}, which changes members only to replace one. */
@@ -228,7 +233,8 @@ record Settings(
         some.encodes,
         false,
         some.compactions,
-        Guard.OFF);
+        Guard.OFF,
+        Switches.OFF);
   }
 
   /** Returns whether anything goes wrong in the run. Otherwise its first leader stays. */

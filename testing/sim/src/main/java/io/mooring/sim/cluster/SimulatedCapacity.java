@@ -1,6 +1,7 @@
 package io.mooring.sim.cluster;
 
 import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.DiskSpace;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
@@ -16,7 +17,16 @@ final class SimulatedCapacity {
 
   static final int SMALL_HEAP_BYTES = 9_000;
 
-  final ClusterCapacity cluster;
+  static final DiskSpace.Disk UNKNOWN_DISK = new DiskSpace.Disk(0, 0);
+
+  private static final long DISK_BYTES = 1 << 20;
+
+  /** With at most this much, such a disk counts as full, and has room for few deletes or none. */
+  private static final long MOST_FREE_BYTES = 32 << 10;
+
+  /** Whether the engine is on the disk of the log, which a fault may fill. */
+  private final boolean sharedDisk;
+
   private final boolean smallHeap;
   private final Incarnation life;
   private final Loop loop;
@@ -25,8 +35,18 @@ final class SimulatedCapacity {
     this.life = life;
     this.loop = loop;
     smallHeap = life.member.random.nextInt(4) == 0;
-    long heapBytes = smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
-    cluster = new ClusterCapacity(life.member.id, heapBytes, life.apply::view);
+    sharedDisk = life.member.random.nextBoolean();
+  }
+
+  /** Returns the heap that the changes of one revision may take. */
+  long revisionBytes() {
+    return smallHeap ? SMALL_HEAP_BYTES : ClusterCapacity.UNLIMITED;
+  }
+
+  DiskSpace.Disk engineDisk() {
+    return sharedDisk && life.member.diskFull
+        ? new DiskSpace.Disk(life.member.random.nextLong(MOST_FREE_BYTES), DISK_BYTES)
+        : UNKNOWN_DISK;
   }
 
   /** Returns whether the heap is small and the engine on disk; one in memory admits any delete. */
@@ -34,18 +54,12 @@ final class SimulatedCapacity {
     return smallHeap && life.member.engine != EngineKind.MEMORY;
   }
 
-  /** Measures the disk, reports to a random member, and does so again after a while. */
-  void measure() {
+  /** Reports to a random member, as pings do, and does so again after a while. */
+  void report() {
     World world = life.world;
     Member member = life.member;
-    boolean full =
-        world.settings.fullDisks() && !world.transport.calm && member.random.nextInt(8) == 0;
-    cluster.measured(
-        full ? member.random.nextLong(20_000) : ClusterCapacity.UNLIMITED,
-        full,
-        life.apply.view().appliedIndex());
     long to = world.anyMember().id;
-    MemberCapacity report = cluster.own();
+    MemberCapacity report = life.restored.capacity().own();
     if (to != member.id) {
       var unused =
           world.network.call(
@@ -54,10 +68,10 @@ final class SimulatedCapacity {
               to,
               Settings.SECOND,
               other -> {
-                other.capacity.cluster.reported(member.id, report);
+                other.restored.capacity().reported(member.id, report);
                 return Future.succeededFuture();
               });
     }
-    loop.timer(200 * Settings.MS, this::measure);
+    loop.timer(200 * Settings.MS, this::report);
   }
 }

@@ -48,6 +48,7 @@ final class World implements AutoCloseable {
   final LeaseHistory leases = new LeaseHistory(this);
   final LeaseHolder leaseHolder;
   final LongLeaseHolder longLeaseHolder;
+  final SteadyLeaseHolder steadyLeaseHolder = new SteadyLeaseHolder(this);
   final Registry registry;
   final PermissionClient permissions;
   final Operator operator;

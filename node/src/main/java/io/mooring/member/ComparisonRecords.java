@@ -1,0 +1,87 @@
+package io.mooring.member;
+
+import io.mooring.base.IoReason;
+import io.mooring.base.LogThrottle;
+import io.mooring.damage.Dispute;
+import io.mooring.damage.StateComparison;
+import io.mooring.eventloop.Loop;
+import io.mooring.member.datadir.DataDirectory;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps in the data directory what the comparison of states must remember across a restart. */
+final class ComparisonRecords implements StateComparison.Store {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ComparisonRecords.class);
+
+  private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
+
+  private final DataDirectory directory;
+  private final Loops loops;
+
+  /** The newest one, which may not be on the disk yet. */
+  private volatile Dispute dispute;
+
+  // Confined to the thread for files.
+  private final LogThrottle failures = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
+  private Dispute recordedDispute;
+  private Loop.Timer retry = () -> {};
+
+  /** Reads the records. Blocks. */
+  ComparisonRecords(DataDirectory directory, Loops loops) {
+    this.directory = directory;
+    this.loops = loops;
+    recordedDispute = directory.dispute().read();
+    dispute = recordedDispute;
+  }
+
+  @Override
+  public boolean isInherited() {
+    return directory.engines().isInherited();
+  }
+
+  @Override
+  public void confirm(long index) {
+    if (isInherited()) {
+      loops.transfer().execute(() -> recordConfirmation(index));
+    }
+  }
+
+  @Override
+  public Dispute storedDispute() {
+    return dispute;
+  }
+
+  @Override
+  public void store(Dispute changed) {
+    dispute = changed;
+    loops.files().execute(this::recordDispute);
+  }
+
+  private void recordConfirmation(long index) {
+    try {
+      directory.engines().confirm(index);
+    } catch (IOException e) {
+      LOG.debug("the store is confirmed again after the next start", e);
+    }
+  }
+
+  private void recordDispute() {
+    retry.cancel();
+    Dispute newest = dispute;
+    try {
+      if (!newest.equals(recordedDispute)) {
+        directory.dispute().write(newest);
+        recordedDispute = newest;
+      }
+    } catch (IOException e) {
+      if (failures.tryAcquire(System.nanoTime())) {
+        LOG.warn(
+            "data-dir: {}: the dispute is not recorded yet: {}", directory.root(), IoReason.of(e));
+      }
+      retry = loops.files().timer(RETRY_NS, this::recordDispute);
+    }
+  }
+}

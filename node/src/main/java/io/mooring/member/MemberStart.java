@@ -1,0 +1,375 @@
+package io.mooring.member;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.PublishMember;
+import io.mooring.audit.AuditFile;
+import io.mooring.audit.Auditor;
+import io.mooring.auth.JwtKeys;
+import io.mooring.auth.Logins;
+import io.mooring.base.Limits;
+import io.mooring.base.MemberUrl;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.OpenFiles;
+import io.mooring.base.StartException;
+import io.mooring.catalogue.Catalogue;
+import io.mooring.config.CatalogueSettings;
+import io.mooring.config.DialectSettings;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Futures;
+import io.mooring.health.RegistryVerticle;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.machine.Outcome;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.metrics.AuditMetrics;
+import io.mooring.metrics.DnsMetrics;
+import io.mooring.net.grpc.GrpcStats;
+import io.mooring.net.http.ClientListener;
+import io.mooring.net.http.ClientListener.Traffic;
+import io.mooring.net.http.ClientServer;
+import io.mooring.net.http.OptionalTls;
+import io.mooring.registry.dns.DnsServer;
+import io.mooring.registry.dns.LabelFile;
+import io.vertx.core.Future;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.net.SocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The start of a member, from its open files to its clients. It blocks. The parts start in this
+ * order, and close in the opposite one:
+ *
+ * <ol>
+ *   <li>{@link OpenedMember}: threads and files, after a {@link Repair} if the member is damaged;
+ *   <li>{@link MemberCore}: Raft listens for the other members and replays the log;
+ *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
+ *   <li>{@link DnsServer}: it answers SERVFAIL for services until the catalogue has its keys;
+ *   <li>the metrics URLs: a monitor sees a member that runs and is not healthy yet, as with etcd;
+ *   <li>the member waits for the end of the replay, for which it may need a quorum;
+ *   <li>the {@link Catalogue} begins to read its keys, in the background;
+ *   <li>the member publishes its name and client URLs to the cluster;
+ *   <li>a member that has joined by itself waits until it votes;
+ *   <li>the lease clock and the other {@link BackgroundTasks} start;
+ *   <li>the member answers requests of other members to the leader;
+ *   <li>{@link ClientServer}: it listens for clients;
+ *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
+ * </ol>
+ *
+ * <p>A registry must serve its lists without a quorum, too (G5). So if a member with a listener for
+ * DNS or a dialect restarts and finds no leader, it starts the catalogue and listens for clients
+ * while it waits. It then answers like any member that has lost its leader.
+ */
+final class MemberStart {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+
+  private final OpenedMember opened;
+  private final MemberCore core;
+  private final NodeConfig config;
+  private final Loops loops;
+  private final StartedParts parts;
+
+  private MemberStart(MemberCore core, StartedParts parts) {
+    this.opened = core.opened;
+    this.core = core;
+    this.config = opened.config;
+    this.loops = opened.loops;
+    this.parts = parts;
+  }
+
+  /**
+   * Starts a member with a share of the process, and waits until it serves.
+   *
+   * @param checked called once on this thread, before the log is replayed
+   * @throws StartException when the member cannot start; nothing is left open
+   */
+  static RunningMember run(NodeConfig config, Host host, Consumer<OpenedMember> checked) {
+    MemberTls tls = MemberTls.open(config);
+    ListenAddresses.checkFree(config);
+    JwtKeys tokenKeys = Logins.readKeys(config.auth());
+    OpenedMember opened = OpenedMember.open(config, host, tls);
+    StartedParts parts = new StartedParts(opened);
+    try {
+      checked.accept(opened);
+      opened.storage.engineEvents().logFormat(opened.storage.engine());
+      Auditor.Log auditLog = openAuditLog(opened, parts);
+      return new MemberStart(opened.join(), parts).serve(tokenKeys, auditLog);
+    } catch (EtcdException e) {
+      parts.undoStart();
+      opened.afterFailedStart();
+      throw new StartException("ended before it could serve: " + e.getMessage());
+    } catch (RuntimeException | LinkageError e) {
+      opened.fatal.record(e);
+      parts.undoStart();
+      throw e;
+    }
+  }
+
+  private RunningMember serve(@Nullable JwtKeys tokenKeys, Auditor.@Nullable Log auditLog) {
+    DamageWatch damage = new DamageWatch(core);
+    parts.add("ending the reports of damage", damage::stop);
+    parts.add("ending the calls to former members", Newcomers.announce(core));
+
+    GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
+    Catalogue catalogue = newCatalogue(); // it has no thread yet
+    LeaseVerticle<BackgroundTasks> leaseVerticle =
+        BackgroundTasks.verticle(core, catalogue, calls::failedCalls);
+    deploy(leaseVerticle, "the lease clock");
+    BackgroundTasks background = leaseVerticle.tasks();
+
+    Logins logins = startLogins(tokenKeys);
+    parts.add("ending the threads for logins", logins::close);
+    parts.add("closing the catalogue", catalogue::close);
+    DnsServer dns = servesDns() ? startDns(catalogue) : null;
+    ClientApi api = new ClientApi(core, background, calls, logins, catalogue, dns, auditLog);
+    InternalListeners metrics =
+        OpenedMember.listenForMonitors(
+            background.loop, config, opened.tls, api.metricsHandler(background.loop));
+    closeLater("closing the metrics listeners", metrics::close);
+
+    List<Integer> clientPorts;
+    if (hasRegistryListeners() && MissingQuorum.await(core)) {
+      LOG.warn("no leader yet: the registry's lists are served from this member's own state");
+      startCatalogue(catalogue);
+      clientPorts = listenForClients(api);
+      awaitReplay(logins);
+      joinCluster(background, api);
+    } else {
+      awaitReplay(logins);
+      startCatalogue(catalogue);
+      joinCluster(background, api);
+      opened.host.hooks().beforeClients(core.raft()::othersServe);
+      clientPorts = listenForClients(api);
+    }
+    damage.start();
+    RegistryVerticle registry = api.registry().verticle();
+    deploy(registry, "health checks");
+    return new RunningMember(core, parts, background.ofReplica, registry, dns, clientPorts);
+  }
+
+  private void deploy(VerticleBase verticle, String name) {
+    loops.deploy(verticle, name);
+    parts.add("stopping " + name, () -> loops.undeploy(verticle, name));
+  }
+
+  private boolean servesDns() {
+    return config.dns().listen() != null;
+  }
+
+  private void awaitReplay(Logins logins) {
+    opened.awaitServing();
+    core.apply().sendTokensTo(logins.tokens()::issued); // not the old ones of the replay
+  }
+
+  private void startCatalogue(Catalogue catalogue) {
+    if (config.catalogue().enabled()) {
+      catalogue.start(core.apply()::addEventSink);
+    }
+  }
+
+  /** Publishes this member, waits until it votes, and makes it ready to lead. */
+  private void joinCluster(BackgroundTasks background, ClientApi api) {
+    publish();
+    Newcomers.awaitVote(core);
+    Futures.awaitWithoutLimit(
+        opened.fatal.or(opened.storage.directories().flush(loops.caller())),
+        "storing the ids of data directories");
+    background.serve();
+    core.network()
+        .leaderRequests()
+        .open(core.raft(), background.ofReplica.leases(), api.clusterService(), api.joinService());
+    core.network().leaderRequests().openInquiries(api::inquire);
+  }
+
+  /** Without these, the client ports stay closed until there is a quorum, as in etcd. */
+  private boolean hasRegistryListeners() {
+    return config.catalogue().enabled() && (servesDns() || !config.dialects().isEmpty());
+  }
+
+  /** Returns the ports that it has bound, without those of the dialects. */
+  private List<Integer> listenForClients(ClientApi api) {
+    List<ClientListener> listeners = clientListeners();
+    loops.connections().limitFiles(reservedFiles());
+    loops.connections().countIn(opened.shares);
+    // Already now: after a restart all clients connect as soon as the first loop listens.
+    loops.connections().guard(listeners.stream().map(each -> each.address().port()).toList());
+    ClientServer clients =
+        Futures.await(
+            ClientServer.start(
+                loops.vertx(),
+                listeners,
+                loops.clientLoops(),
+                loops.connections(),
+                api::handlersOf),
+            "listening for clients");
+    closeLater("closing the client listeners", clients::stop);
+    loops.connections().guard(clients.ports()); // also those that the system has chosen
+    return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
+  }
+
+  /** The file descriptors that engine, DNS and probes may take. */
+  private long reservedFiles() {
+    // There are two stores while a snapshot is loaded, and other members ask for probes, too.
+    return 2L * opened.storage.maxEngineFiles()
+        + (servesDns() ? Limits.DNS_CONNECTIONS : 0)
+        + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
+  }
+
+  private void closeLater(String closing, Supplier<Future<?>> close) {
+    parts.add(closing, () -> Futures.await(close.get(), closing));
+  }
+
+  private static Auditor.@Nullable Log openAuditLog(OpenedMember opened, StartedParts parts) {
+    Path path = opened.config.audit().file();
+    if (path == null) {
+      return null;
+    }
+    AuditFile file =
+        AuditFile.open(
+            path,
+            opened.ledger.account(MemoryUse.AUDIT),
+            System::currentTimeMillis,
+            opened.host.threadPrefix() + "audit");
+    parts.add("closing the audit log", file::close);
+    AuditMetrics.register(opened.metrics, file);
+    return new Auditor.Log(file, opened.config.audit().leasedKeys());
+  }
+
+  private Catalogue newCatalogue() {
+    CatalogueSettings settings = config.catalogue();
+    Catalogue catalogue =
+        new Catalogue(
+            new Catalogue.Settings(
+                settings.sources(),
+                opened.ledger.account(MemoryUse.CATALOGUE).capacityBytes(),
+                settings.orphanRetentionNs()),
+            opened.ledger.account(MemoryUse.EVENTS),
+            core.apply()::view,
+            opened.clock::unixMs,
+            opened.host.threadPrefix() + "catalogue");
+    opened.ledger.lendIdle(MemoryUse.CATALOGUE, () -> catalogue.view().bytes());
+    return catalogue;
+  }
+
+  private DnsServer startDns(Catalogue catalogue) {
+    DataDirectory directory = opened.storage.directory();
+    LabelFile labels =
+        new LabelFile(
+            directory.dnsLabels(), directory::replace, opened.host.threadPrefix() + "dns-labels");
+    DnsServer server;
+    try {
+      server =
+          DnsServer.start(
+              config.dns(),
+              catalogue,
+              () -> core.apply().view().auth().enabled(),
+              labels,
+              opened.ledger,
+              opened.host.threadPrefix() + "dns");
+    } catch (RuntimeException | LinkageError e) {
+      labels.close(); // otherwise the server does
+      throw e;
+    }
+    parts.add("closing the DNS server", server::close);
+    DnsMetrics.register(opened.metrics, server.meter());
+    return server;
+  }
+
+  private Logins startLogins(@Nullable JwtKeys tokenKeys) {
+    Logins.Clocks clocks = new Logins.Clocks(opened.clock::nowNs, opened.clock::unixMs);
+    Logins logins =
+        Logins.start(
+            config.auth(),
+            tokenKeys,
+            opened.host.resources(),
+            opened.ledger,
+            core.raft(),
+            opened.readers,
+            clocks,
+            opened.fatal);
+    opened.metrics.gauge(
+        "mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
+    return logins;
+  }
+
+  private List<ClientListener> clientListeners() {
+    List<URI> http = config.urls().listenHttp();
+    List<ClientListener> listeners = new ArrayList<>();
+    for (List<URI> urls : ListenAddresses.byAddress(config.urls().listenClient())) {
+      listeners.add(clientListener(urls, http.isEmpty() ? Traffic.ALL : Traffic.GRPC, ""));
+    }
+    for (List<URI> urls : ListenAddresses.byAddress(http)) {
+      listeners.add(clientListener(urls, Traffic.HTTP, ""));
+    }
+    for (DialectSettings dialect : config.dialects()) {
+      listeners.add(clientListener(List.of(dialect.listen()), Traffic.HTTP, dialect.name()));
+    }
+    return listeners;
+  }
+
+  /** Returns the listener for the URLs of one address: a plain one, a secure one, or both. */
+  private ClientListener clientListener(List<URI> urls, Traffic traffic, String dialect) {
+    SocketAddress address = ListenAddresses.of(urls.get(0));
+    boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
+    boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
+    if (both) {
+      loops.acceptor().offer(new OptionalTls(loops.vertx(), address, opened.tls.clients()));
+    }
+    return new ClientListener(
+        address,
+        traffic,
+        (int) Math.min(Integer.MAX_VALUE, config.limits().maxConcurrentStreams()),
+        opened.host.resources().streamWindowBytes(),
+        secure ? opened.tls.clients() : null,
+        both,
+        dialect);
+  }
+
+  /**
+   * Publishes this member's name and client URLs to the cluster. Like etcd it repeats this until it
+   * succeeds: the quorum may be lost again at any moment.
+   */
+  private void publish() {
+    PublishMember attributes =
+        PublishMember.newBuilder()
+            .setId(opened.info.memberId())
+            .setName(config.name())
+            .addAllClientUrls(config.urls().advertiseClient().stream().map(URI::toString).toList())
+            .build();
+    Command command = Command.newBuilder().setPublishMember(attributes).build();
+    while (!isPublished(command)) {
+      LOG.info("trying again to publish this member's name and client URLs");
+    }
+  }
+
+  private boolean isPublished(Command command) {
+    Outcome outcome;
+    try {
+      outcome =
+          Futures.await(
+              opened.fatal.or(core.raft().propose(loops.caller(), command, Long.MAX_VALUE)),
+              "publishing this member");
+    } catch (EtcdException e) {
+      if (e.error() == EtcdError.STOPPED) {
+        throw e;
+      }
+      LOG.warn("this member's name and client URLs are not published yet: {}", e.getMessage());
+      return false;
+    }
+    if (outcome.refusal() != null) {
+      throw new StartException("publishing this member: " + outcome.refusal().text());
+    }
+    return true;
+  }
+}

@@ -1,0 +1,231 @@
+package io.mooring.member;
+
+import io.mooring.admission.SpaceQuota;
+import io.mooring.api.error.EtcdException;
+import io.mooring.base.Dangers;
+import io.mooring.base.MemberInfo;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.Version;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.ClientShares;
+import io.mooring.eventloop.Clock;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.VertxLoop;
+import io.mooring.machine.cluster.MemberNames;
+import io.mooring.member.bootstrap.AutoBootstrap;
+import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.SrvDiscovery;
+import io.mooring.member.bootstrap.TokenDiscovery;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.metrics.Registrar;
+import io.mooring.net.dial.SrvResolver;
+import io.mooring.net.http.ClientConnections;
+import io.mooring.raft.RaftVerticle;
+import io.mooring.read.Readers;
+import io.mooring.replica.Environment;
+import io.mooring.replica.RestoredReplica;
+import io.vertx.core.Handler;
+import io.vertx.core.http.HttpServerRequest;
+
+/**
+ * The first stage of a start: the member has its threads, its files and its restored state, and
+ * talks to no other member yet. It is the real {@link Environment} of the replica, and its fields
+ * are what all later stages share.
+ *
+ * <p>The thread that starts and stops the member runs everything here except {@link #abort}.
+ */
+final class OpenedMember {
+
+  final NodeConfig config;
+  final Host host;
+  final FirstFault fatal;
+  final Loops loops;
+  final MemberTls tls;
+  final MemberStorage storage;
+  final MemberInfo info;
+  final Clock clock;
+  final MemoryLedger ledger;
+  final ClientShares shares;
+  final Readers readers;
+  final RestoredReplica restored;
+  final MemberNames names;
+  final Registrar metrics = new Registrar();
+  final Dangers dangers = new Dangers();
+
+  private final RaftVerticle<MemberCore> raft;
+
+  /**
+   * Starts the threads, and opens the data directory, after a repair if one is due.
+   *
+   * @throws StartException names the file or setting that cannot be used; nothing is left open
+   */
+  static OpenedMember open(NodeConfig config, Host host, MemberTls tls) {
+    FirstFault fatal = new FirstFault(host);
+    NodeConfig.Keepalive keepalive = config.keepalive();
+    ClientConnections connections =
+        new ClientConnections(
+            new ClientConnections.Settings(
+                config.limits().maxConnections(),
+                keepalive.minTimeNs(),
+                keepalive.intervalNs(),
+                keepalive.timeoutNs()));
+    Loops loops =
+        Loops.start(connections, !config.catalogue().probedNetworks().isEmpty(), host, fatal);
+    try {
+      return openRepaired(config, host, loops, tls, fatal);
+    } catch (RuntimeException | LinkageError e) {
+      loops.close();
+      throw e;
+    }
+  }
+
+  /** Repairs damage that an earlier run has marked, or that the opening finds. */
+  private static OpenedMember openRepaired(
+      NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+    Repair repair = new Repair(config, host, loops, tls, fatal);
+    while (true) {
+      repair.run(); // it refuses a second damage, which ends this loop
+      try {
+        return new OpenedMember(config, host, loops, tls, fatal);
+      } catch (RuntimeException e) {
+        if (fatal.happened() || !repair.isDue()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private OpenedMember(NodeConfig config, Host host, Loops loops, MemberTls tls, FirstFault fatal) {
+    this.config = config;
+    this.host = host;
+    this.loops = loops;
+    this.tls = tls;
+    this.fatal = fatal;
+    clock = host.hooks().clock();
+    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
+    storage =
+        MemberStorage.open(
+            config,
+            host,
+            given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),
+            ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
+            new AutoBootstrap(
+                config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
+            probes -> listenForMonitors(loops.peer(), config, tls, probes),
+            loops.files(),
+            fatal);
+    Identity identity = storage.identity();
+    info =
+        new MemberInfo(
+            identity.clusterId(),
+            identity.memberId(),
+            Version.ETCD,
+            Version.ETCD_CLUSTER,
+            Version.MOORING,
+            storage.engineName());
+    ledger = storage.memory().ledger();
+    shares = new ClientShares(ledger, loops.connections()::maxConnections);
+    readers =
+        new Readers(
+            Math.max(2, host.resources().processors()), ledger.account(MemoryUse.WAITING_READS));
+    try {
+      restored = restore();
+    } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
+      readers.close();
+      storage.close();
+      throw e;
+    }
+    names = new MemberNames(storage.bootstrap().members(), () -> restored.apply().view().members());
+    raft =
+        new RaftVerticle<>(fatal, (raftLoop, linkLoop) -> new MemberCore(this, raftLoop, linkLoop));
+  }
+
+  static InternalListeners listenForMonitors(
+      VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
+    return Futures.await(
+        InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),
+        "listening for monitors");
+  }
+
+  private RestoredReplica restore() {
+    Environment environment =
+        new Environment(
+            loops.ofReplica(readers),
+            clock,
+            new Environment.Memory(
+                ledger,
+                MemoryUse.REVISION.limitBytes(host.resources().heapBytes()),
+                storage.memory()::unlentRevisionBytes),
+            storage,
+            new ComparisonRecords(storage.directory(), loops),
+            dangers,
+            fatal);
+    SpaceQuota quota = storage.quota(config.limits().quotaBytes()).lentTo(shares);
+    RestoredReplica replica =
+        new RestoredReplica(
+            environment,
+            ConsensusSettings.ofReplica(config, host.resources(), info.memberId(), quota));
+    storage.engineEvents().bind(replica.apply());
+    storage.memory().lendIdleStore(replica.apply()::view, replica::standbyHeapBytes);
+    return replica;
+  }
+
+  /**
+   * Listens for the other members and begins to replay the log.
+   *
+   * @throws RuntimeException when that is not possible; {@link #close} is still needed
+   */
+  MemberCore join() {
+    tls.start(config, dangers, fatal);
+    loops.deploy(raft, "Raft");
+    MemberCore core = raft.parts();
+    core.start();
+    return core;
+  }
+
+  /**
+   * Waits until the log is replayed and a leader is known.
+   *
+   * @throws EtcdException after {@link #abort}
+   */
+  void awaitServing() {
+    Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the log");
+  }
+
+  /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
+  void abort() {
+    raft.abort();
+  }
+
+  /** See {@link Exclusion#afterFailedStart}. */
+  void afterFailedStart() {
+    if (raft.isBuilt()) {
+      raft.parts().exclusion.afterFailedStart();
+    }
+  }
+
+  /**
+   * Closes everything, each part before those that it needs. Nothing above the {@link MemberCore}
+   * runs any more.
+   *
+   * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
+   *     rest is closed nevertheless
+   */
+  void close() {
+    CloseSequence closing = new CloseSequence();
+    if (raft.isBuilt()) {
+      raft.parts().close(closing, () -> loops.undeploy(raft, "Raft"));
+    } else {
+      closing.then("closing the readers", readers::close);
+      storage.closeLogAndEngine(closing);
+    }
+    closing
+        .then("ending the check of certificates", tls::close)
+        .then("ending the threads", loops::close)
+        .then("releasing the data directory", storage::release)
+        .end();
+  }
+}

@@ -1,0 +1,211 @@
+package io.mooring.replica;
+
+import io.mooring.admission.Admission;
+import io.mooring.admission.DiskSpace;
+import io.mooring.admission.SpaceQuota;
+import io.mooring.apply.ApplyDriver;
+import io.mooring.background.SampleFile;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
+import io.mooring.damage.RepairService;
+import io.mooring.damage.StateComparison;
+import io.mooring.eventloop.Loop;
+import io.mooring.log.LogWriter;
+import io.mooring.machine.View;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RaftDriver;
+import io.mooring.raft.Recovery;
+import io.mooring.snapshot.SnapshotService;
+import io.mooring.verify.Scrubber;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The second stage of a replica: Raft between the log, the state machine and the other members, and
+ * the protections that need them all. The owner of the raft loop starts and stops Raft itself. Any
+ * thread.
+ */
+public final class Replica {
+
+  private final RestoredReplica restored;
+  private final ReplicaConfig config;
+  private final Peers peers;
+  private final SnapshotService snapshots;
+  private final RaftDriver raft;
+  private final Admission.Shared admission;
+  private final StateComparison comparison;
+  private final RepairService repairs;
+
+  /**
+   * A step of a stop.
+   *
+   * @param action what it does, for the log
+   * @param mayTakeLong whether its time depends on the size of the store
+   */
+  public record StopStep(String action, boolean mayTakeLong, Supplier<Future<?>> begin) {}
+
+  Replica(RestoredReplica restored, Loop raftLoop, Peers peers) {
+    this.restored = restored;
+    this.config = restored.config;
+    this.peers = peers;
+    Environment environment = restored.environment;
+    Environment.Threads threads = environment.threads();
+    Environment.Storage storage = environment.storage();
+    MemoryLedger ledger = environment.memory().ledger();
+    DiskSpace disk = restored.disk;
+
+    snapshots =
+        new SnapshotService(
+            threads.transfer(),
+            threads.rangeReaders(),
+            restored.apply(),
+            storage.engineDirectories(),
+            storage::openEngine,
+            storage.successorListener(),
+            peers);
+    snapshots.limitSendRate(config.snapshotBytesPerSecond());
+    snapshots.fitInto(ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD));
+    snapshots.keepFree(disk::marginBytes);
+    snapshots.whenRefused(restored.scrubber::verifySoon);
+
+    LogWriter log = new LogWriter(raftLoop, threads.log(), storage.log(), disk::isLow);
+    raft =
+        new RaftDriver(
+            config.driver(),
+            ledger.account(MemoryUse.RAFT_INBOX),
+            raftLoop,
+            new Recovery(log, restored.apply().view(), storage.joining()),
+            peers,
+            peers.transport(snapshots),
+            environment.fatal());
+    peers.connect(raft, snapshots.sink());
+
+    admission =
+        new Admission.Shared(
+            config.memberId(),
+            raft,
+            threads.readers(),
+            restored.capacity(),
+            config.quota(),
+            ledger.account(MemoryUse.TRANSACTIONS),
+            disk::isFull);
+
+    Loop peerLoop = threads.peer();
+    comparison =
+        new StateComparison(
+            peerLoop,
+            config.memberId(),
+            raft,
+            peers,
+            environment.comparisonRecords(),
+            () -> restored.scrubber.verifyNow(peerLoop),
+            this::markedMembers,
+            environment.fatal());
+    repairs =
+        new RepairService(
+            peerLoop,
+            raft,
+            peers.links(raft),
+            comparison::isDisputed,
+            index -> raft.appliedTerm(peerLoop, index),
+            memberId -> peers.sendForRepair(memberId, snapshots.source()));
+    snapshots.sendOnlyTo(comparison::admitsSnapshot);
+  }
+
+  /**
+   * Builds the last stage.
+   *
+   * @param samples keeps the age of the history across restarts; null to forget it
+   * @param removed called once, on that loop, when the cluster has removed this member
+   */
+  public ReplicaTasks tasks(Loop leaseLoop, @Nullable SampleFile samples, Runnable removed) {
+    return new ReplicaTasks(restored, this, leaseLoop, samples, removed);
+  }
+
+  /** Takes the view after a commit, on the apply thread. */
+  void applied(View view) {
+    raft.applied(view);
+    peers.follow(view);
+  }
+
+  /**
+   * Transfers leadership to the connected voter with the longest log, so that the others need not
+   * wait for an election timeout. It gives up after that time, for example when all members stop.
+   *
+   * @return the new leader; empty if this member does not lead, or reaches no other voter
+   */
+  public Future<Optional<Long>> handOver(Loop caller) {
+    long memberId = config.memberId();
+    MemberLinks links = raft.links();
+    Optional<Long> successor =
+        raft.view().members().voters().stream()
+            .filter(voter -> voter != memberId && links.connectedNs(voter) >= 0)
+            .max(Comparator.comparingLong(links::matchIndex));
+    if (raft.status().leaderId() != memberId || successor.isEmpty()) {
+      return Future.succeededFuture(Optional.empty());
+    }
+    long deadlineNs = caller.nowNs() + config.electionTimeoutNs();
+    return raft.transfer(caller, successor.get(), deadlineNs).map(successor);
+  }
+
+  /** Ends the long work on the store, which would delay a stop. Comes before Raft stops. */
+  public void cancelMaintenance() {
+    snapshots.cancelRewrite();
+    restored.scrubber.stop();
+  }
+
+  /** Returns the steps that close engines and log after Raft has stopped, in their order. */
+  public List<StopStep> closingSteps(Loop caller) {
+    return List.of(
+        new StopStep("syncing the engine", true, () -> apply().stop(caller)),
+        new StopStep("ending the transfer of snapshots", true, () -> snapshots.stop(caller)),
+        new StopStep("closing the log", false, () -> raft.closeLog(caller)));
+  }
+
+  /** Returns the other members that have reported damage. */
+  public Set<Long> markedMembers() {
+    return repairs.damagedMembers().keySet();
+  }
+
+  public RaftDriver raft() {
+    return raft;
+  }
+
+  public ApplyDriver apply() {
+    return restored.apply();
+  }
+
+  public SnapshotService snapshots() {
+    return snapshots;
+  }
+
+  /** What the admission of all loops shares. */
+  public Admission.Shared admission() {
+    return admission;
+  }
+
+  public SpaceQuota quota() {
+    return config.quota();
+  }
+
+  public DiskSpace disk() {
+    return restored.disk;
+  }
+
+  public Scrubber scrubber() {
+    return restored.scrubber;
+  }
+
+  public StateComparison comparison() {
+    return comparison;
+  }
+
+  public RepairService repairs() {
+    return repairs;
+  }
+}

@@ -1,0 +1,158 @@
+package io.mooring.replica;
+
+import io.mooring.admission.Admission;
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.DiskSpace;
+import io.mooring.admission.SpaceAlarms;
+import io.mooring.admission.SpaceQuota;
+import io.mooring.apply.ApplyDriver;
+import io.mooring.background.AutoCompaction;
+import io.mooring.background.HistoryBudget;
+import io.mooring.background.HistoryFigures;
+import io.mooring.background.HistoryReach;
+import io.mooring.background.PinExpiry;
+import io.mooring.background.RemovalWatch;
+import io.mooring.background.SampleFile;
+import io.mooring.background.SpaceRelease;
+import io.mooring.damage.StateComparison;
+import io.mooring.eventloop.Clock;
+import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.LeaseVerticle;
+import io.mooring.raft.RaftDriver;
+import io.mooring.read.ReaderPool;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last stage of a replica: what it does by itself from time to time, nearly all on one loop.
+ *
+ * <pre>
+ *   always          {@link DiskSpace}         watches free space, from a thread that may block
+ *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
+ *                   {@link AutoCompaction}    leader: compacts old revisions
+ *                   {@link HistoryReach}      notes how far back the history reaches
+ *                   {@link SpaceRelease}      frees dropped history on a short disk
+ *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
+ *                   {@link PinExpiry}         ends reads that keep old revisions for too long
+ *                   {@link RemovalWatch}      notices that the cluster has removed this member
+ *                   {@link StateComparison}   compares states with the others, on the peer loop
+ * </pre>
+ */
+public final class ReplicaTasks implements LeaseVerticle.Tasks {
+
+  private record Task(Runnable start, Runnable stop) {}
+
+  private final Replica replica;
+  private final LeaseExpiry leases;
+  private final AutoCompaction compaction;
+  private final HistoryFigures history;
+  private final List<Task> whileServing = new ArrayList<>();
+
+  ReplicaTasks(
+      RestoredReplica restored,
+      Replica replica,
+      Loop loop,
+      @Nullable SampleFile samples,
+      Runnable removed) {
+    this.replica = replica;
+    ReplicaConfig config = restored.config;
+    long memberId = config.memberId();
+    Clock clock = restored.environment.clock();
+    ReaderPool readers = restored.environment.threads().readers();
+    ClusterCapacity capacity = restored.capacity();
+    RaftDriver raft = replica.raft();
+    ApplyDriver apply = replica.apply();
+    DiskSpace disk = replica.disk();
+    Admission admission = new Admission(replica.admission(), 0);
+
+    leases =
+        new LeaseExpiry(
+            loop, clock, raft, admission, memberId, config.leases(), apply.meter()::expiryNs);
+    whileServing.add(new Task(leases::start, leases::stop));
+
+    ReplicaConfig.Retention retention = config.retention();
+    HistoryReach reach = new HistoryReach(loop, clock, raft::view, restored.environment.dangers());
+    HistoryBudget budget =
+        new HistoryBudget(loop, readers, raft::view, capacity::storeLimitBytes, reach);
+    PinExpiry pins = new PinExpiry(loop, apply.pins());
+    compaction =
+        retention.ageNs() > 0
+            ? AutoCompaction.periodic(loop, clock, raft, admission, memberId, retention.ageNs())
+            : AutoCompaction.byRevision(
+                loop, clock, raft, admission, memberId, retention.revisions());
+    compaction.reportingTo(reach);
+    if (samples != null) {
+      compaction.savingTo(samples);
+    }
+    if (retention.bySpace()) {
+      compaction.within(budget);
+      pins.withinSpace(() -> raft.view().compactRevision(), capacity::ownRoomBytes);
+      SpaceRelease release =
+          new SpaceRelease(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
+      whileServing.add(new Task(release::start, release::stop));
+    }
+    history =
+        new HistoryFigures(
+            retention.bySpace(),
+            reach::seconds,
+            budget::historyShare,
+            compaction::spaceCompactions);
+    whileServing.add(new Task(reach::start, reach::stop));
+    whileServing.add(new Task(compaction::start, compaction::stop));
+    whileServing.add(new Task(pins::start, pins::stop));
+
+    SpaceQuota quota = config.quota();
+    SpaceAlarms alarms =
+        new SpaceAlarms(
+            loop,
+            raft,
+            raft.links(),
+            memberId,
+            quota.bytes(),
+            () -> quota.usedBytes(apply.view()),
+            disk::isFull);
+    RemovalWatch removal =
+        new RemovalWatch(loop, raft, memberId, config.electionTimeoutNs(), removed);
+    whileServing.add(new Task(alarms::start, alarms::stop));
+    whileServing.add(new Task(removal::start, removal::stop));
+    whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
+  }
+
+  @Override
+  public void start() {
+    replica.disk().start(); // so that the free space is known before the first delete
+  }
+
+  /** Starts the lease clock and all tasks that propose something. Any thread. */
+  public void serve() {
+    // Before the lease clock loads a view, or it would miss a grant in between.
+    replica.apply().addLeaseSink(leases);
+    whileServing.forEach(task -> task.start.run());
+  }
+
+  @Override
+  public void stop() {
+    replica.disk().stop();
+    whileServing.forEach(task -> task.stop.run());
+  }
+
+  /**
+   * Does what the clock has made due. Any thread, while serving.
+   *
+   * @return as {@link LeaseExpiry#settled}, once a compaction that is due is applied, too
+   */
+  public Future<Boolean> settled(Loop caller) {
+    return leases.settled(caller).compose(leads -> compaction.settled(caller).map(leads));
+  }
+
+  public LeaseExpiry leases() {
+    return leases;
+  }
+
+  public HistoryFigures history() {
+    return history;
+  }
+}

@@ -1,0 +1,153 @@
+package io.mooring.replica;
+
+import io.mooring.admission.ClusterCapacity;
+import io.mooring.admission.DiskSpace;
+import io.mooring.api.storage.EngineStats;
+import io.mooring.apply.ApplyDriver;
+import io.mooring.apply.largedelete.LargeDeleteDriver;
+import io.mooring.base.Check;
+import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.Membership;
+import io.mooring.machine.View;
+import io.mooring.raft.AppliedListener;
+import io.mooring.verify.Scrubber;
+import org.jspecify.annotations.Nullable;
+
+/** The first stage of a replica: the state machine as the engine has it. Nothing runs yet. */
+public final class RestoredReplica {
+
+  final Environment environment;
+  final ReplicaConfig config;
+  final Scrubber scrubber;
+  final DiskSpace disk;
+  private final ApplyDriver apply;
+  private final ClusterCapacity capacity;
+
+  /**
+   * The one reference against the order of the stages: Raft starts from the restored state, and the
+   * state machine then reports to Raft.
+   */
+  private volatile @Nullable Replica joined;
+
+  /** Restores the state machine. Blocks. */
+  public RestoredReplica(Environment environment, ReplicaConfig config) {
+    this.environment = environment;
+    this.config = config;
+    Environment.Threads threads = environment.threads();
+    Environment.Storage storage = environment.storage();
+    Environment.Memory memory = environment.memory();
+    LargeDeleteDriver.Config largeDeletes =
+        new LargeDeleteDriver.Config(
+            threads.delete(),
+            config.largeDeleteKeys(),
+            memory.ledger().account(MemoryUse.DELETE_PREVIEW));
+    apply =
+        new ApplyDriver(
+            new ApplyDriver.Settings(
+                config.slowApplyNs(),
+                memory.ledger().account(MemoryUse.PREVIOUS_VALUES),
+                threads.prefetch(),
+                largeDeletes),
+            threads.apply(),
+            storage.engine(),
+            storage.pins(),
+            new ApplyProgress(),
+            environment.fatal());
+    capacity =
+        new ClusterCapacity(
+            config.memberId(),
+            memory.revisionBytes(),
+            memory.unlentRevisionBytes(),
+            config.quota(),
+            apply::view);
+    disk = new DiskSpace(threads.files(), new Disks(), capacity, config.maxRequestBytes());
+    scrubber =
+        new Scrubber(
+            threads.verify(),
+            () -> apply.view().engine(),
+            storage.pins(),
+            environment.clock()::unixMs,
+            environment.fatal());
+  }
+
+  /** Builds the next stage, which owns log and engine from now on. Once; never blocks. */
+  public Replica join(Loop raftLoop, Peers peers) {
+    Replica replica = new Replica(this, raftLoop, peers);
+    joined = replica;
+    return replica;
+  }
+
+  public ApplyDriver apply() {
+    return apply;
+  }
+
+  public ClusterCapacity capacity() {
+    return capacity;
+  }
+
+  /** Returns the size of a second store on the heap, while a snapshot arrives. Any thread. */
+  public long standbyHeapBytes() {
+    Replica replica = joined;
+    return replica == null ? 0 : replica.snapshots().standbyHeapBytes();
+  }
+
+  private final class ApplyProgress implements AppliedListener {
+    @Override
+    public void configured(long index, boolean accepted, Membership now) {
+      replica().raft().configured(index, accepted, now);
+    }
+
+    @Override
+    public void applied(View view) {
+      replica().applied(view);
+    }
+
+    private Replica replica() {
+      return Check.present(joined, "an entry was applied without Raft");
+    }
+  }
+
+  private final class Disks implements DiskSpace.Storage {
+    @Override
+    public DiskSpace.Disk engineDisk() {
+      return environment.storage().engineDisk();
+    }
+
+    @Override
+    public DiskSpace.Disk logDisk() {
+      return environment.storage().logDisk();
+    }
+
+    @Override
+    public EngineStats engineStats() {
+      return apply.view().engine().stats();
+    }
+
+    @Override
+    public long engineIndex() {
+      return apply.view().engine().base().state().appliedIndex();
+    }
+
+    @Override
+    public boolean logLacksSpace() {
+      return environment.storage().log().meter().lacksSpace();
+    }
+
+    @Override
+    public boolean isReplacingState() {
+      Replica replica = joined;
+      return replica != null && replica.snapshots().isReplacingState();
+    }
+
+    @Override
+    public boolean isLearner() {
+      return apply.view().members().isLearner(config.memberId());
+    }
+
+    @Override
+    public void releaseSpace(long freeBytes) {
+      apply.view().engine().releaseSpace(freeBytes);
+    }
+  }
+}

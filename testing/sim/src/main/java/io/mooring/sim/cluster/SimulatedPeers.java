@@ -1,0 +1,210 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.MemberPromoteRequest;
+import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.CompareAnswer;
+import io.mooring.api.internalpb.CompareRequest;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.Caller;
+import io.mooring.peer.SnapshotSink;
+import io.mooring.peer.SnapshotSource;
+import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RaftDriver;
+import io.mooring.raft.SnapshotTransport;
+import io.mooring.raft.core.Message;
+import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.replica.Peers;
+import io.mooring.service.leader.LeaderClient;
+import io.mooring.service.leader.LeaderRouter;
+import io.mooring.snapshot.SnapshotService;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+
+/** Connects the replica of a process to the simulated {@link Network}, and to the checks. */
+final class SimulatedPeers implements Peers, LeaderClient {
+
+  private final Incarnation life;
+  private final Member member;
+  private final World world;
+
+  SimulatedPeers(Incarnation life) {
+    this.life = life;
+    this.member = life.member;
+    this.world = life.world;
+  }
+
+  /** The network finds both through the process, since it outlives them. */
+  @Override
+  public void connect(RaftDriver messages, SnapshotSink snapshots) {}
+
+  @Override
+  public void follow(View view) {
+    life.applied(view);
+  }
+
+  @Override
+  public void send(List<Message> messages) {
+    for (Message message : messages) {
+      world.invariants.sends(life, message);
+      world.network.send(message);
+      world.injector.sends(life, message);
+    }
+  }
+
+  @Override
+  public long connectedNs(long to) {
+    boolean down = world.settings.linksKnow() && world.network.isCut(member.id, to);
+    return down ? -1 : world.nowNs();
+  }
+
+  @Override
+  public void send(long to, long term, SnapshotSource source) {
+    world.network.carry(life, to, term, new ObservedSource(to, source));
+  }
+
+  @Override
+  public void cancelSends() {
+    world.network.cancelSends(life);
+  }
+
+  @Override
+  public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
+    return life.raft
+        .received(caller, snapshot)
+        .onSuccess(
+            installed -> {
+              if (installed) {
+                world.injector.installed(life, snapshot);
+              }
+            });
+  }
+
+  @Override
+  public Future<CompareAnswer> compare(long to, CompareRequest request, long timeoutNs) {
+    CompareRequest greeted = request.toBuilder().setGreeting(member.greeting()).build();
+    return world.network.call(
+        member,
+        life.peerLoop,
+        to,
+        timeoutNs,
+        other -> Future.succeededFuture(other.replica.comparison().answer(greeted)));
+  }
+
+  @Override
+  public boolean sendForRepair(long to, SnapshotSource source) {
+    if (!world.network.carries(life, to)) {
+      world.network.carry(life, to, Transmission.REPAIR_TERM, source);
+    }
+    return true;
+  }
+
+  @Override
+  public SnapshotTransport transport(SnapshotService snapshots) {
+    return new SlowLoading(snapshots);
+  }
+
+  /** Unlike those of Raft, these links always know whether a process is at the other end. */
+  @Override
+  public MemberLinks links(RaftDriver raft) {
+    return new MemberLinks() {
+      @Override
+      public long connectedNs(long id) {
+        Member other = world.member(id);
+        return other == null || other.life() == null || world.network.isCut(member.id, id) ? -1 : 0;
+      }
+
+      @Override
+      public long matchIndex(long id) {
+        return raft.links().matchIndex(id);
+      }
+    };
+  }
+
+  @Override
+  public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+    return world.network.call(
+        member,
+        loop,
+        leaderId,
+        timeoutNs,
+        leader ->
+            leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
+                ? leader.leases.renew(leader.peerLoop, ids)
+                : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
+  }
+
+  @Override
+  public Future<Long> remainingNs(Loop loop, long leaderId, long leaseId, long timeoutNs) {
+    throw new AssertionError("simulated clients make no such call");
+  }
+
+  @Override
+  public Future<MemberPromoteResponse> promote(
+      Loop loop, long leaderId, Caller caller, MemberPromoteRequest request, long timeoutNs) {
+    throw new AssertionError("simulated clients make no such call");
+  }
+
+  /** Tells the checks of a member that gets no snapshot, because this store is disputed. */
+  private final class ObservedSource implements SnapshotSource {
+    private final long to;
+    private final SnapshotSource source;
+
+    ObservedSource(long to, SnapshotSource source) {
+      this.to = to;
+      this.source = source;
+    }
+
+    @Override
+    public Future<Opened> open(Loop caller) {
+      Future<Opened> opened = source.open(caller);
+      if (life.replica.comparison().isDisputed()) {
+        ReferenceStore.that(opened.failed(), member + " gives away a disputed store");
+        world.count("snapshot refused in a dispute");
+        world.damage.needsSnapshot(to);
+      }
+      return opened;
+    }
+
+    @Override
+    public void refused() {
+      source.refused();
+    }
+  }
+
+  /** Delays the loading of a received snapshot, as if its size were gigabytes. */
+  private final class SlowLoading implements SnapshotTransport {
+    private final SnapshotService snapshots;
+
+    SlowLoading(SnapshotService snapshots) {
+      this.snapshots = snapshots;
+    }
+
+    @Override
+    public void send(long memberId, long term) {
+      snapshots.send(memberId, term);
+    }
+
+    @Override
+    public void cancelSends() {
+      snapshots.cancelSends();
+    }
+
+    @Override
+    public Future<Void> load(Loop caller, SnapshotMetadata transfer) {
+      world.count("loading");
+      world.invariants.loads(life, transfer.last());
+      world.injector.loads();
+      Promise<Void> begins = caller.promise();
+      life.raftLoop.timer(member.nextLoadingNs(), begins::complete);
+      return begins.future().compose(begun -> snapshots.load(caller, transfer));
+    }
+
+    @Override
+    public Future<View> install(Loop caller, SnapshotMetadata transfer) {
+      return snapshots.install(caller, transfer);
+    }
+  }
+}
