@@ -95,7 +95,7 @@ final class HistoryBench extends RoundsWorkload {
   }
 
   private RegistryShape shape() {
-    return RegistryShape.production(instances);
+    return RegistryShape.productionOnHosts(instances);
   }
 
   @Override

@@ -129,14 +129,14 @@ final class SoakBench extends RoundsWorkload {
   }
 
   private long quotaBytes() {
-    RegistryShape shape = RegistryShape.production(instances);
+    RegistryShape shape = RegistryShape.productionOnHosts(instances);
     long writtenBytes = (long) perSecond() * seconds * shape.valueBytes();
     return Math.max(writtenBytes / QUOTAS_WRITTEN, shape.smallQuotaBytes());
   }
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    RegistryShape shape = RegistryShape.production(instances);
+    RegistryShape shape = RegistryShape.productionOnHosts(instances);
     List<String> quota = List.of("--quota-backend-bytes=" + quotaBytes());
     try (ProductionRegistry registry =
         new ProductionRegistry(subject, setup, EACH_ENGINE, quota, shape)) {
@@ -198,7 +198,7 @@ final class SoakBench extends RoundsWorkload {
   /** Goes on until the replacements that have missed their turns are made up for, or a deadline. */
   private CompletableFuture<Void> replace(Registry clients, int partSeconds, long deadlineNs) {
     return clients
-        .reregister(perSecond(), partSeconds)
+        .redeploy(perSecond(), partSeconds)
         .thenCompose(ended -> clients.calls())
         .thenCompose(
             calls -> {
@@ -250,10 +250,11 @@ final class SoakBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        ProductionRegistry.describe(RegistryShape.production(instances))
+        ProductionRegistry.describe(RegistryShape.productionOnHosts(instances))
             + Text.format(
                 " Each member has another engine, and the quota is %s. For %,d s, %,d instances a"
-                    + " second are replaced. Meanwhile up to %d backups are saved, and members"
+                    + " second are replaced, while half of them only renew."
+                    + " Meanwhile up to %d backups are saved, and members"
                     + " restart in turn, %d in all. Memory is without mapped files.",
                 Unit.BYTES.format((double) quotaBytes()),
                 seconds,

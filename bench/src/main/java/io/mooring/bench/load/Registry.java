@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -38,6 +39,8 @@ import org.HdrHistogram.Histogram;
  * may be called from any thread.
  */
 public final class Registry implements AutoCloseable {
+
+  private static final int WAVES_PER_SECOND = 4;
 
   private final EventLoop loop;
   private final RegistryShape shape;
@@ -224,15 +227,33 @@ public final class Registry implements AutoCloseable {
    * new lease while the old one lapses. One whose last restart is still under way misses its turn.
    */
   public CompletableFuture<Void> reregister(int perSecond, int seconds) {
+    return atRate(perSecond, seconds, intendedNs -> reregisterIfIdle(nextInstance()));
+  }
+
+  /**
+   * Like {@link #reregister(int, int)}, but in waves, and only among one half of the instances. An
+   * instance that is replaced within its TTL never shows a lost renewal, so the other half keeps
+   * its leases.
+   */
+  public CompletableFuture<Void> redeploy(int perSecond, int seconds) {
+    int half = Math.max(1, shape.instances() / 2);
+    AtomicLong waves = new AtomicLong();
     return atRate(
-        perSecond,
+        WAVES_PER_SECOND,
         seconds,
         intendedNs -> {
-          int instance = nextInstance();
-          if (!reregistering.get(instance)) {
-            var unused = reregister(instance);
+          // The remainder of the rate is spread over the waves of a second.
+          long size = (perSecond + waves.getAndIncrement() % WAVES_PER_SECOND) / WAVES_PER_SECOND;
+          for (long i = 0; i < size; i++) {
+            reregisterIfIdle(nextInstance() % half);
           }
         });
+  }
+
+  private void reregisterIfIdle(int instance) {
+    if (!reregistering.get(instance)) {
+      var unused = reregister(instance);
+    }
   }
 
   /** Restarts instances as fast as the members answer, and returns how many in that time. */

@@ -27,6 +27,9 @@ public record RegistryShape(
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
   private static final int WATCHERS_PER_SERVICE = 10;
 
+  /** One for each member. */
+  private static final int MIN_CLIENTS = 3;
+
   /** Begins a record. The number of its change follows, whose zeros JSON allows after the 1. */
   static final String RECORD_START = "{\"change\":1";
 
@@ -81,13 +84,24 @@ public record RegistryShape(
    * watchers, and the values are records that the catalogue decodes.
    */
   public static RegistryShape production(int instances) {
-    int clients = Math.max(1, instances / 10);
-    int services = Math.max(1, clients / 4);
+    return production(instances, 10);
+  }
+
+  /**
+   * Returns the instances and watchers of {@link #production} on hosts, which have 200 instances
+   * and one client each. The members then spend their time on the store, and not on connections.
+   */
+  public static RegistryShape productionOnHosts(int instances) {
+    return production(instances, 200);
+  }
+
+  private static RegistryShape production(int instances, int instancesPerClient) {
+    int watchers = Math.max(1, instances / 10);
     return new RegistryShape(
         instances,
-        services,
-        clients,
-        clients,
+        Math.max(1, watchers / 4),
+        watchers,
+        Math.max(MIN_CLIENTS, instances / instancesPerClient),
         Style.JAVA,
         30,
         "/services/s%05d/",

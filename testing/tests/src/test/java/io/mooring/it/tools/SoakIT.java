@@ -18,7 +18,7 @@ class SoakIT {
   @TempDir Path directory;
 
   private String bench(String load, String... options) {
-    List<String> words = new ArrayList<>(List.of("bench", load, "--instances=100"));
+    List<String> words = new ArrayList<>(List.of("bench", load, "--instances=400"));
     words.addAll(List.of("--data-dir=" + directory, "--output=" + directory.resolve("a.html")));
     words.addAll(List.of(options));
     try (ServerProcess bench = ServerProcess.bare(Map.of(), words)) {
