@@ -29,6 +29,7 @@ import io.mooring.member.bootstrap.ForcedCluster;
 import io.mooring.member.bootstrap.RestoreCheck;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -377,7 +378,7 @@ public final class MemberStorage implements Environment.Storage {
 
   @Override
   public DiskSpace.Disk engineDisk() {
-    return host.hooks().disk(DiskSpace.Disk.of(directory.root().resolve("member")));
+    return host.hooks().disk(DiskSpace.Disk.of(DataFile.MEMBER.in(directory.root())));
   }
 
   @Override

@@ -26,6 +26,7 @@ import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DamageMark;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -224,9 +225,7 @@ final class Repair {
           Futures.awaitWithoutLimit(fatal.or(repair.checkLog()), "checking the log");
 
       long marginBytes =
-          host.hooks()
-              .disk(DiskSpace.Disk.of(directory.root().resolve(MemberFolder.NAME)))
-              .marginBytes();
+          host.hooks().disk(DiskSpace.Disk.of(DataFile.MEMBER.in(directory.root()))).marginBytes();
       ReplacementStore receiver =
           new ReplacementStore(
               work, engines, this::openEmpty, engines.liveBytes(), marginBytes, repair);

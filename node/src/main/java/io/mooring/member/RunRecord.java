@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.member.datadir.DataFile;
 import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -43,7 +44,7 @@ final class RunRecord {
   private volatile boolean written;
 
   RunRecord(Path root) {
-    file = root.resolve("RUNNING");
+    file = DataFile.RUNNING.in(root);
   }
 
   /** Returns why the last run may have crashed in native code, or null. */

@@ -8,6 +8,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.base.StartException;
 import io.mooring.eventloop.Futures;
 import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DataFile;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
 import io.mooring.verify.Scrubber;
@@ -32,9 +33,6 @@ final class StartVerification {
   /** A store whose files have up to this size is verified at each start. */
   static final long SMALL_STORE_BYTES = 64L << 20;
 
-  /** An empty file in the data directory, so that a full disk can take it. */
-  private static final String REQUEST = "VERIFY";
-
   private final Path root;
   private final BooleanSupplier closing;
   private final RunRecord runs;
@@ -54,8 +52,8 @@ final class StartVerification {
   /** Makes the next start of a data directory verify all of its store. Any thread; never throws. */
   static void request(Path root) {
     try {
-      if (!Files.exists(root.resolve(REQUEST))) {
-        Files.createFile(root.resolve(REQUEST), FileModes.privateFile());
+      if (!Files.exists(DataFile.VERIFY.in(root))) {
+        Files.createFile(DataFile.VERIFY.in(root), FileModes.privateFile());
       }
     } catch (IOException e) {
       LOG.warn("cannot request a verification of the store at the next start: {}", e.toString());
@@ -80,7 +78,7 @@ final class StartVerification {
       return openVerified(engine, config);
     }
     String reason =
-        Files.exists(root.resolve(REQUEST))
+        Files.exists(DataFile.VERIFY.in(root))
             ? "the last run has met a defect"
             : runs.suspectedCrash();
     if (reason == null) {
@@ -110,7 +108,7 @@ final class StartVerification {
     verified = true;
     runs.verified();
     try {
-      Files.deleteIfExists(root.resolve(REQUEST));
+      Files.deleteIfExists(DataFile.VERIFY.in(root));
     } catch (IOException e) {
       opened.close();
       throw e;

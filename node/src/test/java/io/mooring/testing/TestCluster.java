@@ -76,6 +76,7 @@ public final class TestCluster implements AutoCloseable {
   private final Map<String, ControlledMember> running = new ConcurrentSkipListMap<>();
   private final Map<ControlledMember, RawClient> clients = new ConcurrentHashMap<>();
   private final Map<ControlledMember, Throwable> faults = new ConcurrentHashMap<>();
+  private final Set<Path> dataDirs = ConcurrentHashMap.newKeySet();
 
   /** Not names or ids: the next life of a removed member has the same, and must not end. */
   private final Set<ControlledMember> removed = ConcurrentHashMap.newKeySet();
@@ -164,6 +165,7 @@ public final class TestCluster implements AutoCloseable {
     }
     flags.putAll(sharedFlags);
     flags.putAll(more);
+    Optional.ofNullable(flags.get("data-dir")).map(Path::of).ifPresent(dataDirs::add);
     CompletableFuture<Throwable> fault = new CompletableFuture<>();
     ControlledMember member =
         new ControlledMember(
@@ -344,5 +346,11 @@ public final class TestCluster implements AutoCloseable {
                 "member " + Long.toHexString(member.memberId()) + " has ended", fault);
           }
         });
+    for (Path dataDir : dataDirs) {
+      List<String> unlisted = DataFiles.unlisted(dataDir);
+      if (!unlisted.isEmpty()) {
+        throw new AssertionError("the enum DataFile lacks " + unlisted);
+      }
+    }
   }
 }

@@ -21,11 +21,11 @@ import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.LogDirectory;
-import io.mooring.member.datadir.MemberFolder;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
@@ -114,8 +114,8 @@ public final class BackupRestore {
       ConfiguredEngine engine = Engines.find().configure(config.engine(), config);
       FormatFile format = engine.format(bootstrap.identity());
       boolean exists = Files.exists(target);
-      Path beside = target.resolveSibling("." + target.getFileName() + DataDirectory.RESTORING);
-      Path staging = exists ? target.resolve(DataDirectory.RESTORING) : beside;
+      Path beside = target.resolveSibling("." + target.getFileName() + DataFile.RESTORING.path());
+      Path staging = exists ? DataFile.RESTORING.in(target) : beside;
       Path parent = Check.present(staging.getParent(), "a staging directory without a parent");
       if (!Files.isDirectory(parent)) {
         Files.createDirectories(parent);
@@ -152,7 +152,7 @@ public final class BackupRestore {
     if (Files.exists(target) && !Files.isDirectory(target)) {
       throw DataDirectory.refuse(target, "is not a directory");
     }
-    Path member = target.resolve(MemberFolder.NAME);
+    Path member = DataFile.MEMBER.in(target);
     if (Files.exists(member, LinkOption.NOFOLLOW_LINKS) && !isEmptyDirectory(member)) {
       throw DataDirectory.refuse(
           target, "not empty; a restore makes a new member, so move " + member + " away first");

@@ -21,6 +21,7 @@ import io.mooring.log.SegmentLog;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DamageMark;
 import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -228,7 +229,7 @@ public final class StoppedMember implements AutoCloseable {
 
   /** Files that root creates here would keep the member from starting. */
   private static void checkUser(Path root) {
-    Path member = root.resolve(MemberFolder.NAME);
+    Path member = DataFile.MEMBER.in(root);
     try {
       if (CurrentProcess.userId() == FileModes.ROOT
           && FileModes.ownerId(member) != FileModes.ROOT) {

@@ -24,24 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory of one member, locked while this object is open.
+ * The data directory of one member, locked while this object is open. {@link DataFile} lists its
+ * entries.
  *
- * <pre>
- *   LOCK               held by the process that uses the directory
- *   FORMAT             a copy of member/FORMAT, see {@link MemberFolder}
- *   member/FORMAT      engine, versions and owner, see {@link FormatFile}; ends the first start
- *   member/log/        segments of the log, or a link to wal-dir, see {@link LogDirectory}
- *   member/CURRENT     names the live engine generation, see {@link EngineGenerations}
- *   member/engine-1/   one generation of one engine
- *   member/DIRECTORIES the ids of this directory and those of others, see {@link DirectoryFile}
- *   member/PEERS       where the other members are, for a repair; see also {@link RepairRecords}
- *   member/dns-labels  the service that each DNS label stands for; only with listen-dns
- *   member/revisions   past revisions, by which history is compacted; only with a retention time
- *   fixtures/          certificates of auto-tls and peer-auto-tls
- * </pre>
- *
- * A first start writes FORMAT last. Where it exists, log and engine must exist, too: a member that
- * has lost one of them is refused, and never taken for a new one.
+ * <p>A first start writes FORMAT last. Where it exists, log and engine must exist, too: a member
+ * that has lost one of them is refused, and never taken for a new one.
  *
  * <p>A directory that is absent is created with mode 0700. An existing one keeps its mode and the
  * files of others ({@code /srv}, a volume shared by a group), but everything that the member
@@ -51,11 +38,12 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  /** Where a restore prepares the member of a directory that exists already. */
-  public static final String RESTORING = ".restoring";
-
   private static final List<String> OWN_ENTRIES =
-      List.of(DirectoryLock.FILE, FormatFile.COPY, MemberFolder.NAME, "fixtures");
+      List.of(
+          DataFile.LOCK.path(),
+          DataFile.FORMAT_COPY.path(),
+          DataFile.MEMBER.path(),
+          DataFile.FIXTURES.path());
 
   private final Path root;
   private final @Nullable DirectoryLock lock;
@@ -117,7 +105,7 @@ public final class DataDirectory implements AutoCloseable {
     Path root = path.toAbsolutePath().normalize();
     try {
       DirectoryLock shared =
-          DirectoryLock.share(root, DirectoryLock.FILE, rule -> refuse(root, rule));
+          DirectoryLock.share(root, DataFile.LOCK.path(), rule -> refuse(root, rule));
       LogDirectory log = new LogDirectory(root, null);
       try {
         return new DataDirectory(root, shared, log, wanted);
@@ -201,7 +189,7 @@ public final class DataDirectory implements AutoCloseable {
   public static void moveMember(Path from, Path root) throws IOException {
     DirectoryLock held = DirectoryLock.take(root);
     try {
-      FileOps.rename(from.resolve(MemberFolder.NAME), root.resolve(MemberFolder.NAME));
+      FileOps.rename(DataFile.MEMBER.in(from), DataFile.MEMBER.in(root));
       FileOps.syncDirectory(root);
     } finally {
       held.close();
@@ -219,20 +207,20 @@ public final class DataDirectory implements AutoCloseable {
       DirectoryLock held = DirectoryLock.take(root);
       try {
         // From here on, a crash leaves what looks like a first start that was killed.
-        Syncs.ON.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
-        Files.deleteIfExists(root.resolve(FormatFile.COPY));
+        Syncs.ON.replace(DataFile.FIRST_START.in(root), new byte[0]);
+        Files.deleteIfExists(DataFile.FORMAT_COPY.in(root));
         FileOps.syncDirectory(root);
-        Files.deleteIfExists(root.resolve(FormatFile.FILE));
-        Files.deleteIfExists(root.resolve(DirectoryFile.FILE));
-        Files.deleteIfExists(root.resolve(DisputeFile.FILE));
+        Files.deleteIfExists(DataFile.FORMAT.in(root));
+        Files.deleteIfExists(DataFile.DIRECTORIES.in(root));
+        Files.deleteIfExists(DataFile.DISPUTED.in(root));
         KnownClusterFile.PEERS.delete(root);
-        FileOps.syncDirectory(root.resolve(MemberFolder.NAME));
+        FileOps.syncDirectory(DataFile.MEMBER.in(root));
         try (LogDirectory log = new LogDirectory(root, null)) {
           log.discard();
         }
         new EngineGenerations(root).discard();
-        Files.delete(root.resolve(MemberFolder.FIRST_START));
-        removeIfEmpty(root.resolve(MemberFolder.NAME));
+        Files.delete(DataFile.FIRST_START.in(root));
+        removeIfEmpty(DataFile.MEMBER.in(root));
       } finally {
         held.close();
       }
@@ -270,12 +258,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /** The file in which automatic compaction keeps its samples of the revision. */
   public Path revisionSamples() {
-    return root.resolve(MemberFolder.NAME).resolve("revisions");
+    return DataFile.REVISIONS.in(root);
   }
 
   /** The file in which DNS keeps the owners of its labels. */
   public Path dnsLabels() {
-    return root.resolve(MemberFolder.NAME).resolve("dns-labels");
+    return DataFile.DNS_LABELS.in(root);
   }
 
   /**
@@ -331,7 +319,7 @@ public final class DataDirectory implements AutoCloseable {
   public void switchEngine(ConfiguredEngine engine) throws IOException {
     FormatFile converted = engine.format(format.identity()).withMark(format.mark());
     engines.announceConversion(converted.engine());
-    converted.write(root.resolve(FormatFile.FILE), syncs);
+    converted.write(DataFile.FORMAT.in(root), syncs);
     format = converted;
     engines.adopt();
   }
@@ -345,10 +333,10 @@ public final class DataDirectory implements AutoCloseable {
       logDirectory.recordOwner(syncs);
       if (fresh) {
         engines.syncLive();
-        format.write(root.resolve(FormatFile.FILE), syncs);
+        format.write(DataFile.FORMAT.in(root), syncs);
       }
       completeFormatFiles();
-      Files.deleteIfExists(root.resolve(MemberFolder.FIRST_START));
+      Files.deleteIfExists(DataFile.FIRST_START.in(root));
     } catch (IOException e) {
       throw refuse(root, e);
     }
@@ -372,7 +360,7 @@ public final class DataDirectory implements AutoCloseable {
    *     not completed
    */
   public boolean mark(Damage damage, long nowUnixMs) throws IOException {
-    Path file = root.resolve(FormatFile.FILE);
+    Path file = DataFile.FORMAT.in(root);
     if (closed || (fresh && !Files.exists(file))) {
       return false;
     }
@@ -396,7 +384,7 @@ public final class DataDirectory implements AutoCloseable {
   public void clearMark() throws IOException {
     if (format.mark() != null) {
       FormatFile sound = format.withMark(null);
-      sound.write(root.resolve(FormatFile.FILE), syncs);
+      sound.write(DataFile.FORMAT.in(root), syncs);
       format = sound;
       completeFormatFiles();
     }
@@ -422,11 +410,11 @@ public final class DataDirectory implements AutoCloseable {
   /** One of the two files is enough for this start, which must also succeed on a full disk. */
   private void completeFormatFiles() {
     try {
-      if (!Files.exists(root.resolve(FormatFile.FILE))) {
-        format.write(root.resolve(FormatFile.FILE), syncs);
+      if (!Files.exists(DataFile.FORMAT.in(root))) {
+        format.write(DataFile.FORMAT.in(root), syncs);
       }
-      Path copy = root.resolve(FormatFile.COPY);
-      FormatFile copied = FormatFile.readIfValid(root, FormatFile.COPY);
+      Path copy = DataFile.FORMAT_COPY.in(root);
+      FormatFile copied = FormatFile.readIfValid(root, DataFile.FORMAT_COPY.path());
       if (copied == null && Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
         LOG.warn(
             "data-dir: {}: FORMAT is damaged or of another program, and is left alone; an older"
@@ -473,7 +461,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (!Files.exists(root)) {
       Files.createDirectories(root, FileModes.privateDirectory());
-    } else if (!Files.exists(root.resolve(FormatFile.COPY))) {
+    } else if (!Files.exists(DataFile.FORMAT_COPY.in(root))) {
       checkNothingPlanted(root);
     }
   }
@@ -503,16 +491,18 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private void checkEngine() throws IOException {
-    if (!Files.exists(root.resolve("member/CURRENT"))) {
+    if (!Files.exists(DataFile.CURRENT.in(root))) {
       throw incomplete(root, "member/CURRENT");
     }
   }
 
   static void checkNoRestore(Path root) {
-    if (Files.exists(root.resolve(RESTORING).resolve(MemberFolder.NAME))) {
+    if (Files.exists(DataFile.MEMBER.in(DataFile.RESTORING.in(root)))) {
       throw refuse(
           root,
-          "a restore has not completed; repeat it, or remove " + RESTORING + " to start anew");
+          "a restore has not completed; repeat it, or remove "
+              + DataFile.RESTORING.path()
+              + " to start anew");
     }
   }
 
@@ -520,21 +510,21 @@ public final class DataDirectory implements AutoCloseable {
   private Path createMember() throws IOException {
     checkNoRestore(root);
     logDirectory.checkCreatable();
-    FormatFile former = FormatFile.readIfValid(root, FormatFile.COPY);
+    FormatFile former = FormatFile.readIfValid(root, DataFile.FORMAT_COPY.path());
     if (former != null) {
       LOG.warn(
           "data-dir: {}: the data of member {} has been removed; starting as a new member",
           root,
           Long.toHexString(former.identity().memberId()));
       // It must be gone before the new folder has data, which it would seem to describe.
-      Files.delete(root.resolve(FormatFile.COPY));
+      Files.delete(DataFile.FORMAT_COPY.in(root));
       syncs.directory(root);
     }
-    Path member = root.resolve(MemberFolder.NAME);
+    Path member = DataFile.MEMBER.in(root);
     if (!Files.isDirectory(member)) {
       Files.createDirectory(member, FileModes.privateDirectory());
     }
-    syncs.replace(root.resolve(MemberFolder.FIRST_START), new byte[0]);
+    syncs.replace(DataFile.FIRST_START.in(root), new byte[0]);
     Path created = logDirectory.create();
     engines.create();
     syncs.directory(member);

@@ -45,9 +45,6 @@ public record DirectoryFile(
     PreviousStart previousStart,
     boolean refusedAsCopy) {
 
-  /** Its path in the data directory. */
-  static final String FILE = "member/DIRECTORIES";
-
   private static final String OWN = "own";
   private static final String JOINING = "joining";
   private static final String NAME = "name";
@@ -94,13 +91,14 @@ public record DirectoryFile(
    * @throws io.mooring.base.StartException if it is damaged
    */
   static @Nullable DirectoryFile read(Path root) throws IOException {
-    if (!Files.exists(root.resolve(FILE))) {
+    if (!Files.exists(DataFile.DIRECTORIES.in(root))) {
       return null;
     }
-    String text = Files.readString(root.resolve(FILE), StandardCharsets.ISO_8859_1);
+    String text = Files.readString(DataFile.DIRECTORIES.in(root), StandardCharsets.ISO_8859_1);
     String lines = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
     if (!text.equals(withChecksum(lines))) {
-      throw DataDirectory.refuse(root, FILE + " is damaged; put it back, or replace the member");
+      throw DataDirectory.refuse(
+          root, DataFile.DIRECTORIES.path() + " is damaged; put it back, or replace the member");
     }
     DirectoryIds.Builder ids = DirectoryIds.newBuilder();
     boolean joining = false;
@@ -151,7 +149,7 @@ public record DirectoryFile(
             (member, directory) ->
                 lines.append(String.format(Locale.ROOT, "%s%x=%x\n", MEMBER, member, directory)));
     byte[] content = withChecksum(lines.toString()).getBytes(StandardCharsets.ISO_8859_1);
-    syncs.replace(root.resolve(FILE), content);
+    syncs.replace(DataFile.DIRECTORIES.in(root), content);
   }
 
   private static String line(String key, String value) {

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Keeps other processes, and other members of this one, out of a directory. Any thread. */
 final class DirectoryLock implements Closeable {
 
-  static final String FILE = "LOCK";
-
   /**
    * The files that this process has locked. It must not even try one of them again: POSIX releases
    * the lock of a process when it closes any of its descriptors of the file.
@@ -42,7 +40,7 @@ final class DirectoryLock implements Closeable {
    * @throws StartException if it is in use
    */
   static DirectoryLock take(Path root) throws IOException {
-    return take(root, FILE, rule -> DataDirectory.refuse(root, rule));
+    return take(root, DataFile.LOCK.path(), rule -> DataDirectory.refuse(root, rule));
   }
 
   /**

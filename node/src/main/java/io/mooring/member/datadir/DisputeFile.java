@@ -23,9 +23,6 @@ import java.util.regex.Pattern;
  */
 public final class DisputeFile {
 
-  /** Its path in the data directory. */
-  static final String FILE = "member/DISPUTED";
-
   private static final Pattern INDEX = Pattern.compile("index=([0-9]{1,18})");
   private static final Pattern DISSENTER = Pattern.compile("member-([0-9a-f]{1,16})=(\\w+)");
   private static final String VERIFIED = "verified";
@@ -40,7 +37,7 @@ public final class DisputeFile {
 
   /** Reads the dispute, and skips the lines that it does not know. */
   public Dispute read() {
-    Path file = root.resolve(FILE);
+    Path file = DataFile.DISPUTED.in(root);
     if (!Files.exists(file)) {
       return Dispute.NONE;
     }
@@ -66,8 +63,8 @@ public final class DisputeFile {
   /** Replaces the file atomically, or deletes it if the dispute has ended. One thread at a time. */
   public void write(Dispute dispute) throws IOException {
     if (!dispute.isOpen()) {
-      if (Files.deleteIfExists(root.resolve(FILE))) {
-        syncs.directory(root.resolve(MemberFolder.NAME));
+      if (Files.deleteIfExists(DataFile.DISPUTED.in(root))) {
+        syncs.directory(DataFile.MEMBER.in(root));
       }
       return;
     }
@@ -78,6 +75,6 @@ public final class DisputeFile {
                 lines.append(
                     String.format(
                         Locale.ROOT, "member-%x=%s\n", id, verified ? VERIFIED : "unverified")));
-    syncs.replace(root.resolve(FILE), lines.toString().getBytes(StandardCharsets.US_ASCII));
+    syncs.replace(DataFile.DISPUTED.in(root), lines.toString().getBytes(StandardCharsets.US_ASCII));
   }
 }

@@ -30,8 +30,8 @@ public final class EmptyDirectory implements AutoCloseable {
     DataDirectory.checkNoRestore(root);
     LogDirectory log = new LogDirectory(root, walDir);
     log.checkCreatable();
-    Path member = root.resolve(MemberFolder.NAME);
-    if (Files.exists(root.resolve(MemberFolder.FIRST_START))) {
+    Path member = DataFile.MEMBER.in(root);
+    if (Files.exists(DataFile.FIRST_START.in(root))) {
       // A first start that was killed has not connected, and this one may get other ids.
       try (log) {
         log.discard();

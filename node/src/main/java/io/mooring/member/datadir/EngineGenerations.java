@@ -84,14 +84,14 @@ public final class EngineGenerations implements EngineDirectories {
   private EngineGenerations(Path root, Syncs syncs, DirectorySync sync) {
     this.syncs = syncs;
     this.root = root;
-    this.member = root.resolve("member");
+    this.member = DataFile.MEMBER.in(root);
     this.sync = sync;
   }
 
   /** Creates the first engine directory. */
   public void create() throws IOException {
     Files.createDirectories(member.resolve("engine-1"), FileModes.privateDirectory());
-    write("CURRENT", "engine-1\n");
+    write(DataFile.CURRENT, "engine-1\n");
   }
 
   /**
@@ -113,7 +113,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Returns the name of the live engine. */
   public String current() throws IOException {
-    String name = Files.readString(member.resolve("CURRENT")).strip();
+    String name = Files.readString(DataFile.CURRENT.in(root)).strip();
     if (!NAME.matcher(name).matches()) {
       throw DataDirectory.refuse(root, "member/CURRENT names no engine generation");
     }
@@ -138,11 +138,11 @@ public final class EngineGenerations implements EngineDirectories {
         LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
         adopt();
       } else {
-        Files.delete(member.resolve("INSTALL"));
+        Files.delete(DataFile.INSTALL.in(root));
         sync.run(member);
       }
     }
-    remove(member.resolve("incoming")); // older versions stored a snapshot there
+    remove(DataFile.INCOMING.in(root)); // older versions stored a snapshot there
     for (String name : names()) {
       if (!name.equals(current())) {
         LOG.info("removing {}, which is not in use", name);
@@ -160,7 +160,7 @@ public final class EngineGenerations implements EngineDirectories {
   }
 
   private boolean isCommitted(Announced announced, EntryId logBeginning) {
-    FormatFile format = FormatFile.readIfValid(root, FormatFile.FILE);
+    FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
     return announced.condition.equals(logBeginsAfter(logBeginning))
         || (format != null && announced.condition.equals(formatNames(format.engine())));
   }
@@ -187,7 +187,8 @@ public final class EngineGenerations implements EngineDirectories {
   public Path prepareNext() throws IOException {
     long newest = names().stream().mapToLong(EngineGenerations::number).max().orElse(0);
     // The directory of a damaged store may be missing.
-    Path next = member.resolve("engine-" + (Math.max(newest, number(current())) + 1));
+    Path next =
+        member.resolve(DataFile.ENGINE.fileName() + (Math.max(newest, number(current())) + 1));
     Files.createDirectory(next, FileModes.privateDirectory());
     sync.run(member);
     return next;
@@ -196,7 +197,7 @@ public final class EngineGenerations implements EngineDirectories {
   @Override
   public void announce(EntryId last) throws IOException {
     inheritedIndex = last.index();
-    write("INHERITED", last.index() + "\n");
+    write(DataFile.INHERITED, last.index() + "\n");
     announceNext(logBeginsAfter(last));
   }
 
@@ -209,13 +210,13 @@ public final class EngineGenerations implements EngineDirectories {
   public void confirm(long index) throws IOException {
     if (isInherited() && index >= inheritedIndex) {
       inheritedIndex = 0;
-      Files.deleteIfExists(member.resolve("INHERITED"));
+      Files.deleteIfExists(DataFile.INHERITED.in(root));
     }
   }
 
   /** A file that has lost its number still counts, until the next comparison. */
   private long readInherited() throws IOException {
-    Path file = member.resolve("INHERITED");
+    Path file = DataFile.INHERITED.in(root);
     if (!Files.exists(file)) {
       return 0;
     }
@@ -231,9 +232,9 @@ public final class EngineGenerations implements EngineDirectories {
   /** A copy is a conversion to the engine that FORMAT names already. */
   @Override
   public void announceCopy() throws IOException {
-    FormatFile format = FormatFile.readIfValid(root, FormatFile.FILE);
+    FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
     if (format == null) {
-      throw new IOException(root.resolve(FormatFile.FILE) + " is missing or damaged");
+      throw new IOException(DataFile.FORMAT.in(root) + " is missing or damaged");
     }
     announceConversion(format.engine());
   }
@@ -246,7 +247,7 @@ public final class EngineGenerations implements EngineDirectories {
             .filter(name -> number(name) > number(live))
             .orElseThrow(() -> new IOException("no engine was prepared beside " + live));
     sync.run(member.resolve(next)); // see syncLive
-    write("INSTALL", next + " " + condition + "\n");
+    write(DataFile.INSTALL, next + " " + condition + "\n");
   }
 
   @Override
@@ -255,8 +256,8 @@ public final class EngineGenerations implements EngineDirectories {
     if (announced == null) {
       throw new IOException("no engine was announced");
     }
-    write("CURRENT", announced.name + "\n");
-    Files.delete(member.resolve("INSTALL"));
+    write(DataFile.CURRENT, announced.name + "\n");
+    Files.delete(DataFile.INSTALL.in(root));
     sync.run(member);
   }
 
@@ -269,16 +270,16 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Deletes all generations, and the files that name them. */
   void discard() throws IOException {
-    Files.deleteIfExists(member.resolve("INHERITED"));
-    Files.deleteIfExists(member.resolve("INSTALL"));
-    Files.deleteIfExists(member.resolve("CURRENT"));
+    Files.deleteIfExists(DataFile.INHERITED.in(root));
+    Files.deleteIfExists(DataFile.INSTALL.in(root));
+    Files.deleteIfExists(DataFile.CURRENT.in(root));
     for (String name : names()) {
       remove(member.resolve(name));
     }
   }
 
   private @Nullable Announced announced() throws IOException {
-    Path file = member.resolve("INSTALL");
+    Path file = DataFile.INSTALL.in(root);
     if (!Files.exists(file)) {
       return null;
     }
@@ -302,7 +303,7 @@ public final class EngineGenerations implements EngineDirectories {
     return Long.parseLong(name.substring("engine-".length()));
   }
 
-  private void write(String file, String text) throws IOException {
-    syncs.replace(member.resolve(file), text.getBytes(StandardCharsets.UTF_8));
+  private void write(DataFile file, String text) throws IOException {
+    syncs.replace(file.in(root), text.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -47,12 +47,6 @@ public record FormatFile(
    */
   private static final int MARKED_FORMAT = 2;
 
-  /** Its path in the data directory. */
-  static final String FILE = "member/FORMAT";
-
-  /** The path of its copy, see {@link MemberFolder}. */
-  static final String COPY = "FORMAT";
-
   private static final int MAX_BYTES = 4096;
 
   /** Returns the format of a new directory. */

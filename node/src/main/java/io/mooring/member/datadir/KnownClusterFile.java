@@ -22,21 +22,21 @@ import java.util.Locale;
 public enum KnownClusterFile {
 
   /** The cluster that a member has met while it had no data, and where its members were. */
-  MET("member/MET-CLUSTER"),
+  MET(DataFile.MET_CLUSTER),
 
   /** The members that a recovery of this one has removed. */
-  FORMER_PEERS("member/FORMER-PEERS"),
+  FORMER_PEERS(DataFile.FORMER_PEERS),
 
   /** The other members. A repair cannot read them from the damaged store. */
-  PEERS("member/PEERS");
+  PEERS(DataFile.PEERS);
 
   private static final String CLUSTER = "cluster=";
   private static final String PEER_URL = "peer-url=";
 
   private final String file;
 
-  KnownClusterFile(String file) {
-    this.file = file;
+  KnownClusterFile(DataFile file) {
+    this.file = file.path();
   }
 
   /**

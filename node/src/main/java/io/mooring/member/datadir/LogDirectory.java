@@ -42,9 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogDirectory implements Closeable {
 
-  /** Its path in the data directory. */
-  static final String ENTRY = MemberFolder.NAME + "/log";
-
   private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
   /** A file on its way to {@code wal-dir}. The log knows the name as one of its temporary files. */
@@ -62,7 +59,7 @@ public final class LogDirectory implements Closeable {
    */
   LogDirectory(Path root, @Nullable Path walDir) {
     this.root = root;
-    this.entry = root.resolve(ENTRY);
+    this.entry = DataFile.LOG.in(root);
     Path absolute = walDir == null ? null : walDir.toAbsolutePath().normalize();
     this.walDir = entry.equals(absolute) ? null : absolute;
   }
@@ -166,7 +163,8 @@ public final class LogDirectory implements Closeable {
 
   /** Whether a directory exists, and a copy of the data directory would not contain it. */
   private boolean isOutside(Path place) throws IOException {
-    return Files.isDirectory(place) && !place.toRealPath().equals(root.toRealPath().resolve(ENTRY));
+    return Files.isDirectory(place)
+        && !place.toRealPath().equals(DataFile.LOG.in(root.toRealPath()));
   }
 
   private void claimIfOutside() throws IOException {
@@ -247,7 +245,7 @@ public final class LogDirectory implements Closeable {
     if (place.startsWith(entry)) {
       throw refuse(place, "must not be inside of " + entry);
     }
-    Path member = root.resolve(MemberFolder.NAME);
+    Path member = DataFile.MEMBER.in(root);
     if (!FileOps.canLinkIn(member)) {
       throw refuse(place, "needs a symbolic link, which Windows allows only in Developer Mode");
     }
@@ -307,7 +305,7 @@ public final class LogDirectory implements Closeable {
   }
 
   private Path moved() {
-    return entry.resolveSibling("log.moved");
+    return entry.resolveSibling(DataFile.MOVED_LOG.fileName());
   }
 
   /** Removes the former directory of a log that has moved, unless it has files of others. */

@@ -73,7 +73,7 @@ record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) 
    */
   boolean excludes(LogOwner claimant) throws IOException {
     try {
-      return Files.isSameFile(dataDir.resolve(LogDirectory.ENTRY), claimant.logDir)
+      return Files.isSameFile(DataFile.LOG.in(dataDir), claimant.logDir)
           && !Files.isSameFile(dataDir, claimant.dataDir);
     } catch (AccessDeniedException ofAnotherUser) {
       return true;

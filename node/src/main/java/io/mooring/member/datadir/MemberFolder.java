@@ -18,11 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberFolder {
 
-  public static final String NAME = "member";
-
-  /** Distinguishes a first start that was killed from a member that has lost its FORMAT. */
-  static final String FIRST_START = NAME + "/FIRST-START";
-
   private static final Pattern OWN_ENTRY = Pattern.compile("CURRENT|INSTALL|log|engine-[0-9]+");
 
   private MemberFolder() {}
@@ -48,26 +43,26 @@ public final class MemberFolder {
   }
 
   private static @Nullable FormatFile read(Path root) throws IOException {
-    FormatFile copy = FormatFile.readIfValid(root, FormatFile.COPY);
+    FormatFile copy = FormatFile.readIfValid(root, DataFile.FORMAT_COPY.path());
     if (copy != null && copy.isNewer()) {
       return copy; // a newer layout may keep its data elsewhere
     }
-    Path member = root.resolve(NAME);
+    Path member = DataFile.MEMBER.in(root);
     if (Files.isSymbolicLink(member) && !Files.exists(member)) {
       throw DataDirectory.refuse(
           root, "member is a link to " + Files.readSymbolicLink(member) + ", which is missing");
     }
-    if (Files.exists(root.resolve(FormatFile.FILE))) {
-      return FormatFile.read(root, FormatFile.FILE);
+    if (Files.exists(DataFile.FORMAT.in(root))) {
+      return FormatFile.read(root, DataFile.FORMAT.path());
     }
     if (!holdsData(member)) {
       return null;
     }
-    if (copy != null || Files.exists(root.resolve(FIRST_START))) {
+    if (copy != null || Files.exists(DataFile.FIRST_START.in(root))) {
       return copy;
     }
-    if (Files.exists(root.resolve(FormatFile.COPY), LinkOption.NOFOLLOW_LINKS)) {
-      return FormatFile.read(root, FormatFile.COPY); // names the damage
+    if (Files.exists(DataFile.FORMAT_COPY.in(root), LinkOption.NOFOLLOW_LINKS)) {
+      return FormatFile.read(root, DataFile.FORMAT_COPY.path()); // names the damage
     }
     throw DataDirectory.refuse(
         root,

@@ -30,8 +30,8 @@ import java.util.List;
  */
 public final class RepairRecords {
 
-  private static final String OUTVOTED = "outvoted-";
-  private static final String DAMAGED = "damaged-";
+  private static final String OUTVOTED = DataFile.OUTVOTED.fileName();
+  private static final String DAMAGED = DataFile.DAMAGED.fileName();
 
   private final DataDirectory directory;
   private final Path member;
@@ -39,14 +39,14 @@ public final class RepairRecords {
 
   RepairRecords(DataDirectory directory, Syncs syncs) {
     this.directory = directory;
-    this.member = directory.root().resolve(MemberFolder.NAME);
+    this.member = DataFile.MEMBER.in(directory.root());
     this.syncs = syncs;
   }
 
   /** Returns when the last damage that was repaired had been found; 0 for none. */
   public long lastDamageUnixMs() {
     try {
-      return Long.parseLong(Files.readString(member.resolve("REPAIRED")).strip());
+      return Long.parseLong(Files.readString(DataFile.REPAIRED.in(directory.root())).strip());
     } catch (IOException | NumberFormatException absentOrDamaged) {
       return 0;
     }
@@ -61,7 +61,8 @@ public final class RepairRecords {
   /** Records a repair, before its mark is removed. */
   public void repaired(DamageMark mark) throws IOException {
     syncs.replace(
-        member.resolve("REPAIRED"), (mark.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
+        DataFile.REPAIRED.in(directory.root()),
+        (mark.foundUnixMs() + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
   /** Keeps the member's store and log, unless an earlier start has done so, and says where. */
@@ -74,24 +75,25 @@ public final class RepairRecords {
       return kept;
     }
     EngineGenerations engines = directory.engines();
-    Path partial = member.resolve("keeping.tmp");
+    Path partial = DataFile.KEEPING.in(directory.root());
     engines.remove(partial);
-    Path copy = partial.resolve(MemberFolder.NAME);
-    Files.createDirectories(copy.resolve("log"), FileModes.privateDirectory());
+    Path copy = DataFile.MEMBER.in(partial);
+    Files.createDirectories(DataFile.LOG.in(partial), FileModes.privateDirectory());
     for (String name : LogDirectory.names(directory.log())) {
       if (SegmentLog.isFile(name)) {
-        link(directory.log().resolve(name), copy.resolve("log").resolve(name));
+        link(directory.log().resolve(name), DataFile.LOG.in(partial).resolve(name));
       }
     }
-    syncs.directory(copy.resolve("log"));
-    for (String name : List.of(engines.current(), "CURRENT", "DIRECTORIES")) {
+    syncs.directory(DataFile.LOG.in(partial));
+    for (String name :
+        List.of(engines.current(), DataFile.CURRENT.fileName(), DataFile.DIRECTORIES.fileName())) {
       link(member.resolve(name), copy.resolve(name));
     }
     Damage forGood = new Damage(Damage.Kind.CONTRADICTED, damage.finding());
     directory
         .format()
         .withMark(new DamageMark(forGood, mark.foundUnixMs()))
-        .write(partial.resolve(FormatFile.FILE), syncs);
+        .write(DataFile.FORMAT.in(partial), syncs);
     syncs.directory(partial);
     FileOps.rename(partial, kept);
     syncs.directory(member);

@@ -171,7 +171,7 @@ class DataDirectoryTest {
     DataDirectory.open(root(), other).close(); // killed before its end
     assertThat(MemberFolder.format(root())).isNull();
     firstStart(root(), other);
-    assertThat(FormatFile.read(root(), FormatFile.COPY)).isEqualTo(other);
+    assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(other);
   }
 
   @Test
@@ -185,7 +185,7 @@ class DataDirectoryTest {
       assertThat(directory.fresh()).isFalse();
       directory.seal();
     }
-    assertThat(FormatFile.read(root(), FormatFile.COPY)).isEqualTo(other);
+    assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(other);
   }
 
   @Test
@@ -196,8 +196,8 @@ class DataDirectoryTest {
       assertThat(directory.fresh()).isFalse();
       directory.seal();
     }
-    assertThat(FormatFile.read(root(), FormatFile.FILE)).isEqualTo(lmdb);
-    assertThat(FormatFile.read(root(), FormatFile.COPY)).isEqualTo(lmdb);
+    assertThat(FormatFile.read(root(), DataFile.FORMAT.path())).isEqualTo(lmdb);
+    assertThat(FormatFile.read(root(), DataFile.FORMAT_COPY.path())).isEqualTo(lmdb);
   }
 
   @Test
@@ -387,7 +387,7 @@ class DataDirectoryTest {
   @Test
   void aFormatFileWithArabicOrPersianDigitsOpens() throws IOException {
     firstStart();
-    for (String name : List.of(FormatFile.FILE, FormatFile.COPY)) {
+    for (String name : List.of(DataFile.FORMAT.path(), DataFile.FORMAT_COPY.path())) {
       Path file = root().resolve(name);
       Files.writeString(
           file,

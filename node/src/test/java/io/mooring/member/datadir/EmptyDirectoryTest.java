@@ -33,7 +33,7 @@ class EmptyDirectoryTest {
   @Test
   void aDamagedIdIsRefused() throws IOException {
     String hex = Long.toHexString(id());
-    Path file = root.resolve(DirectoryFile.FILE);
+    Path file = DataFile.DIRECTORIES.in(root);
     Files.writeString(file, Files.readString(file).replace(hex, "2"));
     assertThatThrownBy(this::id).hasMessageContaining("member/DIRECTORIES is damaged");
   }
