@@ -30,7 +30,7 @@ abstract class ReadCursor implements ChangeCursor {
   /** Opens a walk over a key range of a space. */
   final StoredRows walk(Space space, byte[] from, byte @Nullable [] to) {
     try {
-      return new StoredRows(reads.view().cursor(space, to), from, to);
+      return new StoredRows(reads.view(), space, from, to);
     } catch (EngineException e) {
       throw engine.reportFault(e);
     }
@@ -370,7 +370,7 @@ abstract class ReadCursor implements ChangeCursor {
       pending = reads.tableOverlayCursor(storeFrom, storeTo);
       pendingRow = pending.next() ? pending.value() : null;
       try {
-        stored = new StoredRows(reads.view().cursor(Space.TABLE), storeFrom, storeTo);
+        stored = new StoredRows(reads.view(), Space.TABLE, storeFrom, storeTo);
       } catch (EngineException e) {
         throw engine.reportFault(e);
       }
@@ -447,8 +447,8 @@ abstract class ReadCursor implements ChangeCursor {
     /** The current row was returned, so the cursor must move before the next comparison. */
     private boolean taken;
 
-    StoredRows(StoreCursor cursor, byte[] from, byte @Nullable [] to) {
-      this.cursor = cursor;
+    StoredRows(StoreView view, Space space, byte[] from, byte @Nullable [] to) {
+      cursor = view.cursor(space, to);
       end = to == null ? null : ByteBuffer.wrap(to);
       place(from.length == 0 ? cursor.next() : cursor.seek(from));
     }
