@@ -148,10 +148,14 @@ class LargeRequestsTest {
 
   @Test
   void aBurstOfLargeRequestsIsServedInSmallNumbers() throws Exception {
-    for (CompletableFuture<Status> call : sendLarge(MAX_WAITING, CallOptions.DEFAULT)) {
+    hold = true;
+    List<CompletableFuture<Status>> calls = sendLarge(MAX_WAITING, CallOptions.DEFAULT);
+    Awaitility.await().until(() -> held.size() >= ROOM);
+    answerHeld();
+    for (CompletableFuture<Status> call : calls) {
       assertThat(await(call).isOk()).isTrue();
     }
-    assertThat(mostHandled.get()).isBetween(2, ROOM);
+    assertThat(mostHandled.get()).isEqualTo(ROOM);
     Awaitility.await().until(() -> budget.usedBytes() == 0);
     assertThat(budget.waiting()).isZero();
   }
