@@ -34,12 +34,14 @@ import io.mooring.net.http.OptionalTls;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.dns.LabelFile;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +75,8 @@ import org.slf4j.LoggerFactory;
 final class MemberStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
+
+  private static final long PUBLISH_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OpenedMember opened;
   private final MemberCore core;
@@ -349,6 +353,10 @@ final class MemberStart {
             .build();
     Command command = Command.newBuilder().setPublishMember(attributes).build();
     while (!isPublished(command)) {
+      // A member that still catches up refuses at once, and needs its processors for that.
+      Promise<Void> paused = loops.caller().promise();
+      loops.caller().execute(() -> loops.caller().timer(PUBLISH_RETRY_NS, paused::complete));
+      Futures.await(opened.fatal.or(paused.future()), "publishing this member");
       LOG.info("trying again to publish this member's name and client URLs");
     }
   }
