@@ -84,7 +84,7 @@ public record FormatFile(
   }
 
   /**
-   * Reads {@link #FILE} or {@link #COPY}.
+   * Reads {@link DataFile#FORMAT} or {@link DataFile#FORMAT_COPY}.
    *
    * @throws StartException names the damage
    */

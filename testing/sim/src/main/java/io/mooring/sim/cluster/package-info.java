@@ -10,10 +10,11 @@
  *   DamageRun        a run in which members are also damaged, and must repair themselves
  *   World            the members, network, clients and faults of a run; advances the time
  *   Settings         the limits of a run and the kinds of faults that occur
+ *   Switches         the protections and operations that only some runs have
  *
  *   Member           the part of a member that survives a crash: disk, engine directories, votes
- *   Incarnation    one process of a member, from the key-value service down to its files
- *   DamageServices   its scrubber, its comparison of states, and its help for damaged members
+ *   Incarnation      one process of a member, from the key-value service down to its files
+ *   SimulatedStorage, SimulatedPeers, SimulatedCapacity   what its replica runs on
  *   RepairProcess    the process of a member that is marked as damaged
  *   EngineStorage    the engine directories of a member
  *   EngineKind       the storage engines, those on disk over a simulated store
@@ -28,6 +29,7 @@
  *   WatchingClient   watches a prefix and records the events
  *   LeaseHolder      grants, renews and revokes short leases
  *   LongLeaseHolder  renews long leases while leadership is transferred
+ *   SteadyLeaseHolder   renews one lease, which only a fault may end
  *   Registry         registers instances that lose their network together, for the expiry guard
  *   LaggingDelete    sends a lagging member a delete that exceeds its heap
  *   Operator         compacts, transfers leadership, and changes the membership

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -15,30 +16,37 @@ class MembershipSimTest {
 
   private static final long FIRST_SEED = Long.getLong("membership.seed", 1);
   private static final int SEEDS = Integer.getInteger("membership.seeds", 12);
+  private static final int MOST_SEEDS = 60;
+
+  /** Further seeds run until all of these have occurred. */
+  private static final List<String> DEMANDED =
+      List.of(
+          "disk emptied",
+          "lost disk recognized",
+          "newcomer started",
+          "newcomer dropped",
+          "asks to vote",
+          "all founders lost",
+          "founder recovered",
+          "newcomer recovered",
+          "force flag ignored",
+          "init refused",
+          "empty copy started",
+          "full copy started",
+          "installed",
+          "partition",
+          "power cut");
 
   @Test
   @Covers({"P5", "R30", "R31", "R32", "R33"})
   void emptiedAndNewMembersFindTheirPlaceAndNoWriteIsLost() throws IOException {
     Map<String, Integer> counts = new TreeMap<>();
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+    for (long seed = FIRST_SEED;
+        seed < FIRST_SEED + SEEDS
+            || (seed < FIRST_SEED + MOST_SEEDS && !counts.keySet().containsAll(DEMANDED));
+        seed++) {
       MembershipRun.of(seed).forEach((event, count) -> counts.merge(event, count, Integer::sum));
     }
-    assertThat(counts)
-        .containsKeys(
-            "disk emptied",
-            "lost disk recognized",
-            "newcomer started",
-            "newcomer dropped",
-            "asks to vote",
-            "all founders lost",
-            "founder recovered",
-            "newcomer recovered",
-            "force flag ignored",
-            "init refused",
-            "empty copy started",
-            "full copy started",
-            "installed",
-            "partition",
-            "power cut");
+    assertThat(counts.keySet()).containsAll(DEMANDED);
   }
 }
