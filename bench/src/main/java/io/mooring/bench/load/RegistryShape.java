@@ -10,7 +10,7 @@ import io.mooring.bench.support.Text;
  * @param valueBytes 0 for values that hold only the number of their change
  * @param watchConnections on which each watcher has a stream of its own; 0 if the watchers belong
  *     to the clients, and those of one client share a stream
- * @param callsAtOnce of the registration
+ * @param callsAtOnce of the registration, and of replacements at full speed
  */
 public record RegistryShape(
     int instances,
@@ -107,7 +107,7 @@ public record RegistryShape(
         "/services/s%05d/",
         RECORD_BYTES,
         0,
-        64);
+        256);
   }
 
   /** Returns a quota of which the instances take about a third, and that history fills soon. */
