@@ -32,6 +32,12 @@ final class StoreWriter {
   private static final long IDLE_NS = 1_000_000_000;
 
   /**
+   * An idle store is then also flushed, or a start would replay the member's log. That takes this
+   * part of the backlog's limit in new history, so that rare writes do not get a file each.
+   */
+  private static final int IDLE_FLUSH_PART = 16;
+
+  /**
    * Free space for each row that a transaction merges. LMDB copies a page for a scattered row, and
    * reuses it only two transactions later; these copies must not fill a small disk.
    */
@@ -63,6 +69,9 @@ final class StoreWriter {
 
   /** There was no commit for {@link #IDLE_NS}. */
   private boolean idle;
+
+  /** The weight of the history when the store was opened, or last flushed while idle. */
+  private long idleFlushWeight;
 
   /** The {@link Backlog#settleRequest} that is being served, or 0, and the history's end then. */
   private long settleRequest;
@@ -113,6 +122,7 @@ final class StoreWriter {
     reclaimedRevision = meta.historyFrom == 0 ? -1 : removedBelow;
     reclaimedBytes = meta.reclaimedBytes;
     highestDead = meta.highestDead;
+    idleFlushWeight = meta.historyWeight;
     writtenIndex = meta.appliedIndex;
     format = meta.format();
     overlayBytes = merger.unmergedBytes();
@@ -201,6 +211,13 @@ final class StoreWriter {
     }
     if (merger.hasUnmerged()) {
       return idle ? 0 : IDLE_NS;
+    }
+    if (meta.historyWeight - idleFlushWeight > config.maxBacklogBytes() / IDLE_FLUSH_PART) {
+      if (!idle) {
+        return IDLE_NS;
+      }
+      idleFlushWeight = meta.historyWeight;
+      store.startFlush();
     }
     return meta.compactRevision > meta.historyFrom ? PIN_WAIT_NS : Long.MAX_VALUE;
   }
