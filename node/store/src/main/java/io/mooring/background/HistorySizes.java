@@ -95,9 +95,13 @@ final class HistorySizes {
     if (!change.tombstone() && change.version() == 1) {
       return 0;
     }
+    long tombstoneBytes = change.tombstone() ? change.key().remaining() : 0;
+    long knownBytes = change.replacedBytes();
+    if (knownBytes >= 0) {
+      return tombstoneBytes + knownBytes;
+    }
     byte[] key = new byte[change.key().remaining()];
     change.key().duplicate().get(key);
-    long tombstoneBytes = change.tombstone() ? key.length : 0;
     Version replaced = snapshot.get(key, change.modRevision() - 1, true);
     byte[] payload = replaced == null ? null : replaced.payload();
     return tombstoneBytes + (payload == null ? 0 : (long) key.length + payload.length);

@@ -326,6 +326,11 @@ abstract class ReadCursor implements ChangeCursor {
       return false;
     }
 
+    @Override
+    public long replacedBytes() {
+      return slot.version == 1 ? 0 : slot.links().previousBytes;
+    }
+
     private void showStored(StoredRows walk) {
       ByteBuffer revision = walk.takeKey();
       long main = RevisionKey.main(revision);

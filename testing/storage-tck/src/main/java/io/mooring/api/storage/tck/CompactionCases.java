@@ -186,6 +186,22 @@ abstract class CompactionCases extends ContractCases {
   }
 
   @Test
+  void aChangeReportsTheRightSizeOfWhatItReplacesOrNone() {
+    long first = store.revision() + 1;
+    store.put("key", "1").put("key", "four").delete("key").put("key", "again").commit();
+    for (int opening = 0; opening < 2; opening++) {
+      try (Snapshot snapshot = engine().snapshot();
+          ChangeCursor changes = snapshot.changes(first, store.revision())) {
+        for (long bytes : new long[] {0, "key1".length(), "keyfour".length(), 0}) {
+          assertThat(changes.next()).isTrue();
+          assertThat(changes.replacedBytes()).isIn(bytes, -1L);
+        }
+      }
+      reopen();
+    }
+  }
+
+  @Test
   void aBrokenPinProtectsNothing() {
     smallHistory(new Random(13));
     PinRegistry.Pin pin = pins.pin(3, "test", 100);
