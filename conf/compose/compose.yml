@@ -17,6 +17,8 @@ x-cluster: &cluster
   # A member whose volume was removed joins again by itself.
   MOORING_INITIAL_CLUSTER_STATE: auto
   MOORING_PRESET: registry
+  # For 10,000 instances; see docs/reference/sizing.md.
+  MOORING_JAVA_OPTS: -Xmx1g
   MOORING_QUOTA_BACKEND_BYTES: "2147483648"
   MOORING_LISTEN_PEER_URLS: http://0.0.0.0:2380
 

@@ -90,11 +90,12 @@ spec:
               value: >-
                 mooring-0=http://mooring-0.mooring-members:2380,mooring-1=http://mooring-1.mooring-members:2380,mooring-2=http://mooring-2.mooring-members:2380
             - {name: MOORING_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
-            # Compacts after three days, and guards the leases of services.
+            # Drops history that is old or does not fit, and guards the leases of services.
             - {name: MOORING_PRESET, value: registry}
             # 2 GiB. The rest of the volume is for the log, the engine's overhead, and a snapshot.
             - {name: MOORING_QUOTA_BACKEND_BYTES, value: "2147483648"}
             # Half of the memory for the heap; the storage engine uses the rest for caches.
+            # That is 1 GiB, for 10,000 instances; see docs/reference/sizing.md.
             - {name: JDK_JAVA_OPTIONS, value: "-XX:MaxRAMPercentage=50"}
           ports:
             - {name: client, containerPort: 2379}
