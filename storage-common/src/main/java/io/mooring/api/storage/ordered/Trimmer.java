@@ -3,6 +3,8 @@ package io.mooring.api.storage.ordered;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.heap.ChangeWindow;
 import io.mooring.api.storage.tree.TreeEditor;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +19,11 @@ final class Trimmer {
   /** Results of store transactions, from the writer thread to the apply thread. */
   private final ConcurrentLinkedQueue<FlushResult> stored = new ConcurrentLinkedQueue<>();
 
-  /**
-   * The transaction whose rows are being removed, and how many of them are removed already: first
-   * those of tables, then the merged ones.
-   */
+  /** The transaction whose rows are being removed, and how many of them are removed already. */
   private @Nullable FlushResult current;
 
-  private int dropped;
+  private int droppedTableRows;
+  private int droppedRows;
 
   Trimmer(SlabAllocator slabs) {
     this.slabs = slabs;
@@ -40,7 +40,7 @@ final class Trimmer {
   }
 
   /**
-   * Removes a limited number of rows.
+   * Removes a limited number of rows. A key that was written again meanwhile keeps its new row.
    *
    * @param logicalBytes the current byte count, for the state
    * @return a state without the rows, to be published and then {@linkplain SlabAllocator#published
@@ -62,22 +62,21 @@ final class Trimmer {
           break;
         }
         current = next;
-        dropped = 0;
+        droppedTableRows = 0;
+        droppedRows = 0;
         storedThrough = next.historyThrough();
         slabs.releaseAll(next.superseded());
       }
-      int tableRows = next.tables().length;
-      int rows = tableRows + next.merged().length;
-      for (; dropped < rows && left > 0; dropped++, left--) {
-        if (dropped < tableRows) {
-          dropTableRow(next.tables()[dropped], tables);
-        } else {
-          Row merged = next.merged()[dropped - tableRows];
-          dropMerged(merged, overlay);
-          slabs.release(merged);
-        }
-      }
-      if (dropped == rows) {
+      List<TableRow> tableRows = slice(next.tables(), droppedTableRows, left);
+      tables.removeValues(tableRows, TableRow::storeKey);
+      droppedTableRows += tableRows.size();
+      left -= tableRows.size();
+      List<Row> merged = slice(next.merged(), droppedRows, left);
+      overlay.removeValues(merged, row -> row.key);
+      merged.forEach(slabs::release);
+      droppedRows += merged.size();
+      left -= merged.size();
+      if (droppedTableRows == next.tables().length && droppedRows == next.merged().length) {
         current = null;
       }
     }
@@ -91,22 +90,8 @@ final class Trimmer {
         state, overlay.freeze(), tail, tables.freeze(), old.counts(), slabs.nextEpoch());
   }
 
-  /** A row that was written again meanwhile is a different object and stays. */
-  @SuppressWarnings("ReferenceEquality")
-  private static void dropTableRow(TableRow row, TreeEditor<TableRow> tables) {
-    if (tables.get(row.storeKey()) == row) {
-      tables.remove(row.storeKey());
-    }
-  }
-
-  @SuppressWarnings("ReferenceEquality")
-  private static void dropMerged(Row row, TreeEditor<Row> overlay) {
-    Row removed = overlay.remove(row.key);
-    if (removed != row && removed != null) {
-      // The key has changed since it was merged. This is rare, so removing first and putting back
-      // is cheaper than a lookup for each row.
-      overlay.put(removed.key, removed);
-    }
+  private static <T> List<T> slice(T[] rows, int from, int maxRows) {
+    return Arrays.asList(rows).subList(from, from + Math.min(rows.length - from, maxRows));
   }
 
   /**

@@ -2,6 +2,10 @@ package io.mooring.api.storage.tree;
 
 import io.mooring.api.storage.tree.TreeNode.Branch;
 import io.mooring.api.storage.tree.TreeNode.Leaf;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,15 +79,25 @@ public final class TreeEditor<V> implements TreeReader<V> {
    * @return the removed value, or null when the key did not exist
    */
   public @Nullable V remove(byte[] key) {
-    if (get(key) == null) {
+    V removed = get(key);
+    if (removed == null) {
       return null;
     }
-    root = remove(root, key);
-    while (root instanceof Branch branch && branch.count == 1) {
-      root = branch.child(0);
-      height--;
+    removeFromLeafOf(key, leaf -> leaf.removeAll(1L << leaf.find(key)));
+    return removed;
+  }
+
+  /**
+   * Removes the entries that still have the given values, by identity. Values in the order of their
+   * keys cost one walk for each leaf, not for each value; any other order is correct, too.
+   *
+   * @param keyOf returns the key under which a value was put
+   */
+  public void removeValues(List<V> values, Function<V, byte[]> keyOf) {
+    ValueRemover<V> remover = new ValueRemover<>(values, keyOf);
+    while (remover.next < values.size()) {
+      removeFromLeafOf(keyOf.apply(values.get(remover.next)), remover);
     }
-    return takePrevious();
   }
 
   /** The current content as an immutable tree. */
@@ -176,20 +190,27 @@ public final class TreeEditor<V> implements TreeReader<V> {
     return insertAt == TreeNode.MAX ? TreeNode.MAX : TreeNode.MAX / 2;
   }
 
-  /** Removes a key that is known to exist below this node. */
-  private TreeNode remove(TreeNode node, byte[] key) {
+  /** Lets a function remove entries from the leaf to which a key belongs. */
+  private void removeFromLeafOf(byte[] key, Consumer<Leaf> remover) {
+    root = remove(root, key, remover);
+    while (root instanceof Branch branch && branch.count == 1) {
+      root = branch.child(0);
+      height--;
+    }
+  }
+
+  private TreeNode remove(TreeNode node, byte[] key, Consumer<Leaf> remover) {
     if (node instanceof Leaf shared) {
       Leaf leaf = shared.ownedBy(token);
-      int at = leaf.find(key);
-      previous = Search.value(leaf, at);
-      leaf.remove(at);
+      remover.accept(leaf);
       return leaf;
     }
     Branch branch = ((Branch) node).ownedBy(token);
     int at = branch.childFor(key);
-    TreeNode child = remove(branch.child(at), key);
+    long sizeBefore = branch.child(at).size();
+    TreeNode child = remove(branch.child(at), key, remover);
     branch.children[at] = child;
-    branch.size--;
+    branch.size -= sizeBefore - child.size();
     if (child.count <= TreeNode.SPARSE) {
       mergeWithNeighbour(branch, at);
     }
@@ -227,5 +248,44 @@ public final class TreeEditor<V> implements TreeReader<V> {
       parent.children[at] = merged;
     }
     parent.remove(at + 1);
+  }
+
+  /** Removes the next values of a list from a leaf: the first of them, and those that follow it. */
+  private static final class ValueRemover<V> implements Consumer<Leaf> {
+
+    private final List<V> values;
+    private final Function<V, byte[]> keyOf;
+    private int next;
+
+    ValueRemover(List<V> values, Function<V, byte[]> keyOf) {
+      this.values = values;
+      this.keyOf = keyOf;
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // identity is meant
+    public void accept(Leaf leaf) {
+      int first = leaf.find(keyOf.apply(values.get(next)));
+      if (first < 0) {
+        next++;
+        return;
+      }
+      long removedBits = 0;
+      for (int at = first; at < leaf.count && next < values.size(); at++) {
+        V value = values.get(next);
+        if (leaf.values[at] == value) {
+          removedBits |= 1L << at;
+          next++;
+          continue;
+        }
+        int order = Arrays.compareUnsigned(leaf.keys[at], keyOf.apply(value));
+        if (order > 0) {
+          break; // absent or out of order: the next walk decides
+        } else if (order == 0) {
+          next++; // its key has another value by now
+        }
+      }
+      leaf.removeAll(removedBits);
+    }
   }
 }

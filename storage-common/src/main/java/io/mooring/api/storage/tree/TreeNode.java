@@ -65,12 +65,20 @@ abstract class TreeNode {
       return -(byPrefix < 0 ? low : high) - 1;
     }
     int head = head(key);
+    int at = firstHeadFrom(head, low, high);
+    int order = at < count && heads[at] == head ? Arrays.compareUnsigned(keys[at], key) : 1;
+    if (order < 0) {
+      return findAmongEqualHeads(key, head, at + 1);
+    }
+    return order == 0 ? at : -at - 1;
+  }
+
+  private int findAmongEqualHeads(byte[] key, int head, int from) {
+    int low = from;
+    int high = count;
     while (low < high) {
       int mid = (low + high) >>> 1;
-      int order =
-          heads[mid] != head
-              ? Integer.compare(heads[mid], head)
-              : Arrays.compareUnsigned(keys[mid], key);
+      int order = heads[mid] != head ? 1 : Arrays.compareUnsigned(keys[mid], key);
       if (order == 0) {
         return mid;
       } else if (order < 0) {
@@ -80,6 +88,19 @@ abstract class TreeNode {
       }
     }
     return -low - 1;
+  }
+
+  /**
+   * Index of the first head at or above a number. The search has no branch that depends on the
+   * heads, since the processor would guess every other one wrong.
+   */
+  private int firstHeadFrom(int head, int from, int to) {
+    int low = from;
+    for (int size = to - from; size > 0; size >>>= 1) {
+      int allOnesIfBelow = (int) (((long) heads[low + (size >>> 1)] - head) >> 63);
+      low += (size + 1) >>> 1 & allOnesIfBelow;
+    }
+    return low;
   }
 
   private int firstCompared() {
@@ -130,6 +151,11 @@ abstract class TreeNode {
     }
   }
 
+  final void moveKey(int from, int to) {
+    keys[to] = keys[from];
+    heads[to] = heads[from];
+  }
+
   final void removeKey(int index) {
     count--;
     System.arraycopy(keys, index + 1, keys, index, count - index);
@@ -166,11 +192,18 @@ abstract class TreeNode {
       insertKey(index, key);
     }
 
-    /** Removes an entry. */
-    void remove(int index) {
-      System.arraycopy(values, index + 1, values, index, count - index - 1);
-      removeKey(index);
-      values[count] = null;
+    /** Removes the entries whose indexes are the set bits of a number. */
+    void removeAll(long indexBits) {
+      int kept = Math.min(count, Long.numberOfTrailingZeros(indexBits));
+      for (int i = kept; i < count; i++) {
+        if ((indexBits & 1L << i) == 0) {
+          moveKey(i, kept);
+          values[kept++] = values[i];
+        }
+      }
+      Arrays.fill(keys, kept, count, null);
+      Arrays.fill(values, kept, count, null);
+      count = kept;
     }
 
     void append(Leaf from, int first, int end) {

@@ -6,6 +6,7 @@ import io.mooring.api.testing.Seed;
 import io.mooring.api.testing.Volume;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,6 +32,38 @@ class PersistentTreeTest {
       } catch (Throwable failure) {
         throw new AssertionError("seed " + seed + " keySpace " + keySpace, failure);
       }
+    }
+  }
+
+  /** As the overlay loses merged rows: some were replaced or removed, and two runs may follow. */
+  @ParameterizedTest
+  @ValueSource(ints = {3, 40, 5_000})
+  void removesExactlyTheEntriesThatStillHaveTheGivenValues(int keySpace) {
+    Random random = new Random(Seed.of("seed"));
+    TreeMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
+    TreeEditor<byte[]> editor = PersistentTree.<byte[]>empty().edit();
+    for (int round = 0; round < 40; round++) {
+      List<byte[]> values = new ArrayList<>(model.values());
+      for (int left = random.nextInt(keySpace); left > 0; left--) {
+        byte[] key = bigEndian(random.nextInt(keySpace));
+        if (round % 4 != 0 && random.nextInt(10) == 0) {
+          assertThat(editor.remove(key)).isSameAs(model.remove(key));
+        } else if (round % 4 != 0) {
+          assertThat(editor.put(key, key)).isSameAs(model.put(key, key));
+        }
+      }
+      Collections.rotate(values, random.nextInt(keySpace));
+      values = values.subList(0, round % 8 == 0 ? values.size() : values.size() / 2);
+      PersistentTree<byte[]> before = editor.freeze();
+      int sizeBefore = model.size();
+
+      editor.removeValues(values, value -> value);
+
+      values.forEach(value -> model.remove(value, value));
+      PersistentTree<byte[]> after = editor.freeze();
+      assertThat(after.validate(new int[1])).isEqualTo(model.size());
+      model.forEach((key, value) -> assertThat(after.get(key)).isSameAs(value));
+      assertThat(before.validate(new int[1])).isEqualTo(sizeBefore);
     }
   }
 
