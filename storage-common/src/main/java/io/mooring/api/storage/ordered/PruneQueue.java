@@ -17,7 +17,7 @@ final class PruneQueue {
   /** Consecutive revisions that count as one page. */
   private static final int PAGE_ROWS = 8;
 
-  private final RevisionHeap revisions = new RevisionHeap();
+  private final RevisionSorter revisions = new RevisionSorter();
   private boolean draining;
 
   void add(long main, int sub) {
