@@ -17,7 +17,7 @@ import io.mooring.api.storage.EngineOption;
  */
 public final class ValueLayout {
 
-  /** The option {@code value-layout}, which {@link #of} reads. */
+  /** The option {@code value-layout}, which {@link #of(EngineConfig)} reads. */
   public static final EngineOption<String> OPTION =
       EngineOption.oneOf(
           "value-layout",
@@ -36,7 +36,7 @@ public final class ValueLayout {
   /** With fewer keys, the versions that truncation copies fit into a few pages. */
   private static final long AUTO_PRUNING_KEYS = 20_000;
 
-  /** A pruned history keeps live versions, so a payload of this size is not stored again. */
+  /** The default of {@link #largePayloadBytes}. */
   private static final int LARGE_PAYLOAD_BYTES = 2 << 10;
 
   /** A smaller payload saves too little to be worth the second lookup. */
@@ -46,7 +46,15 @@ public final class ValueLayout {
   private final long minKeys;
   private final int minPayloadBytes;
 
+  /** A pruned history keeps live versions, so a payload of this size is not stored again. */
+  private final int largePayloadBytes;
+
   ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
+    this(pruningKeys, minKeys, minPayloadBytes, LARGE_PAYLOAD_BYTES);
+  }
+
+  private ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes, int largePayloadBytes) {
+    this.largePayloadBytes = largePayloadBytes;
     this.pruningKeys = pruningKeys;
     this.minKeys = minKeys;
     this.minPayloadBytes = minPayloadBytes;
@@ -65,10 +73,21 @@ public final class ValueLayout {
 
   /** Returns the layout that the user has chosen by {@link #OPTION}, or its default. */
   public static ValueLayout of(EngineConfig config) {
+    return of(config, LARGE_PAYLOAD_BYTES);
+  }
+
+  /**
+   * Like {@link #of(EngineConfig)}, for a store whose costs differ from the usual ones.
+   *
+   * @param largePayloadBytes {@code auto} separates payloads of this size already from 20,000 keys
+   *     on; 2 KiB by default. Less saves disk in a store without compression, and slows its lists
+   */
+  public static ValueLayout of(EngineConfig config, int largePayloadBytes) {
     return switch (config.option(OPTION).orElse("auto")) {
       case "inline" -> INLINE;
       case "separate" -> separateFrom(0, SEPARATE_PAYLOAD_BYTES);
-      default -> new ValueLayout(AUTO_PRUNING_KEYS, AUTO_KEYS, SEPARATE_PAYLOAD_BYTES);
+      default ->
+          new ValueLayout(AUTO_PRUNING_KEYS, AUTO_KEYS, SEPARATE_PAYLOAD_BYTES, largePayloadBytes);
     };
   }
 
@@ -86,7 +105,7 @@ public final class ValueLayout {
   }
 
   boolean separates(StoreMeta meta, Row row) {
-    int minBytes = meta.keyCount >= minKeys ? minPayloadBytes : LARGE_PAYLOAD_BYTES;
+    int minBytes = meta.keyCount >= minKeys ? minPayloadBytes : largePayloadBytes;
     return meta.pruning && prunes(meta) && row.payloadLength >= minBytes;
   }
 }
