@@ -53,6 +53,8 @@ final class Merger {
   /** With an overlay of this part of the keys, a pass changes about every other key. */
   private static final int KEYS_PER_ROW = 4;
 
+  private static final int PREFETCH_ROWS = 32;
+
   private final OrderedProfile profile;
   private final ValueLayout layout;
   private final StoreMeta meta;
@@ -70,6 +72,10 @@ final class Merger {
   private int unmergedRows;
 
   private long unmergedBytes;
+
+  /** Only written, so that the compiler does not remove the prefetch. */
+  @SuppressWarnings("unused")
+  private int prefetched;
 
   /**
    * The overlay must contain exactly the rows to merge when the merger is created; later it may
@@ -211,18 +217,19 @@ final class Merger {
     addCheckpoint();
     byte[] onwardFrom = Arrays.copyOf(meta.passPosition, meta.passPosition.length + 1);
     TreeCursor<Row> onward = overlay.get().cursor(onwardFrom, null);
-    int left = rows;
+    List<Row> due = new ArrayList<>();
     long bytes = 0;
     boolean hasRow = onward.next();
-    while (hasRow && left > 0 && bytes < profile.transactionBytes()) {
+    while (hasRow && due.size() < rows && bytes < profile.transactionBytes()) {
       Row row = inHistory(onward.value());
       if (row != null && !row.settled) {
-        bytes += merge(txn, row);
+        due.add(row);
+        bytes += row.heapBytes();
         meta.passPosition = row.key;
-        left--;
       }
       hasRow = onward.next();
     }
+    merge(txn, due);
     unmerged.updateMergedThrough(meta);
     if (!hasRow || unmergedRows == 0) {
       endPass();
@@ -252,8 +259,9 @@ final class Merger {
     incoming.sort((left, right) -> Arrays.compareUnsigned(left.key, right.key));
     int next = 0;
     for (long bytes = 0; next < incoming.size() && bytes < profile.transactionBytes(); next++) {
-      bytes += merge(txn, incoming.get(next));
+      bytes += incoming.get(next).heapBytes();
     }
+    merge(txn, incoming.subList(0, next));
     incoming.subList(0, next).clear();
     unmerged.updateMergedThrough(meta);
     if (unmergedRows == 0) {
@@ -261,11 +269,29 @@ final class Merger {
     }
   }
 
-  private int merge(StoreTxn txn, Row row) {
-    write(txn, row);
-    settle(row);
-    merged.add(row);
-    return row.heapBytes();
+  private void merge(StoreTxn txn, List<Row> rows) {
+    for (int i = 0; i < rows.size(); i++) {
+      if (i % PREFETCH_ROWS == 0) {
+        prefetch(rows, i, Math.min(rows.size(), i + PREFETCH_ROWS));
+      }
+      Row row = rows.get(i);
+      write(txn, row);
+      settle(row);
+      merged.add(row);
+    }
+  }
+
+  /**
+   * Neighbours in key order are scattered in memory. These loads do not depend on each other, so
+   * the processor waits for all of them at once.
+   */
+  private void prefetch(List<Row> rows, int from, int to) {
+    int sum = 0;
+    for (int i = from; i < to; i++) {
+      Row row = rows.get(i);
+      sum += row.key[0] + (row.slab == null ? 0 : row.slab.view.get(row.recordOffset));
+    }
+    prefetched = sum;
   }
 
   /** Writes a version without history, which comes from a transfer in key order. */

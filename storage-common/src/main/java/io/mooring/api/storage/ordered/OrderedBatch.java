@@ -34,8 +34,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   private final List<Row> seeds = new ArrayList<>();
   private final List<Row> changes = new ArrayList<>();
-
-  private @Nullable TreeEditor<TableRow> ownTables;
+  private final List<TableRow> tableRows = new ArrayList<>();
 
   /**
    * Key and result of the last overlay lookup. A request usually reads a key just before it writes
@@ -45,7 +44,10 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   private @Nullable Row lastLookup;
 
-  /** The last row found outside the overlay, for the same reason. */
+  /** The last row found in the {@link MetadataCache}, until the next change. */
+  private @Nullable Row lastMetadata;
+
+  /** The last row found in the store, for the same reason. */
   private @Nullable Row cachedNewest;
 
   /**
@@ -130,6 +132,8 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   private void add(Row described) {
     Row row = engine.slabs().add(described, codec.encodeNew(described));
     row.replaced = overlay.put(row.key, row);
+    engine.metadata().update(described);
+    lastMetadata = null;
     lastLookupKey = row.key;
     lastLookup = row;
     tail.add(row);
@@ -172,12 +176,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   private void putTableRow(TableRow row) {
     checkOpen();
     tables.put(row.storeKey(), row);
-    TreeEditor<TableRow> own = ownTables;
-    if (own == null) {
-      own = io.mooring.api.storage.tree.PersistentTree.<TableRow>empty().edit();
-      ownTables = own;
-    }
-    own.put(row.storeKey(), row);
+    tableRows.add(row);
     heapBytes += row.heapBytes();
   }
 
@@ -217,23 +216,10 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
         sequence,
         seeds.toArray(new Row[0]),
         changes.toArray(new Row[0]),
-        ownTableRows(),
+        tableRows.toArray(new TableRow[0]),
         state,
         writtenBytes,
         heapBytes);
-  }
-
-  private TableRow[] ownTableRows() {
-    TreeEditor<TableRow> own = ownTables;
-    if (own == null) {
-      return new TableRow[0];
-    }
-    TableRow[] rows = new TableRow[(int) own.size()];
-    TreeCursor<TableRow> cursor = own.cursor(Row.NO_BYTES, null);
-    for (int i = 0; cursor.next(); i++) {
-      rows[i] = cursor.value();
-    }
-    return rows;
   }
 
   List<Row> changes() {
@@ -249,6 +235,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     if (open) {
       open = false;
       tail.discard();
+      changes.forEach(row -> engine.metadata().remove(row.key));
       changes.forEach(engine.slabs()::release);
       seeds.forEach(engine.slabs()::release);
       engine.discarded(this);
@@ -258,6 +245,28 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   @Override
   public EngineState state() {
     return base.state();
+  }
+
+  @Override
+  public @Nullable Version get(byte[] key, long requestedRevision, boolean withPayload) {
+    Row newest = withPayload ? null : metadataOf(key);
+    return newest != null && newest.main <= readable(requestedRevision)
+        ? newest.toVersion(false)
+        : super.get(key, requestedRevision, withPayload);
+  }
+
+  @Override
+  @Nullable Row newestChange(byte[] key, boolean deadExpected) {
+    Row newest = metadataOf(key);
+    return newest != null ? newest : super.newestChange(key, deadExpected);
+  }
+
+  private @Nullable Row metadataOf(byte[] key) {
+    checkOpen();
+    if (lastMetadata == null || !Arrays.equals(lastMetadata.key, key)) {
+      lastMetadata = engine.metadata().get(key);
+    }
+    return lastMetadata;
   }
 
   @Override
@@ -277,6 +286,10 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
     }
     if (cachedNewest == null || !Arrays.equals(cachedNewest.key, key)) {
       Row next = walked.peek();
+      while (next != null && Arrays.compareUnsigned(next.key, key) < 0) {
+        walked.remove(); // the metadata cache has answered for it
+        next = walked.peek();
+      }
       boolean isNext = next != null && Arrays.equals(next.key, key);
       cachedNewest = isNext ? walked.remove() : null;
     }

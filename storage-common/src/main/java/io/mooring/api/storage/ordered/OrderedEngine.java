@@ -81,6 +81,7 @@ public final class OrderedEngine implements MvccEngine {
   private final RecordCodec applyCodec;
 
   private final KeyFilter filter;
+  private final MetadataCache metadata;
   private final SlabAllocator slabs;
   private final Trimmer trimmer;
   private @Nullable OrderedBatch batch;
@@ -118,9 +119,11 @@ public final class OrderedEngine implements MvccEngine {
     StoreMeta meta = recovery.meta();
     codecs = new RecordCodec.Pool(config.directory().toString());
     applyCodec = codecs.take();
-    cache = new RowCache(profile.heapCacheBytes() / 4);
+    CacheSizes sizes = CacheSizes.of(config, profile);
+    cache = new RowCache(sizes.rowBytes());
     coldDetector = new ColdDetector(clock, store::preload);
-    filter = new KeyFilter(profile.heapCacheBytes() / 4, profile.partKeys());
+    filter = new KeyFilter(sizes.filterBytes(), profile.partKeys());
+    metadata = new MetadataCache(sizes.metadataBytes());
     slabs = recovery.slabs();
     trimmer = new Trimmer(slabs);
     heap = recovery.heap();
@@ -543,6 +546,7 @@ public final class OrderedEngine implements MvccEngine {
             + writer.overlayBytes()
             + cache.usedBytes()
             + filter.usedBytes()
+            + metadata.usedBytes()
             + sizes.cacheBytes(),
         backlog.notDurableCommits(),
         notDurableBytes,
@@ -594,6 +598,11 @@ public final class OrderedEngine implements MvccEngine {
   /** Holds the records of new rows. Apply thread. */
   SlabAllocator slabs() {
     return slabs;
+  }
+
+  /** Describes the versions that writes replace. Apply thread. */
+  MetadataCache metadata() {
+    return metadata;
   }
 
   /** Tells which keys do not exist. Apply thread. */

@@ -46,8 +46,8 @@ final class RecordCodec {
   private static final int CREATE_AT = MAIN_AT + Long.BYTES;
   private static final int SUB_AT = CREATE_AT + Long.BYTES;
 
-  /** Largest size of everything except key, payload and ancestors. */
-  private static final int FIXED_BYTES_MAX = 4 + 1 + 8 + 8 + 8 + 4 + 9 * 10;
+  /** Largest size of everything except key, payload and links. */
+  private static final int FIXED_BYTES_MAX = 4 + 1 + 8 + 4 + 7 * ByteCursor.MAX_VARINT_BYTES;
 
   private static final int LINK_FIELDS_MAX = 40;
   private static final int ANCESTOR_BYTES_MAX = 30;
@@ -55,7 +55,11 @@ final class RecordCodec {
 
   private final String where;
   private final CRC32C crc = new CRC32C();
-  private ByteBuffer linksBlock = ByteBuffer.allocate(256);
+
+  /** The record that is being encoded, up to its payload. */
+  private final ByteCursor head = new ByteCursor();
+
+  private final ByteCursor linksBlock = new ByteCursor();
 
   /** Direct from its first use on. Readers never encode, so their codecs cost only heap. */
   private ByteBuffer out = ByteBuffer.allocate(0);
@@ -91,69 +95,65 @@ final class RecordCodec {
 
   private ByteBuffer encodeFromHeap(Row row, boolean keyInside, int prefixBytes) {
     byte[] payload = row.hasPayload() ? row.unverifiedPayload() : Row.NO_BYTES;
-    Links links = row.links();
-    int needed =
-        prefixBytes
-            + FIXED_BYTES_MAX
-            + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX
-            + row.key.length
-            + payload.length;
-    ByteBuffer to = buffer(needed);
-    to.position(prefixBytes + Integer.BYTES);
     boolean large = payload.length > LARGE_PAYLOAD_BYTES;
-    to.put((byte) ((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0)));
-    to.putLong(row.main);
-    to.putLong(row.createRevision);
-    encodeDescription(to, row, links);
-    putVarint(to, keyInside ? row.key.length : 0);
-    if (keyInside) {
-      to.put(row.key);
-    }
-    putVarint(to, payload.length);
+    Links links = row.links();
+    int keyLength = keyInside ? row.key.length : 0;
+    head.beginWriting(FIXED_BYTES_MAX + maxBytesOf(links) + keyLength).position = FORM_AT;
+    head.putByte((row.leaseId != 0 ? FORM_LEASE : 0) | (large ? FORM_LARGE : 0));
+    head.putLong(row.main);
+    head.putLong(row.createRevision);
+    encodeDescription(row, links);
+    head.putVarint(keyLength);
+    head.putBytes(row.key, keyLength);
+    head.putVarint(payload.length);
     if (large) {
       crc.reset();
       crc.update(payload);
-      to.putInt((int) crc.getValue());
+      head.putInt((int) crc.getValue());
     }
-    int checkedEnd = to.position();
-    to.put(payload);
+    ByteBuffer to = buffer(prefixBytes + head.position + payload.length).position(prefixBytes);
+    to.put(head.bytes, 0, head.position).put(payload).flip();
+    beginChecksum(keyInside ? Row.NO_BYTES : row.key);
     if (!large) {
-      checkedEnd = to.position();
+      crc.update(payload);
     }
-    int end = to.position();
-    crc.reset();
-    if (!keyInside) {
-      crc.update(row.key);
-    }
-    crc.update(to.limit(checkedEnd).position(prefixBytes + Integer.BYTES));
-    to.limit(end);
-    to.putInt(prefixBytes, (int) crc.getValue());
-    return to.position(0);
+    return to.putInt(prefixBytes, (int) crc.getValue());
   }
 
   /** Encodes a version without key and payload, for {@code latest}. Valid until the next call. */
   ByteBuffer encodeReference(Row row) {
-    Links links = row.links();
-    ByteBuffer to = buffer(FIXED_BYTES_MAX + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX);
-    to.position(FORM_AT).put((byte) (FORM_REFERENCE | (row.leaseId != 0 ? FORM_LEASE : 0)));
-    putVarint(to, row.main);
-    putVarint(to, row.main - row.createRevision);
-    encodeDescription(to, row, links);
-    putVarint(to, 0);
-    putVarint(to, row.payloadLength);
-    crc.reset();
-    crc.update(row.key);
-    crc.update(to.flip().position(FORM_AT));
-    return to.putInt(0, (int) crc.getValue()).position(0);
+    SlabAllocator.Slab slab = row.slab;
+    int maxDescriptionBytes = slab == null ? maxBytesOf(row.links()) : keyLengthAt(row);
+    head.beginWriting(FIXED_BYTES_MAX + maxDescriptionBytes).position = FORM_AT;
+    head.putByte(FORM_REFERENCE | (row.leaseId != 0 ? FORM_LEASE : 0));
+    head.putVarint(row.main);
+    head.putVarint(row.main - row.createRevision);
+    if (slab == null) {
+      encodeDescription(row, row.links());
+    } else {
+      copyToHead(slab, row.recordOffset + SUB_AT, keyLengthAt(row) - SUB_AT);
+    }
+    head.putVarint(0);
+    head.putVarint(row.payloadLength);
+    beginChecksum(row.key);
+    ByteBuffer to = buffer(head.position).put(head.bytes, 0, head.position).flip();
+    return to.putInt(0, (int) crc.getValue());
   }
 
-  private void encodeDescription(ByteBuffer to, Row row, Links links) {
-    putVarint(to, row.sub);
-    putVarint(to, row.version);
+  private void encodeDescription(Row row, Links links) {
+    head.putVarint(row.sub);
+    head.putVarint(row.version);
     if (row.leaseId != 0) {
-      to.putLong(row.leaseId);
+      head.putLong(row.leaseId);
     }
-    encodeLinks(to, row.main, links);
+    encodeLinks(row.main, links);
+  }
+
+  /** Begins a record's checksum with the key of its store row, if any, and with {@link #head}. */
+  private void beginChecksum(byte[] rowKey) {
+    crc.reset();
+    crc.update(rowKey);
+    crc.update(head.bytes, FORM_AT, head.position - FORM_AT);
   }
 
   /** Copies the record of a row in a slab. That record contains the key. */
@@ -161,26 +161,38 @@ final class RecordCodec {
       Row row, SlabAllocator.Slab slab, boolean keyInside, int prefixBytes) {
     ByteBuffer to = buffer(prefixBytes + row.recordLength).position(prefixBytes);
     int start = row.recordOffset;
-    if (keyInside) {
-      return copy(slab, start, start + row.recordLength, to).flip();
-    }
-    ByteBuffer from = linksIn(slab.view, start);
-    int linksLength = (int) getVarint(from);
-    int keyLengthAt = from.position() + linksLength;
-    from.position(keyLengthAt);
-    int afterKey = (int) getVarint(from);
-    afterKey += from.position();
     int end = start + row.recordLength;
+    if (keyInside) {
+      return copy(slab, start, end, to).flip();
+    }
+    int keyLengthAt = start + keyLengthAt(row);
     copy(slab, start, keyLengthAt, to).put((byte) 0);
-    copy(slab, afterKey, end, to).flip();
+    copy(slab, keyLengthAt + keyFieldBytes(row), end, to).flip();
     // The record's checksum does not cover a large payload, which has its own checksum.
-    int covered = row.payloadLength > LARGE_PAYLOAD_BYTES ? row.payloadLength : 0;
+    int uncovered = row.payloadLength > LARGE_PAYLOAD_BYTES ? row.payloadLength : 0;
     crc.reset();
     crc.update(row.key);
     int limit = to.limit();
-    crc.update(to.limit(limit - covered).position(prefixBytes + Integer.BYTES));
+    crc.update(to.limit(limit - uncovered).position(prefixBytes + FORM_AT));
     to.limit(limit).putInt(prefixBytes, (int) crc.getValue());
     return to.position(0);
+  }
+
+  /** Where the links end in the record of a row in a slab. Counting from the end reads nothing. */
+  private static int keyLengthAt(Row row) {
+    int payloadCrcBytes = row.payloadLength > LARGE_PAYLOAD_BYTES ? Integer.BYTES : 0;
+    int payloadFieldBytes =
+        ByteCursor.varintBytes(row.payloadLength) + payloadCrcBytes + row.payloadLength;
+    return row.recordLength - payloadFieldBytes - keyFieldBytes(row);
+  }
+
+  private static int keyFieldBytes(Row row) {
+    return ByteCursor.varintBytes(row.key.length) + row.key.length;
+  }
+
+  private void copyToHead(SlabAllocator.Slab slab, int start, int length) {
+    slab.view.get(start, head.bytes, head.position, length);
+    head.position += length;
   }
 
   private static ByteBuffer copy(SlabAllocator.Slab slab, int start, int end, ByteBuffer to) {
@@ -220,31 +232,25 @@ final class RecordCodec {
     return getVarint(from) == 0 ? 0 : main + 1 - getVarint(from);
   }
 
-  private void encodeLinks(ByteBuffer to, long main, Links links) {
-    if (links.previousMain == 0) {
-      putVarint(to, 0);
-      return;
+  private void encodeLinks(long main, Links links) {
+    ByteCursor block = linksBlock.beginWriting(maxBytesOf(links));
+    if (links.previousMain != 0) {
+      block.putVarint(main - links.previousMain + 1);
+      block.putVarint(links.previousSub);
+      block.putVarint(links.previousBytes);
+      block.putVarint(links.level);
+      for (int i = 0; i < links.ancestors.length; i += 2) {
+        block.putVarint(main - links.ancestors[i]);
+        block.putVarint(Links.subOf(links.ancestors[i + 1]));
+        block.putVarint(Links.levelOf(links.ancestors[i + 1]));
+      }
     }
-    ByteBuffer block =
-        linksBuffer(LINK_FIELDS_MAX + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX);
-    putVarint(block, main - links.previousMain + 1);
-    putVarint(block, links.previousSub);
-    putVarint(block, links.previousBytes);
-    putVarint(block, links.level);
-    for (int i = 0; i < links.ancestors.length; i += 2) {
-      putVarint(block, main - links.ancestors[i]);
-      putVarint(block, Links.subOf(links.ancestors[i + 1]));
-      putVarint(block, Links.levelOf(links.ancestors[i + 1]));
-    }
-    putVarint(to, block.position());
-    to.put(block.flip());
+    head.putVarint(block.position);
+    head.putBytes(block.bytes, block.position);
   }
 
-  private ByteBuffer linksBuffer(int bytes) {
-    if (linksBlock.capacity() < bytes) {
-      linksBlock = ByteBuffer.allocate(bytes * 2);
-    }
-    return linksBlock.clear();
+  private static int maxBytesOf(Links links) {
+    return LINK_FIELDS_MAX + links.ancestors.length / 2 * ANCESTOR_BYTES_MAX;
   }
 
   /**
@@ -412,16 +418,7 @@ final class RecordCodec {
         EngineException.Kind.CORRUPT, "a record of " + where + " " + how, cause);
   }
 
-  static void putVarint(ByteBuffer to, long value) {
-    long rest = value;
-    while ((rest & ~0x7fL) != 0) {
-      to.put((byte) (rest | 0x80));
-      rest >>>= 7;
-    }
-    to.put((byte) rest);
-  }
-
-  static long getVarint(ByteBuffer from) {
+  private static long getVarint(ByteBuffer from) {
     byte first = from.get();
     if (first >= 0) {
       return first;

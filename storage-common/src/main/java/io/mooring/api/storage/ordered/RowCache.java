@@ -111,7 +111,7 @@ final class RowCache {
   /** Invalidates a key before its change is published. Apply thread. */
   void changed(byte[] key, long main) {
     int slot = slot(key);
-    changedMain.set(slot, main);
+    changedMain.setRelease(slot, main); // the publication that follows is a full fence
     evict(slot);
   }
 

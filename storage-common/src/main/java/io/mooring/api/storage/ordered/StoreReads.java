@@ -176,7 +176,7 @@ abstract class StoreReads implements VersionReader {
    *
    * @param deadExpected whether the key is known not to exist, so that only a tombstone matters
    */
-  final @Nullable Row newestChange(byte[] key, boolean deadExpected) {
+  @Nullable Row newestChange(byte[] key, boolean deadExpected) {
     Row newest = overlayGet(key);
     if (newest != null) {
       return newest;

@@ -7,6 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -262,16 +264,18 @@ final class StoreWriter {
     long startNs = clock.getAsLong();
     int changes = 0;
 
-    List<TableRow> tableRows = new ArrayList<>();
+    TableRow[] tableRows = takenTableRows();
     try (StoreTxn txn = store.begin()) {
       if (compacting) {
         // Compact before appending: the compactor reads the committed state and must reach its end.
         compactor.slice(txn, takenPuts());
       }
       for (Backlog.PendingCommit commit : taken) {
-
         changes += commit.changes().length;
-        write(txn, commit, tableRows);
+        write(txn, commit);
+      }
+      for (TableRow row : tableRows) {
+        writeTableRow(txn, row);
       }
       if (!meta.pruning && layout.prunes(meta)) {
         compactor.stopTruncating();
@@ -295,10 +299,7 @@ final class StoreWriter {
     removedVersions = compactor.removedVersions();
     engine.flushed(
         new Trimmer.FlushResult(
-            merger.takeMerged(),
-            merger.takeSuperseded(),
-            tableRows.toArray(new TableRow[0]),
-            meta.historyThrough));
+            merger.takeMerged(), merger.takeSuperseded(), tableRows, meta.historyThrough));
     backlog.written(sequence);
     config.listener().wrote(tookNs); // last: it triggers maintenance, which needs the result
     if (compacting && compactor.phase() == Compactor.Phase.IDLE) {
@@ -315,6 +316,17 @@ final class StoreWriter {
     OrderedStore.Sizes sizes = store.sizes();
     long rows = (freeBytes + sizes.allocatedBytes() - sizes.inUseBytes()) / MERGE_ROW_SPACE_BYTES;
     return (int) Math.max(MIN_MERGE_ROWS, Math.min(Integer.MAX_VALUE, rows));
+  }
+
+  /** The last row of each key, in key order, in which the store and the trimmer are fastest. */
+  private TableRow[] takenTableRows() {
+    Map<byte[], TableRow> rows = new TreeMap<>(Arrays::compareUnsigned);
+    for (Backlog.PendingCommit commit : taken) {
+      for (TableRow row : commit.tables()) {
+        rows.put(row.storeKey(), row);
+      }
+    }
+    return rows.values().toArray(new TableRow[0]);
   }
 
   private int takenPuts() {
@@ -341,7 +353,7 @@ final class StoreWriter {
     }
   }
 
-  private void write(StoreTxn txn, Backlog.PendingCommit commit, List<TableRow> tableRows) {
+  private void write(StoreTxn txn, Backlog.PendingCommit commit) {
     Row[] seeds = commit.seeds();
     for (Row seed : seeds) {
       merger.seed(txn, seed);
@@ -350,10 +362,6 @@ final class StoreWriter {
     }
     for (Row row : commit.changes()) {
       append(txn, row, seeds);
-    }
-    for (TableRow row : commit.tables()) {
-      writeTableRow(txn, row);
-      tableRows.add(row);
     }
     meta.appliedIndex = commit.state().appliedIndex();
     meta.appliedTerm = commit.state().appliedTerm();
@@ -365,9 +373,7 @@ final class StoreWriter {
   }
 
   private void append(StoreTxn txn, Row row, Row[] seeds) {
-    long previousMain = row.previousMain();
-    boolean replaces = row.version != 1 && previousMain != 0;
-    if (replaces && previousMain < compactor.truncatedBelow()) {
+    if (replacesTruncated(row)) {
       keepReplaced(txn, row, seeds);
     }
     byte[] revision = RevisionKey.of(row.main, row.sub);
@@ -375,6 +381,15 @@ final class StoreWriter {
     meta.historyThrough = row.main;
     meta.historyWeight += StoreMeta.weightOf(row.logicalBytes());
     merger.add(row);
+  }
+
+  private boolean replacesTruncated(Row row) {
+    long truncatedBelow = compactor.truncatedBelow();
+    if (row.version == 1 || truncatedBelow == 0) {
+      return false; // without decoding the links
+    }
+    long previousMain = row.previousMain();
+    return previousMain != 0 && previousMain < truncatedBelow;
   }
 
   /**
