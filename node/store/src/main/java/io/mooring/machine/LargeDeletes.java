@@ -10,6 +10,7 @@ import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongPredicate;
 
 /**
@@ -28,15 +29,20 @@ final class LargeDeletes {
    * or each of its leases that has so many. Most commands get an empty list without any read.
    *
    * @param minKeys 1 or more; also the most keys that are walked for all ranges, and for each lease
+   * @param smallLeases gets all keys of each lease that has fewer
    */
   static List<DeleteTarget> of(
-      Command command, VersionReader newest, LongPredicate leaseExists, int minKeys) {
+      Command command,
+      VersionReader newest,
+      LongPredicate leaseExists,
+      int minKeys,
+      Map<Long, List<byte[]>> smallLeases) {
     Footprint footprint = Footprint.of(command);
     if (!footprint.isUnbounded()) {
       return List.of();
     }
     return footprint.deletes().isEmpty()
-        ? leases(footprint.endedLeases(), newest, leaseExists, minKeys)
+        ? leases(footprint.endedLeases(), newest, leaseExists, minKeys, smallLeases)
         : ranges(footprint.deletes(), newest, minKeys);
   }
 
@@ -60,7 +66,11 @@ final class LargeDeletes {
   }
 
   private static List<DeleteTarget> leases(
-      List<Long> ids, VersionReader newest, LongPredicate exists, int minKeys) {
+      List<Long> ids,
+      VersionReader newest,
+      LongPredicate exists,
+      int minKeys,
+      Map<Long, List<byte[]>> smallLeases) {
     List<DeleteTarget> targets = new ArrayList<>();
     int found = 0;
     for (long id : ids) {
@@ -74,6 +84,8 @@ final class LargeDeletes {
       found += keys.size();
       if (keys.size() == minKeys) {
         targets.add(new DeleteTarget(commonPrefix(newest, id, keys.get(0)), id));
+      } else {
+        smallLeases.put(id, keys);
       }
     }
     return targets;

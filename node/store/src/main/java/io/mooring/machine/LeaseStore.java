@@ -47,6 +47,10 @@ final class LeaseStore {
     return leases.get(leaseId);
   }
 
+  boolean exists(long leaseId) {
+    return get(leaseId) != null;
+  }
+
   /**
    * Grants a lease. The proposer has chosen its id and TTL.
    *
@@ -60,7 +64,7 @@ final class LeaseStore {
     if (request.getTTL() > Limits.LEASE_TTL_SECONDS) {
       return EtcdError.TTL_TOO_LARGE;
     }
-    if (get(request.getID()) != null) {
+    if (exists(request.getID())) {
       return EtcdError.LEASE_EXISTS;
     }
     store(batch, new Lease(request.getID(), request.getTTL(), 0, index));
@@ -70,8 +74,8 @@ final class LeaseStore {
 
   /** Removes an existing lease, whose keys have been deleted. */
   void remove(WriteBatch batch, long leaseId, Effects effects) {
-    hash.tableDelete(batch, Table.LEASE, LeaseRows.key(leaseId));
-    Check.that(leases.remove(leaseId), "revoking an unknown lease", leaseId);
+    Lease removed = Check.present(leases.remove(leaseId), "revoking an unknown lease");
+    hash.tableDelete(batch, Table.LEASE, LeaseRows.key(leaseId), LeaseRows.value(removed));
     table = null;
     effects.leaseRevoked(leaseId);
   }
@@ -98,8 +102,9 @@ final class LeaseStore {
   }
 
   private void store(WriteBatch batch, Lease lease) {
-    hash.tablePut(batch, Table.LEASE, LeaseRows.key(lease.id()), LeaseRows.value(lease));
-    leases.put(lease);
+    Lease replaced = leases.put(lease);
+    byte[] oldValue = replaced == null ? null : LeaseRows.value(replaced);
+    hash.tablePut(batch, Table.LEASE, LeaseRows.key(lease.id()), oldValue, LeaseRows.value(lease));
     table = null;
   }
 }

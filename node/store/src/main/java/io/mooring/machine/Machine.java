@@ -40,7 +40,9 @@ import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.machine.mvcc.KeyWriter;
 import io.mooring.machine.mvcc.Transaction;
 import io.mooring.machine.mvcc.TxnShape;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +66,12 @@ public final class Machine {
   private final MembershipStore cluster;
   private final AuthStore auth;
   private final StateHash hash;
+
+  /**
+   * What {@link #largeDeletes} has read since the last command, so that an expiry reads it once.
+   */
+  private final Map<Long, List<byte[]>> keysOfLeases = new HashMap<>();
+
   private long appliedIndex;
   private long appliedTerm;
   private long revision;
@@ -199,6 +207,7 @@ public final class Machine {
       InlineReadBudget budget) {
     advance(index, term);
     Outcome outcome = execute(batch, index, term, command, effects, budget);
+    keysOfLeases.clear();
     hash.applied(index, revision, compactRevision);
     return outcome;
   }
@@ -245,13 +254,13 @@ public final class Machine {
 
   /**
    * Returns the ranges or leases by which the next command may delete very many keys; most often
-   * none. It changes nothing.
+   * none. It does not change the state.
    *
    * @param newest has all commands that were applied
    * @param minKeys number of keys from which a delete is large, 1 or more
    */
   public List<DeleteTarget> largeDeletes(Command command, VersionReader newest, int minKeys) {
-    return LargeDeletes.of(command, newest, id -> leases.get(id) != null, minKeys);
+    return LargeDeletes.of(command, newest, leases::exists, minKeys, keysOfLeases);
   }
 
   /** Returns why an alarm or the permissions of its caller forbid a command, or null. */
@@ -307,7 +316,7 @@ public final class Machine {
 
   private Outcome put(
       WriteBatch batch, PutRequest request, Effects effects, InlineReadBudget budget) {
-    WireError refusal = KeyWriter.checkPut(request, batch, leases.table());
+    WireError refusal = KeyWriter.checkPut(request, batch, leases::exists);
     if (refusal != null) {
       return Outcome.refused(revision, refusal);
     }
@@ -329,7 +338,7 @@ public final class Machine {
       WriteBatch batch, TxnRequest request, Effects effects, InlineReadBudget budget) {
     KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
     Transaction.Result result =
-        Transaction.write(request, batch, writer, compactRevision, leases.table(), budget);
+        Transaction.write(request, batch, writer, compactRevision, leases::exists, budget);
     if (result.refusal() != null) {
       Check.that(!writer.changed(), "a refused transaction has written (M8)");
       return Outcome.refused(revision, result.refusal());
@@ -363,7 +372,7 @@ public final class Machine {
 
   private Outcome revoke(WriteBatch batch, LeaseRevokeRequest request, Effects effects) {
     long leaseId = request.getID();
-    if (leases.get(leaseId) == null) {
+    if (!leases.exists(leaseId)) {
       return Outcome.refused(revision, EtcdError.LEASE_NOT_FOUND);
     }
     revoke(batch, leaseId, firstKeys(batch, leaseId), effects);
@@ -379,8 +388,11 @@ public final class Machine {
   }
 
   /** Returns all keys of a lease, or enough to know that it exceeds {@link #MAX_EXPIRED_KEYS}. */
-  private static List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
-    return LeaseRows.attachedKeys(batch, leaseId, LeaseRows.nothing(), MAX_EXPIRED_KEYS + 1);
+  private List<byte[]> firstKeys(WriteBatch batch, long leaseId) {
+    List<byte[]> known = keysOfLeases.get(leaseId);
+    return known != null
+        ? known
+        : LeaseRows.attachedKeys(batch, leaseId, LeaseRows.nothing(), MAX_EXPIRED_KEYS + 1);
   }
 
   /**

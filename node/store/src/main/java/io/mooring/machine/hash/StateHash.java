@@ -214,7 +214,17 @@ public final class StateHash {
    * method.
    */
   public void tablePut(WriteBatch batch, Table table, byte[] key, byte[] value) {
-    subtractRow(batch, table, key);
+    tablePut(batch, table, key, batch.tableGet(table, key), value);
+  }
+
+  /**
+   * Writes a row whose present value the caller knows, which spares a read of the store.
+   *
+   * @param oldValue null if the row does not exist
+   */
+  public void tablePut(
+      WriteBatch batch, Table table, byte[] key, byte @Nullable [] oldValue, byte[] value) {
+    subtractRow(table, key, oldValue);
     rows += rowDigest(digest, table, key, value);
     append(ROW_PUT);
     append(table.id());
@@ -225,7 +235,13 @@ public final class StateHash {
 
   /** Deletes a row of a small table, if it exists. */
   public void tableDelete(WriteBatch batch, Table table, byte[] key) {
-    if (subtractRow(batch, table, key)) {
+    tableDelete(batch, table, key, batch.tableGet(table, key));
+  }
+
+  /** Deletes a row whose present value the caller knows; null if the row does not exist. */
+  public void tableDelete(WriteBatch batch, Table table, byte[] key, byte @Nullable [] oldValue) {
+    subtractRow(table, key, oldValue);
+    if (oldValue != null) {
       append(ROW_DELETE);
       append(table.id());
       append(digest.of(key));
@@ -233,13 +249,11 @@ public final class StateHash {
     }
   }
 
-  private boolean subtractRow(WriteBatch batch, Table table, byte[] key) {
+  private void subtractRow(Table table, byte[] key, byte @Nullable [] oldValue) {
     Check.that(isHashed(table, key), "not a table that is hashed row by row (M15)", table.id());
-    byte[] old = batch.tableGet(table, key);
-    if (old != null) {
-      rows -= rowDigest(digest, table, key, old);
+    if (oldValue != null) {
+      rows -= rowDigest(digest, table, key, oldValue);
     }
-    return old != null;
   }
 
   /**

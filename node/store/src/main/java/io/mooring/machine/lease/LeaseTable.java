@@ -93,14 +93,14 @@ public final class LeaseTable {
       return leases.get(LeaseRows.key(leaseId));
     }
 
-    /** Adds or replaces a lease. */
-    public void put(Lease lease) {
-      leases.put(LeaseRows.key(lease.id()), lease);
+    /** Adds a lease, and returns the one that it replaces, or null. */
+    public @Nullable Lease put(Lease lease) {
+      return leases.put(LeaseRows.key(lease.id()), lease);
     }
 
-    /** Removes a lease, and returns whether it existed. */
-    public boolean remove(long leaseId) {
-      return leases.remove(LeaseRows.key(leaseId)) != null;
+    /** Removes a lease, and returns it, or null if it did not exist. */
+    public @Nullable Lease remove(long leaseId) {
+      return leases.remove(LeaseRows.key(leaseId));
     }
 
     /** Returns the current content as a table. */

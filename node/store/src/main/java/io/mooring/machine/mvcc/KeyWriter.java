@@ -16,9 +16,9 @@ import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.LeaseRows;
-import io.mooring.machine.lease.LeaseTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -91,8 +91,8 @@ public final class KeyWriter {
    * @return why the put cannot be carried out, or null
    */
   public static @Nullable WireError checkPut(
-      PutRequest request, VersionReader newest, LeaseTable leases) {
-    if (request.getLease() != 0 && !leases.contains(request.getLease())) {
+      PutRequest request, VersionReader newest, LongPredicate leaseExists) {
+    if (request.getLease() != 0 && !leaseExists.test(request.getLease())) {
       return EtcdError.LEASE_NOT_FOUND;
     }
     boolean keepsOld = request.getIgnoreValue() || request.getIgnoreLease();

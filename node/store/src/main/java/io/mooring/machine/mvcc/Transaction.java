@@ -21,9 +21,9 @@ import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.base.Check;
-import io.mooring.machine.lease.LeaseTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +52,7 @@ public final class Transaction {
   private final long base;
   private final long compactRevision;
   private final long newest;
-  private final LeaseTable leases;
+  private final LongPredicate leaseExists;
   private final @Nullable KeyWriter writer;
   private final InlineReadBudget budget;
   private final DeferredReads deferred;
@@ -61,7 +61,7 @@ public final class Transaction {
       VersionReader reader,
       long base,
       long compactRevision,
-      LeaseTable leases,
+      LongPredicate leaseExists,
       @Nullable KeyWriter writer,
       InlineReadBudget budget) {
     this.budget = budget;
@@ -69,7 +69,7 @@ public final class Transaction {
     this.reader = reader;
     this.base = base;
     this.compactRevision = compactRevision;
-    this.leases = leases;
+    this.leaseExists = leaseExists;
     this.writer = writer;
     this.newest = writer == null ? base : Long.MAX_VALUE;
   }
@@ -97,11 +97,11 @@ public final class Transaction {
       WriteBatch batch,
       KeyWriter writer,
       long compactRevision,
-      LeaseTable leases,
+      LongPredicate leaseExists,
       InlineReadBudget budget) {
     Check.that(!writer.changed(), "a transaction must begin a revision");
     Transaction txn =
-        new Transaction(batch, writer.revision(), compactRevision, leases, writer, budget);
+        new Transaction(batch, writer.revision(), compactRevision, leaseExists, writer, budget);
     writer.recordChangesIn(budget.wanted() ? txn.deferred : null);
     return txn.run(request);
   }
@@ -115,8 +115,7 @@ public final class Transaction {
       TxnRequest request, VersionReader reader, long revision, long compactRevision) {
     Check.that(TxnShape.readOnly(request), "a transaction that writes was sent as a read");
     InlineReadBudget none = InlineReadBudget.of(0, 0);
-    return new Transaction(reader, revision, compactRevision, LeaseTable.EMPTY, null, none)
-        .run(request);
+    return new Transaction(reader, revision, compactRevision, id -> false, null, none).run(request);
   }
 
   private Result run(TxnRequest request) {
@@ -154,7 +153,7 @@ public final class Transaction {
     for (RequestOp op : branch.ops()) {
       WireError refusal =
           switch (op.getRequestCase()) {
-            case REQUEST_PUT -> KeyWriter.checkPut(op.getRequestPut(), reader, leases);
+            case REQUEST_PUT -> KeyWriter.checkPut(op.getRequestPut(), reader, leaseExists);
             case REQUEST_RANGE -> checkRevision(op.getRequestRange().getRevision());
             case REQUEST_TXN -> check(branch.nested().get(nested++));
             case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
