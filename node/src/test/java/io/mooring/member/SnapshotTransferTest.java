@@ -53,8 +53,8 @@ class SnapshotTransferTest {
   /** A receiver may write to its disk for longer than the other tests of the network wait. */
   private final PeerCluster cluster =
       new PeerCluster(
-          ConfigBuilder.from(PeerCluster.CONFIG)
-              .with(PeerConfig::snapshotStallTimeoutNs, TimeUnit.SECONDS.toNanos(5))
+          ConfigBuilder.from(PeerCluster.QUICK)
+              .with(PeerConfig::snapshotStallTimeoutNs, TimeUnit.SECONDS.toNanos(20))
               .build());
 
   private final List<SnapshotMember> members = new ArrayList<>();

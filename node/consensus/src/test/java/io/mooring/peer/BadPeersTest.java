@@ -37,9 +37,9 @@ import org.junit.jupiter.api.Test;
 class BadPeersTest {
 
   private final CapturedLog errors = CapturedLog.errors();
-  private final PeerCluster cluster = new PeerCluster();
-  private final Peer one = cluster.member(1);
-  private final Peer two = cluster.member(2);
+  private PeerCluster cluster = new PeerCluster();
+  private Peer one = cluster.member(1);
+  private Peer two = cluster.member(2);
 
   @AfterEach
   void close() {
@@ -194,7 +194,7 @@ class BadPeersTest {
   @Test
   @Covers("B91")
   void aFrameAboveTheLimitEndsTheStream() throws IOException {
-    PeerFrame large = frame(PeerCluster.CONFIG.maxFrameBytes() + 1);
+    PeerFrame large = frame(PeerCluster.STEADY.maxFrameBytes() + 1);
     assertThat(refusalOf(frame(greeting()), large).getText())
         .isEqualTo("a frame that cannot be read");
     assertTwoStillWorks();
@@ -209,7 +209,7 @@ class BadPeersTest {
             .setRenewLeases(
                 LeaderAsk.RenewLeases.newBuilder().addAllIds(Collections.nCopies(1_000_000, -1L)))
             .build();
-    assertThat(ask.getSerializedSize()).isGreaterThan(PeerCluster.CONFIG.maxFrameBytes());
+    assertThat(ask.getSerializedSize()).isGreaterThan(PeerCluster.STEADY.maxFrameBytes());
     PeerClient client = one.network.newClient(new PeerWarnings(one.loop));
     Future<LeaderAnswer> answer =
         client
@@ -226,6 +226,10 @@ class BadPeersTest {
   @Covers("B95")
   @Tag("long")
   void aStreamWithoutAGreetingTimesOut() throws IOException {
+    cluster.close();
+    cluster = new PeerCluster(PeerCluster.QUICK);
+    one = cluster.member(1);
+    two = cluster.member(2);
     try (Stream stream = new Stream()) {
       assertThat(stream.refusal().getText()).isEqualTo("no greeting");
       assertThatThrownBy(stream::read).isInstanceOf(EOFException.class);

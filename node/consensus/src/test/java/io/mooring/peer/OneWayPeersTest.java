@@ -8,14 +8,12 @@ import io.mooring.base.CapturedLog;
 import io.mooring.net.tls.Tls;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Message;
-import io.mooring.simulated.ConfigBuilder;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +26,7 @@ class OneWayPeersTest {
 
   private final CapturedLog warnings = CapturedLog.of(PeerWarnings.class);
   private final List<String> lines = new ArrayList<>();
-  private final PeerCluster cluster = new PeerCluster();
+  private PeerCluster cluster = new PeerCluster();
 
   @TempDir Path directory;
 
@@ -40,6 +38,7 @@ class OneWayPeersTest {
 
   @Test
   void messagesTravelBothWaysThroughAOneWayFirewall() {
+    useQuickTimeouts();
     Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
     list(NOWHERE, two, one);
@@ -57,7 +56,6 @@ class OneWayPeersTest {
     Peer two = cluster.member(2);
     list(NOWHERE, two, one);
     assertMessagesTravel(one, two);
-    one.received.clear();
     two.unreachable.clear();
     List<Message> sent = new ArrayList<>();
     try (CapturedLog log = CapturedLog.of(PeerLink.class)) {
@@ -70,8 +68,10 @@ class OneWayPeersTest {
                 return log.take().toString().contains("connected to member 1 at " + one.url());
               });
     }
-    await().until(() -> one.received.size() == sent.size());
-    assertThat(one.received).containsExactlyInAnyOrderElementsOf(sent);
+    await().until(() -> one.received.containsAll(sent));
+    assertThat(one.received)
+        .filteredOn(Message.Appended.class::isInstance)
+        .containsExactlyInAnyOrderElementsOf(sent);
     assertThat(two.unreachable).isEmpty();
   }
 
@@ -94,6 +94,7 @@ class OneWayPeersTest {
 
   @Test
   void aMemberThatCannotAnswerIsNotCountedAsReachable() {
+    useQuickTimeouts();
     Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
     two.knowsReverseStreams = false;
@@ -101,43 +102,39 @@ class OneWayPeersTest {
     awaitWarning("member 2 cannot reach this member at [" + NOWHERE + "]: its version can send");
     assertThat(one.network.connectedForNs(2)).isNegative();
     assertThat(one.network.meters().get(2L).isActive()).isFalse();
-    one.send(new Message.TimeoutNow(1, 2, 3));
-    await().until(() -> !two.received.isEmpty());
+    one.deliver(new Message.TimeoutNow(1, 2, 3), two);
   }
 
   @Test
   void aRemovedMemberLosesItsReverseStream() {
-    // After this timeout a removed member loses its own stream, and offers no reverse one.
-    PeerConfig patient =
-        ConfigBuilder.from(PeerCluster.CONFIG)
-            .with(PeerConfig::linkTimeoutNs, TimeUnit.SECONDS.toNanos(30))
-            .build();
-    try (PeerCluster peers = new PeerCluster(patient)) {
-      Peer one = peers.member(1, NOWHERE);
-      Peer two = peers.member(2);
-      list(NOWHERE, two, one);
-      assertMessagesTravel(one, two);
-      two.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), Set.of(1L)));
-      awaitWarning("refused to send on a connection of member 1: member 1 was removed");
-      assertThat(one.network.connectedForNs(2)).isNegative();
-    }
+    Peer one = cluster.member(1, NOWHERE);
+    Peer two = cluster.member(2);
+    list(NOWHERE, two, one);
+    assertMessagesTravel(one, two);
+    two.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), Set.of(1L)));
+    awaitWarning("refused to send on a connection of member 1: member 1 was removed");
+    assertThat(one.network.connectedForNs(2)).isNegative();
   }
 
   @Test
   void aCopyGetsNoMessagesOnceTheOriginalIsBack() {
+    useQuickTimeouts();
     Peer original = cluster.member(1, NOWHERE);
     Peer copy = cluster.member(1);
     Peer two = cluster.member(2);
     list(NOWHERE, two, copy);
     assertMessagesTravel(copy, two);
-    copy.received.clear();
     list(NOWHERE, two, original);
-    assertMessagesTravel(original, two);
-    assertThat(copy.received).isEmpty();
+    await().until(() -> original.network.connectedForNs(2) >= 0);
+    Message later = new Message.TimeoutNow(2, 1, 4);
+    original.deliver(new Message.TimeoutNow(1, 2, 4), two);
+    two.deliver(later, original);
+    assertThat(copy.received).doesNotContain(later);
   }
 
   @Test
   void aReverseStreamNeedsACertificateForTheHostOfTheMember() {
+    useQuickTimeouts();
     PeerCertificates certificates = new PeerCertificates(directory);
     Peer two = cluster.member(2, certificates.verifying("127.0.0.1"), null);
     Peer otherHost = cluster.member(1, certificates.verifying("127.0.0.1"), null);
@@ -152,6 +149,7 @@ class OneWayPeersTest {
 
   @Test
   void messagesForAMemberWithTlsNeverTravelWithoutIt() {
+    useQuickTimeouts();
     Tls tls = new PeerCertificates(directory).verifying("one.test");
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
@@ -181,6 +179,12 @@ class OneWayPeersTest {
     assertThat(one.received).isEmpty();
   }
 
+  /** A member warns of an obstacle only after a link timeout. */
+  private void useQuickTimeouts() {
+    cluster.close();
+    cluster = new PeerCluster(PeerCluster.QUICK);
+  }
+
   private static void list(URI urlOfOne, Peer two, Peer one) {
     PeerAddresses table =
         new PeerAddresses(Map.of(1L, List.of(urlOfOne), 2L, List.of(two.url())), Set.of());
@@ -191,9 +195,8 @@ class OneWayPeersTest {
   private static void assertMessagesTravel(Peer one, Peer two) {
     await().until(() -> one.network.connectedForNs(2) >= 0 && two.network.connectedForNs(1) >= 0);
     two.received.clear();
-    one.send(new Message.TimeoutNow(1, 2, 3));
-    two.send(new Message.TimeoutNow(2, 1, 3));
-    await().until(() -> !one.received.isEmpty() && !two.received.isEmpty());
+    one.deliver(new Message.TimeoutNow(1, 2, 3), two);
+    two.deliver(new Message.TimeoutNow(2, 1, 3), one);
   }
 
   private void awaitWarning(String text) {

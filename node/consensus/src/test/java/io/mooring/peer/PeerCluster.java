@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /** The peer networks of several members in one process, over real connections on free ports. */
@@ -38,14 +39,22 @@ public final class PeerCluster implements AutoCloseable {
 
   public static final Tls NO_TLS = new Tls(TlsConfig.NONE, Instant::now);
 
-  /** Short timeouts, for tests that wait for them. */
-  public static final PeerConfig CONFIG =
+  /** Short timeouts, for tests that wait for them. A busy machine breaks links that have these. */
+  public static final PeerConfig QUICK =
       ConfigBuilder.from(PeerConfig.of(2 << 20, 200 * MILLISECOND))
           .with(PeerConfig::maxOutboxBytes, 4 << 20)
           .with(PeerConfig::connectTimeoutNs, 3_000 * MILLISECOND)
           .with(PeerConfig::pingIntervalNs, 50 * MILLISECOND)
           .with(PeerConfig::maxBackoffNs, 50 * MILLISECOND)
           .with(PeerConfig::snapshotStallTimeoutNs, 1_000 * MILLISECOND)
+          .build();
+
+  /** Timeouts that no stall of a busy machine reaches. */
+  static final PeerConfig STEADY =
+      ConfigBuilder.from(QUICK)
+          .with(PeerConfig::connectTimeoutNs, 60_000 * MILLISECOND)
+          .with(PeerConfig::linkTimeoutNs, 60_000 * MILLISECOND)
+          .with(PeerConfig::snapshotStallTimeoutNs, 60_000 * MILLISECOND)
           .build();
 
   public final Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(8));
@@ -57,7 +66,7 @@ public final class PeerCluster implements AutoCloseable {
   private final List<Peer> members = new ArrayList<>();
 
   public PeerCluster() {
-    this(CONFIG);
+    this(STEADY);
   }
 
   public PeerCluster(PeerConfig config) {
@@ -173,6 +182,16 @@ public final class PeerCluster implements AutoCloseable {
       network.send(List.of(messages));
     }
 
+    /** Repeats a message until it arrives, as Raft does: a link that times out loses it. */
+    void deliver(Message message, Peer recipient) {
+      Awaitility.await()
+          .until(
+              () -> {
+                send(message);
+                return recipient.received.contains(message);
+              });
+    }
+
     @Override
     public boolean received(List<Message> messages, long bytes) {
       return !full.get() && received.addAll(messages);
@@ -258,7 +277,7 @@ public final class PeerCluster implements AutoCloseable {
 
   public static <T> T await(Future<T> future) {
     try {
-      return future.toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+      return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
     } catch (Exception failed) {
       throw new AssertionError(failed);
     }

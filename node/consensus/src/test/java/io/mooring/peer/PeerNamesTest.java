@@ -39,7 +39,7 @@ class PeerNamesTest {
 
   private final CapturedLog warnings = CapturedLog.of(PeerWarnings.class);
   private final List<String> lines = new ArrayList<>();
-  private PeerCluster cluster = new PeerCluster();
+  private PeerCluster cluster = new PeerCluster(PeerCluster.QUICK);
 
   @AfterEach
   void close() {
@@ -170,7 +170,7 @@ class PeerNamesTest {
     cluster.close();
     cluster =
         new PeerCluster(
-            ConfigBuilder.from(PeerCluster.CONFIG)
+            ConfigBuilder.from(PeerCluster.QUICK)
                 .with(PeerConfig::connectTimeoutNs, SECOND_NS / 2)
                 .build());
   }

@@ -34,7 +34,7 @@ class PeerNetworkTest {
   private static final Set<Long> NONE = Set.of();
   private static final URI NOWHERE = URI.create("http://127.0.0.1:1");
 
-  private final PeerCluster cluster = new PeerCluster();
+  private PeerCluster cluster = new PeerCluster();
 
   @AfterEach
   void close() {
@@ -334,6 +334,7 @@ class PeerNetworkTest {
 
   @Test
   void aLinkReconnectsWhenTheMemberIsSilent() {
+    useQuickTimeouts();
     Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
     Link link = new Link();
@@ -353,6 +354,7 @@ class PeerNetworkTest {
   @Test
   @Tag("long")
   void theStreamOfAVanishedMemberIsClosed() {
+    useQuickTimeouts();
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     Link link = new Link();
@@ -360,7 +362,7 @@ class PeerNetworkTest {
       one.network.update(new PeerAddresses(Map.of(2L, List.of(proxy.url())), Set.of()));
       await().until(() -> one.network.connectedForNs(2) >= 0);
       await()
-          .during(Duration.ofNanos(PeerCluster.CONFIG.streamTimeoutNs() + SECOND_NS / 2))
+          .during(Duration.ofNanos(PeerCluster.QUICK.streamTimeoutNs() + SECOND_NS / 2))
           .until(() -> one.unreachable.isEmpty()); // an idle stream is kept alive by pings alone
       link.drop();
       await().until(() -> proxy.droppedServerCloses() > 0);
@@ -374,7 +376,7 @@ class PeerNetworkTest {
 
   @Test
   @Covers("P23")
-  void onlyAMemberWhoseProcessEndedSeemsDown() {
+  void aMemberBehindAProxyThatClosesConnectionsDoesNotSeemDown() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     Link link = new Link();
@@ -389,27 +391,34 @@ class PeerNetworkTest {
         await().until(() -> one.unreachable.contains(2L));
         connected(one, two);
       }
-      assertThat(one.down).as("behind a proxy that closes connections").isEmpty();
-
-      one.network.update(new PeerAddresses(Map.of(), Set.of(2L)));
-      one.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), NONE));
-      connected(one, two);
-      one.unreachable.clear();
-      two.stopListening();
-      await().during(Duration.ofMillis(300)).until(() -> one.unreachable.contains(2L));
-      assertThat(one.down).as("refuses connections, but still sends").isEmpty();
-      two.listen();
-      connected(one, two);
-
-      two.close();
-      await().until(() -> one.down.contains(2L));
+      assertThat(one.down).isEmpty();
     }
+  }
+
+  @Test
+  @Covers("P23")
+  void onlyAMemberWhoseProcessEndedSeemsDown() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    // A reverse stream would keep the member reachable without its listener.
+    one.knowsReverseStreams = false;
+    cluster.connect(one, two);
+    connected(one, two);
+    two.stopListening();
+    await().during(Duration.ofMillis(300)).until(() -> one.unreachable.contains(2L));
+    assertThat(one.down).as("refuses connections, but still sends").isEmpty();
+    two.listen();
+    connected(one, two);
+
+    two.close();
+    await().until(() -> one.down.contains(2L));
   }
 
   /** A copied data directory, started elsewhere with any addresses, has the id of the original. */
   @Test
   @Covers("F29")
   void onlyOneProcessSendsAsAMember() {
+    useQuickTimeouts();
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     Peer copy = cluster.member(1);
@@ -431,8 +440,7 @@ class PeerNetworkTest {
     await()
         .during(Duration.ofMillis(500))
         .until(() -> copy.network.connectedForNs(2) < 0 && one.network.connectedForNs(2) >= 0);
-    one.send(new Message.TimeoutNow(1, 2, 3));
-    await().until(() -> two.received.contains(new Message.TimeoutNow(1, 2, 3)));
+    one.deliver(new Message.TimeoutNow(1, 2, 3), two);
     await().until(() -> copy.excludedBy.contains(2L));
     assertThat(one.excludedBy).isEmpty();
   }
@@ -448,6 +456,11 @@ class PeerNetworkTest {
     two.full.set(false);
     one.send(new Message.Appended(1, 2, 3, 2));
     await().until(() -> two.received.contains(new Message.Appended(1, 2, 3, 2)));
+  }
+
+  private void useQuickTimeouts() {
+    cluster.close();
+    cluster = new PeerCluster(PeerCluster.QUICK);
   }
 
   private static void connected(Peer one, Peer two) {

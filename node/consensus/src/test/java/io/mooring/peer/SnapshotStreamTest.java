@@ -14,6 +14,7 @@ import io.mooring.peer.PeerMeter.SnapshotMeter;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.SnapshotMetadata;
+import io.mooring.simulated.ConfigBuilder;
 import io.mooring.testing.Link;
 import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
@@ -35,9 +36,15 @@ import org.junit.jupiter.api.Test;
 /** Streams that carry snapshots, whatever their content. */
 class SnapshotStreamTest {
 
-  private final PeerCluster cluster = new PeerCluster();
-  private final Peer one = cluster.member(1);
-  private final Peer two = cluster.member(2);
+  /** The delay after a failure follows the link timeout, so that one is short. */
+  private PeerCluster cluster =
+      new PeerCluster(
+          ConfigBuilder.from(PeerCluster.STEADY)
+              .with(PeerConfig::linkTimeoutNs, PeerCluster.QUICK.linkTimeoutNs())
+              .build());
+
+  private Peer one = cluster.member(1);
+  private Peer two = cluster.member(2);
 
   @AfterEach
   void close() {
@@ -48,6 +55,7 @@ class SnapshotStreamTest {
   @Test
   @Tag("long")
   void theSnapshotOfAVanishedSenderIsAbandoned() {
+    useQuickTimeouts();
     StuckSink sink = receive(0);
     Link link = new Link();
     try (TcpProxy proxy = new TcpProxy(two.url().getPort(), link)) {
@@ -99,6 +107,7 @@ class SnapshotStreamTest {
   @Test
   @Tag("long")
   void theSenderGivesUpAfterATimeWithoutProgress() {
+    useQuickTimeouts();
     StuckSink sink = receive(0);
     connect(one, two.url());
     AtomicInteger ended = new AtomicInteger();
@@ -155,7 +164,7 @@ class SnapshotStreamTest {
     long last = endedNs.get(3) - endedNs.get(2);
     // The second delay is 1 to 2 link timeouts, the fourth 4 to 8.
     assertThat(last).isGreaterThan(first);
-    assertThat(last).isGreaterThan(4 * PeerCluster.CONFIG.linkTimeoutNs());
+    assertThat(last).isGreaterThan(4 * PeerCluster.QUICK.linkTimeoutNs());
   }
 
   @Test
@@ -184,6 +193,7 @@ class SnapshotStreamTest {
   @Test
   @Tag("long")
   void theSenderGivesUpWhenItCannotResume() {
+    useQuickTimeouts();
     StuckSink sink = receive(0);
     sink.loadedChunks = 2 * ChunkWindow.MAX_CHUNKS;
     connect(one, two.url());
@@ -208,6 +218,13 @@ class SnapshotStreamTest {
     window.acknowledge(1);
     assertThat(window.isFull()).isFalse();
     assertThat(window.rewind()).isEqualTo(1);
+  }
+
+  private void useQuickTimeouts() {
+    cluster.close();
+    cluster = new PeerCluster(PeerCluster.QUICK);
+    one = cluster.member(1);
+    two = cluster.member(2);
   }
 
   private static PeerMeter meter(Peer one, long of) {
