@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
@@ -20,7 +19,6 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.lease.LeaseVerticle;
-import io.mooring.machine.Outcome;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
@@ -34,14 +32,12 @@ import io.mooring.net.http.OptionalTls;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.dns.LabelFile;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.SocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +71,6 @@ import org.slf4j.LoggerFactory;
 final class MemberStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
-
-  private static final long PUBLISH_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final OpenedMember opened;
   private final MemberCore core;
@@ -340,10 +334,7 @@ final class MemberStart {
         dialect);
   }
 
-  /**
-   * Publishes this member's name and client URLs to the cluster. Like etcd it repeats this until it
-   * succeeds: the quorum may be lost again at any moment.
-   */
+  /** Publishes this member's name and client URLs to the cluster. */
   private void publish() {
     PublishMember attributes =
         PublishMember.newBuilder()
@@ -352,32 +343,7 @@ final class MemberStart {
             .addAllClientUrls(config.urls().advertiseClient().stream().map(URI::toString).toList())
             .build();
     Command command = Command.newBuilder().setPublishMember(attributes).build();
-    while (!isPublished(command)) {
-      // A member that still catches up refuses at once, and needs its processors for that.
-      Promise<Void> paused = loops.caller().promise();
-      loops.caller().execute(() -> loops.caller().timer(PUBLISH_RETRY_NS, paused::complete));
-      Futures.await(opened.fatal.or(paused.future()), "publishing this member");
-      LOG.info("trying again to publish this member's name and client URLs");
-    }
-  }
-
-  private boolean isPublished(Command command) {
-    Outcome outcome;
-    try {
-      outcome =
-          Futures.await(
-              opened.fatal.or(core.raft().propose(loops.caller(), command, Long.MAX_VALUE)),
-              "publishing this member");
-    } catch (EtcdException e) {
-      if (e.error() == EtcdError.STOPPED) {
-        throw e;
-      }
-      LOG.warn("this member's name and client URLs are not published yet: {}", e.getMessage());
-      return false;
-    }
-    if (outcome.refusal() != null) {
-      throw new StartException("publishing this member: " + outcome.refusal().text());
-    }
-    return true;
+    Future<Void> published = Publication.propose(loops.caller(), core.raft(), command);
+    Futures.awaitWithoutLimit(opened.fatal.or(published), "publishing this member");
   }
 }
