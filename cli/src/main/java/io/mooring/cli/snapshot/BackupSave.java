@@ -34,10 +34,19 @@ final class BackupSave implements SnapshotDownload.Progress {
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
   private static final int MIB = 1 << 20;
 
+  /** How the command waits for a sign of life. A test lets the time pass at once. */
+  interface Wait {
+    Wait REAL = (activity, timeoutNs) -> activity.tryAcquire(timeoutNs, TimeUnit.NANOSECONDS);
+
+    /** Returns whether it has got a permit before the timeout. */
+    boolean tryAcquire(Semaphore activity, long timeoutNs) throws InterruptedException;
+  }
+
   private final Path file;
   private final RemoteCluster connection;
   private final PrintStream err;
   private final Duration silence;
+  private final Wait wait;
   private final LongConsumer makeRoom;
   private final SnapshotDownload download;
 
@@ -52,12 +61,14 @@ final class BackupSave implements SnapshotDownload.Progress {
       RemoteCluster connection,
       PrintStream err,
       Duration silence,
+      Wait wait,
       LongConsumer makeRoom) {
     this.makeRoom = makeRoom;
     this.file = file;
     this.connection = connection;
     this.err = err;
     this.silence = silence;
+    this.wait = wait;
     download = new SnapshotDownload(connection.transport(), file, this);
   }
 
@@ -76,6 +87,7 @@ final class BackupSave implements SnapshotDownload.Progress {
       PrintStream out,
       PrintStream err,
       Duration silence,
+      Wait wait,
       LongConsumer makeRoom) {
     if (file.getParent() == null || Files.isDirectory(file)) {
       throw new StartException("snapshot save: " + file + " is a directory");
@@ -86,7 +98,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     // Nothing limits the time until the first message, because the member may read a large store
     // for many minutes. Other calls show whether there is a member at all, and still is.
     connection.await(connection.client().cluster().status());
-    BackupSave save = new BackupSave(file, connection, err, silence, makeRoom);
+    BackupSave save = new BackupSave(file, connection, err, silence, wait, makeRoom);
     Thread interrupted = new Thread(save::removePart, "remove-part");
     Runtime.getRuntime().addShutdownHook(interrupted);
     try {
@@ -144,9 +156,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     // Read before the wait: a first message at its very end must not count as the last one.
     boolean preparing = !receiving;
     long sliceNs = silence.toNanos() / NOTES;
-    for (int waited = 1;
-        !activity.tryAcquire(sliceNs, TimeUnit.NANOSECONDS) && !download.isWriting();
-        waited++) {
+    for (int waited = 1; !wait.tryAcquire(activity, sliceNs) && !download.isWriting(); waited++) {
       if (waited % NOTES == 0 && !(preparing && responds())) {
         throw new StartException(
             "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");

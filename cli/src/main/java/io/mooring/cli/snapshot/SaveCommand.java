@@ -98,7 +98,14 @@ final class SaveCommand implements Command {
     LongConsumer makeRoom =
         keep > 0 ? bytes -> rotation.makeRoom(bytes, source.upToDate()) : bytes -> {};
     try (RemoteCluster member = connection.openAt(invocation, source.endpoint())) {
-      BackupSave.run(file, member, invocation.out(), invocation.err(), SILENCE, makeRoom);
+      BackupSave.run(
+          file,
+          member,
+          invocation.out(),
+          invocation.err(),
+          SILENCE,
+          BackupSave.Wait.REAL,
+          makeRoom);
     }
     // A balancer may have led the download to another member than the one that was chosen.
     boolean lagging = intoDirectory && verify(file).revision() < source.revision();

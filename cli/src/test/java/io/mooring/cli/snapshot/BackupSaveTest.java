@@ -28,6 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -44,6 +45,7 @@ class BackupSaveTest {
   private final ByteArrayOutputStream notes = new ByteArrayOutputStream();
   private final BlockingQueue<Snapshot> snapshots = new LinkedBlockingQueue<>();
   private volatile boolean vanished;
+  private BackupSave.Wait wait = BackupSave.Wait.REAL;
   private WireFixture member;
 
   /** A call of Maintenance.Snapshot. */
@@ -91,10 +93,14 @@ class BackupSaveTest {
 
   @Test
   void aLargeStoreMayTakeAnyTimeToPrepare() throws Exception {
-    CompletableFuture<Void> saved = save(SHORT);
+    // Each wait, and each note, stands for a twelfth of the time in which a member must send.
+    AtomicInteger skipped = new AtomicInteger();
+    wait =
+        (activity, timeoutNs) ->
+            skipped.incrementAndGet() > 36 && BackupSave.Wait.REAL.tryAcquire(activity, timeoutNs);
+    CompletableFuture<Void> saved = save(Duration.ofMinutes(2));
     Snapshot snapshot = snapshots.poll(20, TimeUnit.SECONDS);
-    // Each note stands for a twelfth of the time in which a member must send something.
-    MemberFixture.await(() -> notes.toString(StandardCharsets.UTF_8).lines().count() > 12);
+    MemberFixture.await(() -> notes.toString(StandardCharsets.UTF_8).lines().count() >= 36);
     snapshot.sendPages();
     snapshot.finish();
     saved.get(20, TimeUnit.SECONDS);
@@ -191,7 +197,7 @@ class BackupSaveTest {
     try (RemoteCluster cluster =
         new RemoteCluster(
             Map.of("endpoints", "127.0.0.1:" + member.port()), Duration.ofSeconds(30))) {
-      BackupSave.run(file, cluster, out, err, silence, bytes -> {});
+      BackupSave.run(file, cluster, out, err, silence, wait, bytes -> {});
     }
   }
 }
