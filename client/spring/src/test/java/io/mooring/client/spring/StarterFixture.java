@@ -11,6 +11,7 @@ import io.mooring.testkit.MooringTest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,6 +26,7 @@ import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.env.StandardEnvironment;
 
 /**
  * Runs applications with the starter against one member. They have no web server, which takes
@@ -61,6 +63,7 @@ abstract class StarterFixture {
 
   SpringApplicationBuilder application(String... properties) {
     return new SpringApplicationBuilder(Application.class)
+        .environment(withoutVariables())
         .web(WebApplicationType.NONE)
         .properties(
             "spring.main.banner-mode=off",
@@ -69,6 +72,16 @@ abstract class StarterFixture {
             "mooring.failover-timeout=1m",
             "mooring.endpoints=" + endpoint)
         .properties(properties);
+  }
+
+  /** A variable of the shell, such as {@code C}, would override the property of that name. */
+  private static StandardEnvironment withoutVariables() {
+    return new StandardEnvironment() {
+      @Override
+      public Map<String, Object> getSystemEnvironment() {
+        return Map.of();
+      }
+    };
   }
 
   static <T> ApplicationContextInitializer<GenericApplicationContext> bean(
