@@ -184,6 +184,10 @@ class ProberTest {
   @Test
   @Covers("G2")
   void aStallOfTheProberIsNoTimeoutOfTheServer() {
+    // Loads the classes of a redirect, so that the work beside the stall takes no time to speak of.
+    assertThat(probe("http://HERE/to?url=/200", 30_000, Probe.Options.DEFAULT))
+        .isEqualTo("passing");
+
     assertThat(probe("http://HERE/after-stall", STALL.toMillis() - 200, Probe.Options.DEFAULT))
         .isEqualTo("passing");
   }

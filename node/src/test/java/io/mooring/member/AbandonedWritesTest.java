@@ -34,7 +34,7 @@ class AbandonedWritesTest {
   @Covers("P7")
   @Tag("long")
   void areNotAppliedWhenTheQuorumReturns() throws IOException {
-    try (TestCluster cluster = new TestCluster(directory)) {
+    try (TestCluster cluster = TestCluster.quick(directory)) {
       cluster.found("a", "b");
       cluster.put("a", "before");
       long other = cluster.id("b");

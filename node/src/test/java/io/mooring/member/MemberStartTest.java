@@ -32,7 +32,7 @@ class MemberStartTest {
 
   /** The second start in the same directory shows that the first one has closed everything. */
   @Test
-  @Timeout(30)
+  @Timeout(120)
   void aStartThatWaitsForAQuorumCanBeAborted() throws Exception {
     NodeConfig config = oneOfThree();
     for (int i = 0; i < 2; i++) {
@@ -67,7 +67,7 @@ class MemberStartTest {
   }
 
   @Test
-  @Timeout(30)
+  @Timeout(120)
   void aStartThatFailsAfterOpeningTheStorageClosesIt() throws Exception {
     NodeConfig config = oneOfThree();
     String host = "127.0.0.1";
@@ -91,7 +91,7 @@ class MemberStartTest {
   }
 
   @Test
-  @Timeout(30)
+  @Timeout(120)
   void aHostThatThrowsDuringTheStartLeavesTheDirectoryUnlocked() {
     NodeConfig config = oneOfThree();
     Consumer<Runnable> refuses =

@@ -14,6 +14,7 @@ import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.member.Machines.Machine;
 import io.mooring.testing.Divergence;
+import io.mooring.testing.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,7 @@ class RepairTest {
 
   @Test
   void aDamagedStoreIsRepairedOnceADay() throws Exception {
+    machines.flag("election-timeout", TestCluster.STEADY_ELECTION_TIMEOUT_MS);
     found(a, b, c);
     long id = a.id();
     a.damageStore();

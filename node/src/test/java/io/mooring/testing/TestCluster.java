@@ -57,11 +57,15 @@ public final class TestCluster implements AutoCloseable {
 
   public static final Resources SMALL = new Resources(64L << 20, 1);
 
+  /** For tests that wait for elections. On a busy machine, these flags also cause some. */
   public static final Map<String, String> QUICK =
       Map.of(
           "heartbeat-interval", "50",
           "election-timeout", "500",
           "strict-reconfig-check", "false");
+
+  /** No stall of a busy machine causes an election. A lease then has a TTL of at least 5 s. */
+  public static final String STEADY_ELECTION_TIMEOUT_MS = "3000";
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -71,7 +75,11 @@ public final class TestCluster implements AutoCloseable {
   private final Resources resources;
   private final String peerScheme;
   private final Map<String, String> sharedFlags =
-      new HashMap<>(Map.of("storage-engine", "memory", "unsafe-no-fsync", "true"));
+      new HashMap<>(
+          Map.of(
+              "storage-engine", "memory",
+              "unsafe-no-fsync", "true",
+              "election-timeout", STEADY_ELECTION_TIMEOUT_MS));
   private final Map<String, String> peerUrls = new ConcurrentHashMap<>();
   private final Map<String, ControlledMember> running = new ConcurrentSkipListMap<>();
   private final Map<ControlledMember, RawClient> clients = new ConcurrentHashMap<>();
@@ -81,18 +89,29 @@ public final class TestCluster implements AutoCloseable {
   /** Not names or ids: the next life of a removed member has the same, and must not end. */
   private final Set<ControlledMember> removed = ConcurrentHashMap.newKeySet();
 
-  /** Prepares a cluster with quick elections, whose members keep their data in a directory. */
+  /** Prepares a cluster with a steady leader, whose members keep their data in a directory. */
   public TestCluster(Path directory) {
-    this(directory, new Resources(Resources.PROCESS.heapBytes(), 1), "http", QUICK);
+    this(
+        directory,
+        new Resources(Resources.PROCESS.heapBytes(), 1),
+        "http",
+        Map.of("strict-reconfig-check", "false"));
   }
 
-  /** Prepares a cluster whose members each have these resources and flags. */
+  /** Prepares a cluster with these resources and flags; its leader is steady by default. */
   public TestCluster(
       @Nullable Path directory, Resources resources, String peerScheme, Map<String, String> flags) {
     this.directory = directory;
     this.resources = resources;
     this.peerScheme = peerScheme;
     sharedFlags.putAll(flags);
+  }
+
+  /** Prepares a cluster for a test that waits for elections, or for the loss of a leader. */
+  public static TestCluster quick(Path directory) {
+    TestCluster cluster = new TestCluster(directory);
+    cluster.sharedFlags.putAll(QUICK);
+    return cluster;
   }
 
   /** Starts small members that keep no data: m0, m1 and so on. */

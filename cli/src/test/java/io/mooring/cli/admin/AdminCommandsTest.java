@@ -28,7 +28,7 @@ class AdminCommandsTest {
 
   @BeforeEach
   void prepare(@TempDir Path directory) {
-    cluster = new TestCluster(directory);
+    cluster = TestCluster.quick(directory);
   }
 
   @AfterEach

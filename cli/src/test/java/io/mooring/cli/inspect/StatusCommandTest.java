@@ -27,7 +27,7 @@ class StatusCommandTest {
 
   @BeforeEach
   void start() {
-    cluster = new TestCluster(directory);
+    cluster = TestCluster.quick(directory);
     cluster.found("a", "b", "c");
   }
 

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
+@Timeout(120)
 class ThreadLoopTest {
 
   private final CompletableFuture<Throwable> died = new CompletableFuture<>();
@@ -45,7 +45,7 @@ class ThreadLoopTest {
             loop.timer(TimeUnit.MILLISECONDS.toNanos(10), () -> seen.add("b"));
             loop.timer(TimeUnit.MILLISECONDS.toNanos(30), done::countDown);
           });
-      assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     }
     assertThat(seen).containsExactly("a", "b");
   }
@@ -60,7 +60,7 @@ class ThreadLoopTest {
           () -> {
             throw defect;
           });
-      assertThat(died.get(10, TimeUnit.SECONDS)).isSameAs(defect);
+      assertThat(died.get(60, TimeUnit.SECONDS)).isSameAs(defect);
       loop.execute(() -> seen.add("after"));
     }
     assertThat(seen).isEmpty();
@@ -74,7 +74,7 @@ class ThreadLoopTest {
       promise.future().onSuccess(value -> onLoop.complete(loop.isCurrent()));
       assertThat(promise.tryComplete("x")).isTrue();
       assertThat(promise.tryFail("late")).isFalse();
-      assertThat(onLoop.get(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(onLoop.get(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 }

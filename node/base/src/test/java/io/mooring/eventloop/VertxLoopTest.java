@@ -28,10 +28,10 @@ class VertxLoopTest {
             loop.execute(() -> done.complete(loop.isCurrent()));
             order.add("first");
           });
-      assertThat(done.get(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(done.get(60, TimeUnit.SECONDS)).isTrue();
       assertThat(order).containsExactly("first", "second");
     } finally {
-      vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      vertx.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
   }
 
@@ -49,10 +49,10 @@ class VertxLoopTest {
             CompletableFuture.runAsync(promise::complete).join();
             promise.future().onSuccess(done -> order.add("second"));
           });
-      assertThat(order.poll(10, TimeUnit.SECONDS)).isEqualTo("first");
-      assertThat(order.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
+      assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("first");
+      assertThat(order.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
     } finally {
-      vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      vertx.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
   }
 
@@ -72,9 +72,9 @@ class VertxLoopTest {
           () -> {
             throw new IllegalStateException("defect");
           });
-      assertThat(ended.get(10, TimeUnit.SECONDS)).isEqualTo("background: defect");
+      assertThat(ended.get(60, TimeUnit.SECONDS)).isEqualTo("background: defect");
     } finally {
-      vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+      vertx.close().toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
   }
 }

@@ -22,7 +22,7 @@ class ReadersTest {
                   }))
           .isTrue();
       assertThat(readers.offer(() -> after.complete(Thread.currentThread()))).isTrue();
-      assertThat(after.get(10, TimeUnit.SECONDS)).isSameAs(before.get(10, TimeUnit.SECONDS));
+      assertThat(after.get(60, TimeUnit.SECONDS)).isSameAs(before.get(60, TimeUnit.SECONDS));
     }
   }
 

@@ -25,6 +25,7 @@ class BuilderIT {
     try (MooringCluster cluster =
             MooringCluster.builder()
                 .members(2)
+                .flag("election-timeout", "3000")
                 .flag("--max-request-bytes", "2048")
                 .flag(1, "max-request-bytes", "8192")
                 .flag(1, "log-level", "error")

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Each fault as a client sees it. The tests share a cluster, so they also prove the reset. */
-@MooringTest(members = 3)
+@MooringTest(members = 3, flags = "election-timeout=3000") // no stall causes an election
 class FaultsIT {
 
   @Test

@@ -43,7 +43,9 @@ class JUnitIT {
   }
 
   @EnabledIf(LAUNCHED)
-  @MooringTest(members = 2, flags = "max-txn-ops=7")
+  @MooringTest(
+      members = 2,
+      flags = {"max-txn-ops=7", "election-timeout=3000"})
   static class Annotated {
     @BeforeAll
     static void all(MooringCluster cluster) {

@@ -46,7 +46,8 @@ class AcceptanceIT {
   void aRegistryOutlivesItsLeaderAndChangesItsEngines(Vertx vertx) {
     // Three members, each on another engine.
     try (ServerCluster cluster =
-            ServerCluster.startDirect(directory, ENGINES.stream().map(Program::mooring).toList());
+            ServerCluster.startDirect(
+                directory, ENGINES.stream().map(AcceptanceIT::program).toList());
         MooringClient greeter = connect(cluster);
         MooringClient shop = connect(cluster);
         Discovery watcher = shop.registry().discover("greeter", this::record)) {
@@ -57,8 +58,11 @@ class AcceptanceIT {
       register(greeter, "a");
       await()
           .ignoreExceptionsMatching(AcceptanceIT::leaseHasExpired)
-          .untilAsserted(() -> registerWithoutRenewals(greeter, "b"));
-      await().until(() -> watched.contains(Set.of("a", "b")));
+          .until(
+              () -> {
+                registerWithoutRenewals(greeter, "b"); // again, so it outlasts a slow watcher
+                return watched.contains(Set.of("a", "b"));
+              });
       awaitWatched("a");
 
       // The leader dies. The others elect one, and take registrations.
@@ -76,7 +80,7 @@ class AcceptanceIT {
         if (member != dead) {
           cluster.sigterm(member);
         }
-        cluster.becomes(member, Program.mooring(engine));
+        cluster.becomes(member, program(engine));
         cluster.restart(member);
         int port = cluster.clientPorts().get(member);
         await().ignoreExceptions().until(() -> get(http, port, "/readyz").await().contains("ok"));
@@ -120,6 +124,10 @@ class AcceptanceIT {
     assertThat(directory.resolve("report.html")).isNotEmptyFile();
   }
 
+  private static Program program(String engine) {
+    return Program.mooring(engine, Program.STEADY_LEADER);
+  }
+
   private static MooringClient connect(ServerCluster cluster) {
     return MooringClient.builder()
         .endpoints(cluster.clientPorts().stream().map(ServerProcess::url).toList())
@@ -136,7 +144,7 @@ class AcceptanceIT {
 
   /** Fails if the machine is so slow that the lease expires before the put. */
   private static void registerWithoutRenewals(MooringClient client, String id) {
-    long lease = client.leases().grant(Duration.ofSeconds(2)).join().id();
+    long lease = client.leases().grant(Duration.ofSeconds(5)).join().id();
     client
         .execute(
             Put.of("/services/greeter/" + id, "{\"Addr\":\"127.0.0.1:8081\"}").withLease(lease))

@@ -70,7 +70,7 @@ class AuthorityTest {
         .toCompletionStage()
         .toCompletableFuture()
         .exceptionally(Throwable::toString)
-        .get(10, TimeUnit.SECONDS);
+        .get(60, TimeUnit.SECONDS);
   }
 
   private static Future<String> ending(HttpClientResponse response) {

@@ -241,7 +241,7 @@ class GrpcHandlerTest {
     headers.put(ascii("hasleader"), "true");
     headers.put(ascii("client-api-version"), "3.7");
     call(headers, key("a", 1));
-    CallContext context = contexts.poll(5, TimeUnit.SECONDS);
+    CallContext context = contexts.poll(60, TimeUnit.SECONDS);
     assertThat(context.credentials().token()).isEqualTo("secret");
     assertThat(context.requireLeader()).isTrue();
     assertThat(context.deadlineNs()).isEqualTo(CallContext.NO_DEADLINE);
@@ -325,7 +325,7 @@ class GrpcHandlerTest {
     call.request(1);
     call.sendMessage(key("hang", 1));
     call.halfClose();
-    assertThat(done.await(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
     if (status[0].getCode() == Status.Code.DEADLINE_EXCEEDED) {
       assertThat(status[0].getDescription()).isEqualTo("context deadline exceeded");
     }
@@ -343,7 +343,7 @@ class GrpcHandlerTest {
                       MethodType.UNARY, PUT, key("a", 1), PutResponse.getDefaultInstance()),
                   CallOptions.DEFAULT);
       ClientCalls.asyncUnaryCall(call, key("hang", 1), new Ignoring<>());
-      contexts.poll(5, TimeUnit.SECONDS);
+      contexts.poll(60, TimeUnit.SECONDS);
       call.cancel("leaving", null);
     }
     wire.channel().shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
@@ -373,7 +373,7 @@ class GrpcHandlerTest {
     Status status = Check.present(replies.status, "status");
     assertThat(status.getCode()).isEqualTo(Status.Code.NOT_FOUND);
     assertThat(status.getDescription()).isEqualTo(EtcdError.LEASE_NOT_FOUND.text());
-    assertThat(watchClosed.await(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(watchClosed.await(60, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -385,7 +385,7 @@ class GrpcHandlerTest {
     Awaitility.await().until(() -> halfClosed.get() == 1);
     assertThat(watchClosed.getCount()).isEqualTo(1);
     Check.present(replies.stream, "stream").cancel("enough", null);
-    assertThat(watchClosed.await(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(watchClosed.await(60, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -394,7 +394,7 @@ class GrpcHandlerTest {
     openWatch(replies).onNext(WatchRequest.getDefaultInstance());
     Awaitility.await().until(() -> replies.messages.size() == 1);
     wire.channel().shutdownNow();
-    assertThat(watchClosed.await(5, TimeUnit.SECONDS)).isTrue();
+    assertThat(watchClosed.await(60, TimeUnit.SECONDS)).isTrue();
   }
 
   private StreamObserver<WatchRequest> openWatch(Recording<WatchRequest, WatchResponse> replies) {

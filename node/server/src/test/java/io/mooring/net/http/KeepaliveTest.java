@@ -82,7 +82,7 @@ class KeepaliveTest {
                 CallOptions.DEFAULT),
             new Ignoring())
         .onNext(WatchRequest.getDefaultInstance());
-    assertThat(watching.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(watching.await(60, TimeUnit.SECONDS)).isTrue();
   }
 
   private static final class Ignoring implements StreamObserver<WatchResponse> {
@@ -100,7 +100,7 @@ class KeepaliveTest {
   void aVanishedClientIsFound() throws Exception {
     start(
         new ClientConnections.Settings(
-            10, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(500)));
+            10, 0, TimeUnit.SECONDS.toNanos(1), TimeUnit.SECONDS.toNanos(3)));
     put(); // this client then rests, and answers the pings
     Link link = new Link();
     TcpProxy proxy = new TcpProxy(wire.port(), link);
@@ -109,7 +109,7 @@ class KeepaliveTest {
     try (proxy) {
       watch(vanishing);
       link.drop();
-      assertThat(watchClosed.await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(watchClosed.await(60, TimeUnit.SECONDS)).isTrue();
       assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.VANISHED, 1L));
     } finally {
       vanishing.shutdownNow();

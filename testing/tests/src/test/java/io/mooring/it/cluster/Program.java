@@ -2,6 +2,7 @@ package io.mooring.it.cluster;
 
 import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
+import io.mooring.testing.TestCluster;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,8 @@ import java.util.stream.Stream;
 public record Program(String name, List<String> command) {
 
   /** For tests that need one leader throughout: a short stall then causes no election. */
-  public static final String STEADY_LEADER = "--election-timeout=3000";
+  public static final String STEADY_LEADER =
+      "--election-timeout=" + TestCluster.STEADY_ELECTION_TIMEOUT_MS;
 
   /** Returns real etcd. Skips the test if etcd is not installed. */
   public static Program etcd() {

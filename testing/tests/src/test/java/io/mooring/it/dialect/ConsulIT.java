@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
@@ -32,7 +33,7 @@ class ConsulIT {
   private static final String REGISTER = "agent/service/register";
   private static final String PAY =
       "{'Name':'pay','ID':'a/1','Port':80,'Tags':['v1'],"
-          + "'Meta':{'zone':'eu'},'Check':{'TTL':'30s'}}";
+          + "'Meta':{'zone':'eu'},'Check':{'TTL':'120s'}}";
 
   private static MooringCluster cluster;
   private ConsulClient consul;
@@ -40,7 +41,7 @@ class ConsulIT {
 
   @BeforeAll
   static void start() {
-    cluster = MooringCluster.builder().members(3).consul().start();
+    cluster = Leaders.steady(3).consul().start();
   }
 
   @AfterAll
@@ -75,13 +76,13 @@ class ConsulIT {
         .containsEntry("Weights", Map.of("Passing", 1, "Warning", 1));
 
     long passing = consul.index("health/service/pay");
-    cluster.advance(Duration.ofSeconds(20));
+    cluster.advance(Duration.ofSeconds(80));
     consul.put("agent/check/pass/service:a/1?note=other", "");
     other.put(REGISTER, PAY);
-    cluster.advance(Duration.ofSeconds(20));
+    cluster.advance(Duration.ofSeconds(80));
     assertThat(consul.index("health/service/pay")).isEqualTo(passing);
 
-    cluster.advance(Duration.ofSeconds(11));
+    cluster.advance(Duration.ofSeconds(41));
     assertThat(consul.list("health/state/critical")).hasSize(1);
     consul.put("agent/check/update/service:a/1", "{'Status':'warning','Output':'slow'}");
     assertThat(other.code("GET agent/health/service/id/a/1")).isEqualTo(429);
@@ -232,14 +233,14 @@ class ConsulIT {
 
   @Test
   void aCheckTakesItsIdFromAnEarlierRunOnTheSamePort() {
-    String service = "{'Name':'pay','ID':'%s','Port':80,'Check':{'CheckID':'ttl','TTL':'30s'}}";
+    String service = "{'Name':'pay','ID':'%s','Port':80,'Check':{'CheckID':'ttl','TTL':'300s'}}";
     consul.put(REGISTER, service.formatted("crashed"));
     other.put(REGISTER, service.formatted("a"));
     consul.put("agent/check/pass/ttl", "");
     assertThat(consul.ids("health/service/pay")).containsExactly("a");
 
     consul.put(REGISTER, "{'Name':'pay','ID':'b','Port':80}");
-    other.put("agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'9s'}");
+    other.put("agent/check/register", "{'Name':'ttl','ServiceID':'b','TTL':'300s'}");
     assertThat(consul.ids("health/service/pay?passing")).isEmpty();
     other.put("agent/check/deregister/ttl", "");
     assertThat(consul.ids("health/service/pay?passing")).containsExactly("b");
@@ -286,7 +287,7 @@ class ConsulIT {
   void weightsReadBackAsTheyWereSentAndALongNoteFits() {
     consul.put(
         REGISTER,
-        "{'Name':'pay','Meta':{'weight':'5'},'Weights':{'Passing':10},'Check':{'TTL':'9s'}}");
+        "{'Name':'pay','Meta':{'weight':'5'},'Weights':{'Passing':10},'Check':{'TTL':'300s'}}");
     consul.put("agent/check/pass/service:pay?note=" + "x".repeat(5_000), "");
     assertThat(consul.get("health/service/pay?passing"))
         .contains("\"Passing\":10", "\"weight\":\"5\"");

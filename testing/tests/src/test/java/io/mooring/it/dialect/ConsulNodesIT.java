@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
@@ -48,7 +49,7 @@ class ConsulNodesIT {
 
   @BeforeAll
   static void start() {
-    cluster = MooringCluster.builder().members(3).consul().healthChecks().start();
+    cluster = Leaders.steady(3).consul().healthChecks().start();
     client = MooringClient.connect(cluster.clientUrls());
   }
 

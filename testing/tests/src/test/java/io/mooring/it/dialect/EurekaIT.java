@@ -11,6 +11,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
@@ -46,7 +47,7 @@ class EurekaIT {
 
   @BeforeAll
   static void start() {
-    cluster = MooringCluster.builder().members(3).eureka().consul().start();
+    cluster = Leaders.steady(3).eureka().consul().start();
   }
 
   @AfterAll

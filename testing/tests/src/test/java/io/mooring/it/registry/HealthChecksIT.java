@@ -80,7 +80,7 @@ class HealthChecksIT {
 
   @Test
   void onlyAConfirmedChangeOfStatusIsWritten() {
-    try (MooringCluster cluster = MooringCluster.builder().members(3).healthChecks().start();
+    try (MooringCluster cluster = Leaders.steady(3).healthChecks().start();
         MooringClient client = MooringClient.connect(cluster.clientUrls())) {
       Discovery db = client.blocking().discover("db");
       register(cluster, probe());
@@ -89,12 +89,15 @@ class HealthChecksIT {
       await().until(() -> db.instances().size() == 1);
       long up = revision(cluster);
 
+      // The leader would ask a further member if the first one took a second; see WitnessesTest.
+      cluster.partition(cluster.followers().get(0));
       AtomicInteger failures = new AtomicInteger(1);
       status = () -> failures.getAndDecrement() > 0 ? 503 : 200;
       probes.set(0);
       cluster.advance(INTERVAL);
       assertThat(probes).as("the leader, and a second member").hasValue(2);
       assertThat(revision(cluster)).isEqualTo(up);
+      cluster.heal();
 
       status = () -> 503;
       cluster.advance(INTERVAL);
@@ -120,10 +123,7 @@ class HealthChecksIT {
   @Test
   void withoutASecondOpinionTheStatusStays() {
     try (MooringCluster cluster =
-            MooringCluster.builder()
-                .members(3)
-                .flag(0, "health-check-networks", "127.0.0.1")
-                .start();
+            Leaders.steady(3).flag(0, "health-check-networks", "127.0.0.1").start();
         MooringClient client = MooringClient.connect(cluster.clientUrls())) {
       Leaders.moveTo(cluster, cluster.member(0));
       register(cluster, probe());
@@ -160,7 +160,7 @@ class HealthChecksIT {
 
   @Test
   void aTtlRunsOutAndALateRenewalRevives() {
-    try (MooringCluster cluster = MooringCluster.start(3)) {
+    try (MooringCluster cluster = Leaders.steady(3).start()) {
       register(cluster, "'ttl':'100s','removeAfter':'1h'");
       for (ClusterMember member : cluster.members()) {
         cluster.advance(Duration.ofSeconds(60));
@@ -230,7 +230,7 @@ class HealthChecksIT {
 
   @Test
   void anInstanceThatOnlyTheLeaderCannotReachComesUpAgain() {
-    try (MooringCluster cluster = MooringCluster.builder().members(3).healthChecks().start()) {
+    try (MooringCluster cluster = Leaders.steady(3).healthChecks().start()) {
       status = () -> 503;
       register(cluster, probe());
       cluster.advance(Duration.ZERO);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mooring.it.ServerProcess;
 import io.mooring.it.SmallDisk;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.Tools;
@@ -47,12 +48,11 @@ class AuditLogIT {
   @BeforeAll
   static void start() {
     cluster =
-        MooringCluster.builder()
+        Leaders.steady(2)
             .eureka()
             .consul()
             .user("root", SECRET)
             .user("ann", SECRET)
-            .members(2)
             .flag(0, "audit-log", log().toString())
             .flag(1, "audit-log", directory.resolve("with-leases.log").toString())
             .flag(1, "audit-log-leased-keys", "true")

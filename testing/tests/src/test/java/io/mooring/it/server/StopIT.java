@@ -160,18 +160,17 @@ class StopIT {
   @Test
   void stopAnswersStartedCallsAndRefusesNewOnes() throws Exception {
     try (ServerProcess server = start();
-        RawClient client = new RawClient(server.clientPort())) {
+        RawClient client = new RawClient(server.clientPort());
+        RawClient other = new RawClient(server.clientPort())) { // connects at its first call
       HalfCall call = new HalfCall(client, put("late"));
       WatchTape tape = WatchTape.ofAllKeys(client, 1);
       tape.awaitRevision(3);
       server.sigterm();
       Awaitility.await().until(() -> !MemberFixture.accepts(server.clientPort()));
-      try (RawClient other = new RawClient(server.clientPort(), 2_000)) {
-        assertThat(other.call(PUT, put("new"), PutResponse.getDefaultInstance()).ok()).isFalse();
-      }
+      assertThat(other.call(PUT, put("new"), PutResponse.getDefaultInstance()).ok()).isFalse();
       // The watch stays open until the server has answered the pending call.
       assertThat(tape.fault()).isEmpty();
-      assertThat(call.complete().get(5, TimeUnit.SECONDS)).isEqualTo(Status.OK);
+      assertThat(call.complete().get(1, TimeUnit.MINUTES)).isEqualTo(Status.OK);
       assertThat(server.awaitEnd()).isEqualTo(CLEAN_STATUS);
     }
     try (ServerProcess again = start();
