@@ -3,12 +3,15 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.client.MooringClient;
+import io.mooring.client.Tls;
 import io.mooring.net.tls.CertificateAuthority;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.CertifiedKey;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -175,5 +178,36 @@ class CommandTlsTest {
     String url = "https://127.0.0.1:" + plain.clientPort();
     assertThatThrownBy(() -> health(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
     assertThatThrownBy(() -> save(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+  void keysAndCertificatesMayHaveAByteOrderMark(Charset encoding, @TempDir Path marked)
+      throws IOException {
+    for (String name : List.of("ca.crt", "ann.crt", "ann.key", "server.crt", "server.key")) {
+      String text = "\ufeff" + Files.readString(files.resolve(name)).replace("\n", "\r\n");
+      Files.writeString(marked.resolve(name), text, encoding);
+    }
+    try (TestNode node =
+        TestNode.start(
+            marked.resolve("data"),
+            "memory",
+            "--listen-client-urls=https://127.0.0.1:0",
+            "--cert-file=" + marked.resolve("server.crt"),
+            "--key-file=" + marked.resolve("server.key"),
+            "--trusted-ca-file=" + marked.resolve("ca.crt"),
+            "--auth-token=jwt,sign-method=ES256,priv-key=" + marked.resolve("server.key"))) {
+      String url = "https://127.0.0.1:" + node.clientPort();
+      Path ca = marked.resolve("ca.crt");
+      Path cert = marked.resolve("ann.crt");
+      Path key = marked.resolve("ann.key");
+      new Terminal()
+          .output(
+              "put a 1", "--endpoints=" + url, "--cacert=" + ca, "--cert=" + cert, "--key=" + key);
+      Tls tls = Tls.trusting(ca).withCertificate(cert, key);
+      try (MooringClient client = MooringClient.builder().endpoints(url).tls(tls).build()) {
+        assertThat(client.blocking().get("a")).isPresent();
+      }
+    }
   }
 }

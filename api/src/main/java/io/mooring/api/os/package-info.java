@@ -1,7 +1,8 @@
 /**
- * What differs between Linux, macOS and Windows: file modes, renaming and deleting, signals, and
- * what a process can find out about itself. Other packages ask for a capability here, and never for
- * the name of the system. It is in this module because engines, member and client all need it.
+ * What differs between Linux, macOS and Windows: file modes, renaming and deleting, signals, the
+ * marks in text files, and what a process can find out about itself. Other packages ask for a
+ * capability here, and never for the name of the system. It is in this module because engines,
+ * member and client all need it.
  *
  * <p>Any thread; most methods block. {@code docs/reference/platforms.md} has the weaker guarantees.
  *

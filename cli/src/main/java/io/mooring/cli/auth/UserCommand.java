@@ -4,6 +4,7 @@ import static io.mooring.client.BlockingClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Hints;
@@ -90,13 +91,14 @@ public final class UserCommand {
         return checked(readLine(invocation.in()));
       }
       String password = checked(ask(invocation, "New password of " + SafeText.of(user) + ": "));
-      if (!password.equals(ask(invocation, "Type it again: "))) {
+      if (!password.equals(ByteOrderMark.removeFromLine(ask(invocation, "Type it again: ")))) {
         throw UsageException.invalid("the two passwords differ");
       }
       return password;
     }
 
-    static String checked(String password) {
+    static String checked(String given) {
+      String password = ByteOrderMark.removeFromLine(given);
       if (password.isEmpty()) {
         throw UsageException.invalid(
             "the password is empty; type it, or pipe it into this command");
@@ -118,7 +120,11 @@ public final class UserCommand {
     private static String readLine(InputStream in) {
       ByteArrayOutputStream line = new ByteArrayOutputStream();
       try {
-        for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
+        for (int next = in.read(); next >= 0; next = in.read()) {
+          // In UTF-16 this byte may be half of another character, so all of the input is read.
+          if (next == '\n' && !ByteOrderMark.isUtf16(line.toByteArray())) {
+            break;
+          }
           if (line.size() == MAX_BYTES) {
             throw UsageException.invalid("the password is too long");
           }
@@ -127,7 +133,8 @@ public final class UserCommand {
       } catch (IOException e) {
         throw new StartException("cannot read the standard input: " + e.getMessage());
       }
-      return line.toString(UTF_8).replaceFirst("\r$", "");
+      String text = new String(ByteOrderMark.remove(line.toByteArray()), UTF_8);
+      return text.split("\n", 2)[0].replaceFirst("\r$", "");
     }
   }
 

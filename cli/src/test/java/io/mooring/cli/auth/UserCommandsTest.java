@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.cli.Terminal;
+import io.mooring.client.MooringClient;
 import io.mooring.testing.TestNode;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands user, role and auth, against one member. */
 class UserCommandsTest {
@@ -97,5 +101,34 @@ class UserCommandsTest {
     run("role delete pay");
     run("user delete it's");
     assertThat(run("role list") + run("user list")).isEqualTo("cert:only\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void aByteOrderMarkIsNoPartOfAPassword(Charset encoding) {
+    String password = "p\u010a"; // one of its bytes in UTF-16 is that of a newline
+    terminal().input(("\ufeff" + password + "\r\nrest").getBytes(encoding)).output("user add root");
+    // What a shell makes of "$(cat FILE)".
+    String substituted = "\ufeff" + password + "\r";
+    terminal().output("user add ann --new-user-password", substituted);
+    assertThatThrownBy(() -> terminal().input("\ufeff".getBytes(encoding)).run("user add bob"))
+        .hasMessageContaining("the password is empty");
+    run("auth enable");
+
+    terminal().output("user get ann --user ann --password", password);
+    terminal().output("user list --user root --password", password);
+    terminal().output("user list --user root --password", substituted);
+    assertRefused("user list --user root --password \ufeffwrong", "password");
+  }
+
+  @Test
+  void aPasswordThatIsStoredWithAByteOrderMarkStillLogsIn() {
+    try (MooringClient client =
+        MooringClient.builder().endpoints("127.0.0.1:" + node.clientPort()).build()) {
+      client.auth().addUser("root", "\ufeffold").join();
+    }
+    run("auth enable");
+    assertThat(run("user list --user root --password \ufeffold")).isEqualTo("root\n");
+    assertRefused("user list --user root --password old", "password");
   }
 }

@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.os.ByteOrderMark;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.PemKeyCertOptions;
@@ -95,7 +96,7 @@ public record TlsSource(
 
   private static Buffer read(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
-      return Buffer.buffer(in.readNBytes(MAX_FILE_BYTES));
+      return Buffer.buffer(ByteOrderMark.remove(in.readNBytes(MAX_FILE_BYTES)));
     } catch (NoSuchFileException e) {
       throw new IllegalArgumentException("cannot read " + file + ": no such file", e);
     } catch (IOException e) {

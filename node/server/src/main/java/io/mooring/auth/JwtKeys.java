@@ -1,5 +1,6 @@
 package io.mooring.auth;
 
+import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.IoReason;
 import io.mooring.net.tls.CertifiedKey;
 import io.vertx.core.buffer.Buffer;
@@ -10,7 +11,7 @@ import io.vertx.ext.auth.authentication.TokenCredentials;
 import io.vertx.ext.auth.jwt.JWTAuth;
 import io.vertx.ext.auth.jwt.JWTAuthOptions;
 import java.io.IOException;
-import java.io.Reader;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys with which tokens are signed and checked, from the same files that etcd reads. Private
  * keys are PEM in the form of PKCS #8, PKCS #1 or SEC 1; public keys are PEM too, and may come in a
- * certificate. The key of an HMAC is the whole content of its file, as it is. Immutable.
+ * certificate. The key of an HMAC is the whole content of its file, as it is: it may be binary, and
+ * all who check its tokens, etcd among them, must use the same bytes. Immutable.
  */
 public final class JwtKeys {
 
@@ -166,8 +168,7 @@ public final class JwtKeys {
 
   /** Returns a {@link PrivateKeyInfo}, a {@link SubjectPublicKeyInfo}, or null. */
   private static @Nullable Object firstKeyIn(Path file) {
-    try (Reader text = Files.newBufferedReader(file, StandardCharsets.ISO_8859_1);
-        PEMParser parser = new PEMParser(text)) {
+    try (PEMParser parser = new PEMParser(new StringReader(textIn(file)))) {
       for (Object part = parser.readObject(); part != null; part = parser.readObject()) {
         if (part instanceof PEMKeyPair pair) {
           return pair.getPrivateKeyInfo();
@@ -182,6 +183,10 @@ public final class JwtKeys {
     } catch (IOException e) {
       throw refuse(file, "cannot be read: " + IoReason.of(e));
     }
+  }
+
+  private static String textIn(Path file) throws IOException {
+    return new String(ByteOrderMark.remove(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
   }
 
   private static AsymmetricKeyParameter publicKeyOf(PrivateKeyInfo info, Path file) {

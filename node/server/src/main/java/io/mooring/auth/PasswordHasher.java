@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.os.ByteOrderMark;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -80,7 +81,9 @@ public final class PasswordHasher {
   }
 
   /**
-   * Checks a password. As in etcd, bytes after the 72nd do not matter.
+   * Checks a password. As in etcd, bytes after the 72nd do not matter. A password that begins with
+   * a byte order mark is also tried without it, since clients read passwords from files. It is
+   * tried as it is first, since the API stores any password.
    *
    * @param loop the future completes there
    * @param deadlineNs on that loop's clock
@@ -91,7 +94,18 @@ public final class PasswordHasher {
   public Future<Boolean> verify(
       Loop loop, long deadlineNs, String user, String password, @Nullable String hash) {
     String expected = hash == null || hash.isEmpty() ? decoy : hash;
-    Attempt attempt = new Attempt(expected, firstBytes(password, MAX_BYTES));
+    Future<Boolean> asItIs = attempt(loop, deadlineNs, user, password, expected);
+    String unmarked = ByteOrderMark.removeFromLine(password);
+    if (unmarked.length() == password.length()) {
+      return asItIs;
+    }
+    return asItIs.compose(
+        right -> right ? asItIs : attempt(loop, deadlineNs, user, unmarked, expected));
+  }
+
+  private Future<Boolean> attempt(
+      Loop loop, long deadlineNs, String user, String password, String hash) {
+    Attempt attempt = new Attempt(hash, firstBytes(password, MAX_BYTES));
     return pool.run(loop, deadlineNs, user, attempt, attempt::matches);
   }
 

@@ -17,7 +17,7 @@ record PemBlock(String type, List<String> headers, String base64) {
   private static final String BEGIN = "-----BEGIN ";
   private static final String DASHES = "-----";
 
-  /** The byte order mark of UTF-8, which editors on Windows write, with one char for each byte. */
+  /** That of UTF-8, with one char for each byte. Files that are joined have it in their middle. */
   private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
   /**

@@ -1,5 +1,6 @@
 package io.mooring.net.tls;
 
+import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.Check;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -52,7 +53,7 @@ public record PemFile(String flag, Path path) {
   }
 
   /**
-   * Reads the file, one char for each byte. Blocks.
+   * Reads the file, one char for each byte, without a byte order mark. Blocks.
    *
    * @throws TlsException if that is not possible
    */
@@ -62,7 +63,7 @@ public record PemFile(String flag, Path path) {
       if (bytes.length > MAX_BYTES) {
         throw refuse("must not be larger than " + MAX_BYTES + " bytes");
       }
-      return new String(bytes, StandardCharsets.ISO_8859_1);
+      return new String(ByteOrderMark.remove(bytes), StandardCharsets.ISO_8859_1);
     } catch (NoSuchFileException e) {
       throw refuse("no such file");
     } catch (AccessDeniedException e) {
