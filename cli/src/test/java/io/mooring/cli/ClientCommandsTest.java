@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +10,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.base.StartException;
+import io.mooring.cli.command.UsageException;
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
 import io.mooring.net.http.WireFixture;
@@ -176,6 +178,23 @@ class ClientCommandsTest {
     assertThat(terminal.input(value.getBytes(UTF_8)).output("put", key)).isEqualTo("OK\n");
     assertThat(terminal.err()).contains(warning).hasLineCount(warning.isEmpty() ? 0 : 1);
     assertThat(terminal.output("get --raw", key)).isEqualTo(value);
+  }
+
+  @Test
+  void aStrictPutStoresOnlyADocumentThatParses() {
+    String key = "/config/strict/application.yml";
+    String good = "\ufeffa: 1\r\n";
+    terminal.input(good.getBytes(UTF_8)).output("put --strict", key);
+    for (byte[] bad : List.of("a: [1".getBytes(UTF_8), "a: 1".getBytes(UTF_16))) {
+      assertThatThrownBy(() -> terminal.input(bad).run("put --strict --ttl 1h", key))
+          .isInstanceOfSatisfying(UsageException.class, e -> assertThat(e.exitCode()).isOne())
+          .hasMessageContaining("the document is not stored, since it does not parse");
+    }
+    assertThat(terminal.output("get --raw", key)).isEqualTo(good);
+    assertThat(terminal.err()).isEmpty();
+
+    terminal.output("put --strict strict.txt [");
+    assertThat(terminal.ignoredOptions()).containsExactly("--strict");
   }
 
   @Test

@@ -29,7 +29,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Writes a key.",
       "",
-      "A key that ends in .yml, .yaml or .properties gets a warning if its value does not parse.",
+      "A key that ends in .yml, .yaml or .properties gets a warning if its value does not parse."
+          + " With --strict such a value is refused.",
       "",
       "Put -- before a key or value that begins with a dash. The exit code is 4 if the write was"
           + " sent and not answered, so that it may have been applied."
@@ -69,6 +70,12 @@ public final class PutCommand extends ClientCommand {
   @Option(names = "--prev-kv", order = 4, description = "prints what the key held before")
   private boolean previous;
 
+  @Option(
+      names = "--strict",
+      order = 5,
+      description = "fails, and stores nothing, if a document does not parse")
+  private boolean strict;
+
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
   @Override
@@ -78,6 +85,9 @@ public final class PutCommand extends ClientCommand {
     }
     Bytes stored = namespace.key(key);
     Bytes content = value == null ? read(invocation) : Values.bytes("VALUE", value);
+    if (strict) {
+      checkDocument(stored.toString(), content, invocation);
+    }
     Put put = Put.of(stored, content);
     long leaseId = leaseId(cluster);
     put = leaseId == 0 ? put : put.withLease(leaseId);
@@ -88,6 +98,22 @@ public final class PutCommand extends ClientCommand {
     return 0;
   }
 
+  private static void checkDocument(String stored, Bytes content, Invocation invocation) {
+    if (!DocumentCheck.isDocument(stored)) {
+      invocation.noteIgnored("--strict", "the key does not end in .yml, .yaml or .properties");
+      return;
+    }
+    String problem = documentProblem(stored, content);
+    if (!problem.isEmpty()) {
+      throw UsageException.invalid(
+          "put: the document is not stored, since it does not parse: " + problem);
+    }
+  }
+
+  private static String documentProblem(String stored, Bytes content) {
+    return content.isText() ? DocumentCheck.problem(stored, content.toString()) : "it is not UTF-8";
+  }
+
   /** Each of these may be what the user wants, so the value is stored as it is. */
   private void warnOfSlips(String stored, Bytes content, Invocation invocation) {
     PrintStream err = invocation.err();
@@ -95,11 +121,12 @@ public final class PutCommand extends ClientCommand {
       suggestTwoArguments(err);
     }
     if (DocumentCheck.isDocument(stored)) {
-      String problem =
-          content.isText() ? DocumentCheck.problem(stored, content.toString()) : "it is not UTF-8";
+      String problem = documentProblem(stored, content);
       if (!problem.isEmpty()) {
         err.println(
-            "mooring: the document is stored, but does not parse: " + SafeText.message(problem));
+            "mooring: the document is stored, but does not parse: "
+                + SafeText.message(problem)
+                + " (--strict refuses such a document)");
       }
     } else if (value == null && content.isText() && isOneLineWithNewline(content.toString())) {
       err.println(
