@@ -3,6 +3,7 @@ package io.mooring.console;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.storage.EngineStats;
 import io.mooring.background.HistoryFigures;
 import io.mooring.base.Dangers;
 import io.mooring.base.Histogram;
@@ -87,17 +88,20 @@ public record MemberFigures(
 
   private void putStore(JsonObject figures, View view) {
     StoreFigures store = StoreFigures.of(view);
+    EngineStats engine = view.engine().stats();
     figures
         .put("engine", member.engine())
         .put("keys", store.keyCount())
         .put("dataSize", StoreFigures.liveBytes(view))
         .put("dbSize", store.allocatedBytes())
         .put("dbSizeInUse", store.inUseBytes())
+        .put("engineFiles", engine.diskBytes())
+        .put("engineFilesInUse", engine.diskBytesInUse())
         .put("engineHeap", store.heapBytes())
         .put("backlogEntries", store.backlogEntries())
         .put("backlogSize", store.backlogBytes())
         .put("openSnapshots", store.openSnapshots())
-        .put("removedVersions", view.engine().stats().removedVersions())
+        .put("removedVersions", engine.removedVersions())
         .put("historySeconds", storage.history.reachSeconds().getAsDouble())
         .put("historyShare", storage.history.share().getAsDouble())
         .put("logSyncs", durations(storage.logSyncsNs))

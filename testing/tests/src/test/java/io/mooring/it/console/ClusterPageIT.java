@@ -34,7 +34,11 @@ class ClusterPageIT {
     String id = Long.toHexString(cluster.servers().memberId(next));
     browser.open(cluster.url((leader + 1) % 3), "cluster?member=" + id);
     browser.awaitText(".engines thead", "lmdb", "rocksdb", "memory");
-    browser.awaitText(".member-card.selected", id, "Follower");
+    assertThat(browser.text(".engines tbody"))
+        .contains("Files", "Heap", "Backlog")
+        .as("figures that depend on a member's clients, role, disk or uptime")
+        .doesNotContain("Read", "Write", "Log sync", "commit", "Disk free", "Limit", "Compacted");
+    browser.awaitText(".member-card.selected", id, "Follower", "Data", "Disk free", "Log sync");
     String name = browser.text(".member-card.selected h2");
 
     browser.press("Make leader: " + name);

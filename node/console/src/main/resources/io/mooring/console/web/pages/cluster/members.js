@@ -129,16 +129,29 @@ function lag(member) {
 function figures(cluster, member) {
   const leader = answering(cluster).find((each) => each.leader);
   const roundTrip = mean(leader?.roundTrips[member.id]);
+  const logSync = mean(member.logSyncs);
   return [
     ['Applied', `Entry ${count(member.appliedIndex)}, term ${count(member.term)}`],
     ['Watchers', member.slowWatchers ? `${count(member.watchers)}, ${count(member.slowWatchers)} lagging` : count(member.watchers)],
     ['Heap', `${size(member.heapUsed)} of ${size(member.heapMax)}`],
+    ['Data', `${size(member.dataSize)} in ${plural(member.keys, 'key')}, with history`],
+    ...optional('Data limit', member.quota, size),
+    ...optional('Disk free', member.diskFree, size),
+    ...optional('Log sync', logSync, (seconds) => `${latency(seconds)} on average`),
     ['Uptime', duration(member.uptimeSeconds)],
     ['Release', member.version],
-    ...(roundTrip === undefined
-      ? []
-      : [/** @type {Fact} */ (['Round trip', `${latency(roundTrip)} from the leader`])]),
+    ...optional('Round trip', roundTrip, (seconds) => `${latency(seconds)} from the leader`),
   ];
+}
+
+/**
+ * @param {string} title
+ * @param {number | undefined} value
+ * @param {(value: number) => string} format
+ * @returns {Fact[]}
+ */
+function optional(title, value, format) {
+  return value === undefined ? [] : [[title, format(value)]];
 }
 
 /**

@@ -32,6 +32,8 @@ import { duration, since } from '../../lib/format.js';
  * @property {number} dataSize
  * @property {number} dbSize
  * @property {number} dbSizeInUse
+ * @property {number} [engineFiles] An older release does not tell it, nor the next.
+ * @property {number} [engineFilesInUse]
  * @property {number} engineHeap
  * @property {number} backlogSize
  * @property {number} openSnapshots
