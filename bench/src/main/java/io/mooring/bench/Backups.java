@@ -44,10 +44,7 @@ final class Backups implements Function<Path, Dataset> {
           "--from: cannot copy the keys to %s: %s".formatted(run.dataDirectory(), e.getMessage()),
           e);
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "--from: %s is not a complete backup of Mooring or etcd: %s"
-              .formatted(file, e.getMessage()),
-          e);
+      throw new IllegalArgumentException("--from: %s: %s".formatted(file, e.getMessage()), e);
     }
   }
 }

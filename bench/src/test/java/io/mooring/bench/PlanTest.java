@@ -274,7 +274,7 @@ class PlanTest {
         "--seconds 1.5s         | --seconds: 1.5s is not a time of whole seconds",
         "--value-size 2MiB      | --value-size: 2MiB must be from 10 to 1MiB",
         "--values text          | --values: write random or records, not text",
-        "--from /none           | --from: cannot read /none: no such file",
+        "--cacert /none         | --cacert: cannot read /none: no such file",
         "range-21 --from pom.xml | needs at least as many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
         "quiet-faults --members 1 | quiet-faults needs a cluster",

@@ -45,7 +45,7 @@ final class CompletionCommand implements Command {
   private static void complete(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     spec.addOption(OptionSpec.builder("--help").build());
-    if (List.of("mooring", "mooring start", "mooring config show").contains(spec.qualifiedName())) {
+    if (spec.qualifiedName().matches("mooring( start| config show| config check)?")) {
       for (Flag flag : FlagCatalogue.instance().all()) {
         if (flag.treatment() == Flag.Treatment.HONOURED) {
           Class<?> type = flag.kind() == Flag.Kind.SWITCH ? boolean.class : String.class;

@@ -2,20 +2,20 @@ package io.mooring.cli;
 
 import io.mooring.api.storage.EngineOption;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.UsageException;
 import io.mooring.cli.plugin.Plugins;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.Flag;
 import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Treatment;
 import io.mooring.config.FlagCatalogue;
-import io.mooring.config.NodeConfig;
 import io.mooring.config.Setting;
 import io.mooring.config.Setting.Source;
-import io.mooring.config.Settings;
 import io.mooring.member.datadir.Engines;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,21 +23,46 @@ import java.util.StringJoiner;
 import picocli.CommandLine;
 
 /**
- * The command {@code mooring config}. It shows what settings a start would have, and writes the
- * sample file and the reference page from the {@link FlagCatalogue}.
+ * The command {@code mooring config}. It shows and checks the settings that a start would have, and
+ * writes the sample file and the reference page from the {@link FlagCatalogue}.
  */
 @CommandLine.Command(
     name = "config",
     exitCodeOnInvalidInput = 1,
-    description = "Shows the settings in force, and where each comes from.",
+    description = "Shows and checks the settings of a member.",
     subcommands = {
       ConfigCommand.Show.class,
+      ConfigCommand.Check.class,
       ConfigCommand.Sample.class,
       ConfigCommand.Reference.class
     })
 final class ConfigCommand {
 
   private static final int VALUE_WIDTH = 40;
+
+  /** A command that takes the flags of a member. */
+  abstract static class WithServerFlags implements Command {
+
+    private List<String> flags = List.of();
+
+    @Override
+    public List<String> takeServerFlags(List<String> words) {
+      flags = words;
+      return List.of();
+    }
+
+    final StartPreview preview(Invocation invocation) {
+      if (!flags.isEmpty() && flags.get(0).matches("[^-].*\\.(ya?ml|json|conf)")) {
+        throw UsageException.invalid(
+            "a file needs its flag: --config-file " + Hints.quote(flags.get(0)));
+      }
+      CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
+      if (parsed.action() == CommandLineParser.Action.VERSION) {
+        invocation.noteIgnored("--version", "it is no setting; see mooring version");
+      }
+      return new StartPreview(parsed, invocation.environment(), Plugins.engines());
+    }
+  }
 
   @CommandLine.Command(
       name = "show",
@@ -48,23 +73,41 @@ final class ConfigCommand {
         "It shows each with its value, the place that sets it, and its default. It also checks"
             + " them, and starts nothing."
       })
-  static final class Show implements Command {
-
-    private List<String> flags = List.of();
-
-    @Override
-    public List<String> takeServerFlags(List<String> words) {
-      flags = words;
-      return List.of();
-    }
-
+  static final class Show extends WithServerFlags {
     @Override
     public int run(Invocation invocation) {
-      CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
-      if (parsed.action() == CommandLineParser.Action.VERSION) {
-        invocation.noteIgnored("--version", "it is no setting; see mooring version");
+      show(preview(invocation), Plugins.engines(), invocation.out());
+      return 0;
+    }
+  }
+
+  @CommandLine.Command(
+      name = "check",
+      customSynopsis = "mooring config check [flags]",
+      description = {
+        "Checks the settings of a start strictly: it fails at any warning.",
+        "",
+        "A member starts in spite of a misspelt key or variable. This command takes the same"
+            + " flags, environment and --config-file, starts nothing, and exits with 1 if a start"
+            + " would refuse a setting or warn of one."
+      })
+  static final class Check extends WithServerFlags {
+    @Override
+    public int run(Invocation invocation) {
+      StartPreview start = preview(invocation);
+      PrintStream err = invocation.err();
+      printRemarks(start, err);
+      int count = start.warnings.size();
+      if (count > 0) {
+        err.println(
+            "mooring: the settings have " + count + (count == 1 ? " warning" : " warnings"));
+        return 1;
       }
-      show(parsed, invocation.environment(), Plugins.engines(), invocation.out());
+      invocation
+          .out()
+          .printf(
+              "the settings are valid: member %s, engine %s, data in %s%n",
+              start.config.name(), start.engine, start.config.dataDir().toAbsolutePath());
       return 0;
     }
   }
@@ -93,32 +136,24 @@ final class ConfigCommand {
     }
   }
 
-  private static void show(
-      CommandLineParser.Parsed parsed,
-      Map<String, String> environment,
-      Engines engines,
-      PrintStream out) {
-    Settings settings = Settings.resolve(parsed.flags(), environment);
-    NodeConfig config = NodeConfig.read(settings, engines.names());
-    // This reads the data directory, which a user who only wants to look may not be allowed to.
-    if (!config.disk().engineOptions().entries().isEmpty()) {
-      engines.configure(config);
-    }
+  private static void show(StartPreview start, Engines engines, PrintStream out) {
     String format = "%-34s %-" + VALUE_WIDTH + "s %-34s %s%n";
     out.printf(format, "SETTING", "VALUE", "SET BY", "DEFAULT");
     for (Flag flag : FlagCatalogue.instance().all()) {
-      Setting setting = settings.get(flag.name());
+      Setting setting = start.settings.get(flag.name());
       boolean set = setting.source() != Source.DEFAULT;
       if (set || flag.treatment() == Treatment.HONOURED) {
-        String value =
-            flag.name().equals("data-dir") ? config.dataDir().toString() : setting.printable();
-        String origin = flag.treatment() == Treatment.NOTED ? " (no effect)" : "";
-        out.printf(
-            format,
-            flag.name(),
-            shown(value),
-            setting.origin() + origin,
-            shown(flag.defaultValue()));
+        String value = setting.printable();
+        String origin = setting.origin();
+        if (flag.name().equals("data-dir")) {
+          value = start.config.dataDir().toString();
+        } else if (flag.name().equals("storage-engine")) {
+          value = start.engine;
+          origin = start.engineOrigin;
+        } else if (flag.treatment() == Treatment.NOTED) {
+          origin += " (no effect)";
+        }
+        out.printf(format, flag.name(), shown(value), origin, shown(flag.defaultValue()));
       }
     }
     out.printf("%n%-34s %s%n", "ENGINE OPTION", "MEANING");
@@ -127,10 +162,12 @@ final class ConfigCommand {
         out.printf("%-34s %s%n", engine + "." + option.name(), option.description());
       }
     }
-    List<String> notes = new ArrayList<>(parsed.notes());
-    notes.addAll(settings.notes());
-    notes.forEach(note -> out.println("note: " + note));
-    config.warnings().forEach(warning -> out.println("warning: " + warning));
+    printRemarks(start, out);
+  }
+
+  private static void printRemarks(StartPreview start, PrintStream out) {
+    start.notes.forEach(note -> out.println("note: " + SafeText.message(note)));
+    start.warnings.forEach(warning -> out.println("warning: " + SafeText.message(warning)));
   }
 
   private static String shown(String value) {
@@ -176,7 +213,8 @@ final class ConfigCommand {
         Each is a flag (`--name m1`), an environment variable (`MOORING_NAME` or `ETCD_NAME`) and a
         key of the configuration file (`name: m1`). [configuration.md](configuration.md) explains
         the rules, and what differs from etcd. `mooring config show` prints the values in force
-        and where each comes from. This page is written by `mooring config reference`.
+        and where each comes from, and `mooring config check` fails if one is misspelt. This page
+        is written by `mooring config reference`.
         """);
     for (Group group : Group.values()) {
       out.append("\n## ").append(group.title()).append("\n\n");

@@ -50,13 +50,14 @@ class CommandsTest {
           cert member a=b --new-ca      | 2 | unknown flag --new-ca
           cert client a --days 0        | 1 | days: "0"
           auth who-can a b --prefix     | 2 | only one of
-          config                        | 1 | config needs one of: show, sample, reference
+          config                        | 1 | config needs one of: show, check, sample, reference
           config sample --x             | 1 | unknown flag --x
           bench --speed 3               | 1 | unknown flag --speed
           bench --keys                  | 1 | flag --keys needs a value
           bench -keys=many              | 1 | --keys: many is not a whole number
           bench --seconds 500ms         | 1 | --seconds: 500ms is not a time of whole seconds
-          bench --from pom.xml          | 1 | pom.xml is not a complete backup of Mooring or etcd
+          bench --from pom.xml          | 1 | pom.xml: not a backup: it is text
+          bench --from /none            | 1 | --from: /none: no such file
           sim 5                         | 2 | unexpected argument "5"
           sim --seeds 0                 | 2 | --seeds needs a positive number
           sim --seed -1                 | 2 | --seed needs a positive number

@@ -3,13 +3,19 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.base.StartException;
+import io.mooring.cli.command.UsageException;
 import io.mooring.config.ConfigException;
 import io.mooring.config.ConfigTestKit;
+import io.mooring.testing.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigCommandTest {
 
@@ -69,5 +75,66 @@ class ConfigCommandTest {
     String all = ConfigTestKit.file(directory, sample.replaceAll("(?m)^#(?! )", ""));
     assertThat(ConfigTestKit.read("--config-file", all))
         .isEqualTo(ConfigTestKit.read("--storage-engine=lmdb"));
+  }
+
+  private static List<String> rows(String shown) {
+    return shown.lines().map(line -> line.replaceAll(" +", " ")).toList();
+  }
+
+  @Test
+  void showNamesTheEngineOfAStart() throws Exception {
+    Path data = directory.resolve("data");
+    String flag = "--data-dir=" + data;
+    assertThat(rows(run(Map.of(), "show", flag))).contains("storage-engine lmdb default lmdb");
+    TestNode.start(data, "memory").close();
+    assertThat(rows(run(Map.of(), "show", flag)))
+        .contains("storage-engine memory data directory lmdb");
+    assertThat(rows(run(Map.of(), "show", flag, "--storage-engine=RocksDB")))
+        .contains(
+            "storage-engine rocksdb flag --storage-engine lmdb",
+            "note: a start converts the store from memory to rocksdb");
+
+    Files.writeString(data.resolve("member/FORMAT"), "junk");
+    assertThat(rows(run(Map.of(), "show", flag)))
+        .contains("storage-engine unknown data directory lmdb")
+        .anyMatch(row -> row.matches("warning: .*FORMAT is not a file of Mooring"));
+    assertThat(new Terminal().run("config check", flag)).isOne();
+  }
+
+  @Test
+  void checkFailsAtAWarningThatAStartSurvives() throws Exception {
+    String file = ConfigTestKit.file(directory, "data_dir: x\nstorageEngine: rocksdb\n");
+    Terminal terminal = new Terminal();
+    assertThat(terminal.run("config check --config-file", file)).isOne();
+    assertThat(terminal.out()).isEmpty();
+    assertThat(terminal.err())
+        .contains("did you mean data-dir?", "did you mean storage-engine?", "2 warnings");
+    assertThat(run(Map.of(), "show", "--config-file", file)).contains("did you mean data-dir?");
+    assertThat(new Terminal().environment(Map.of("MOORING_DATADIR", "x")).run("config check"))
+        .isOne();
+    assertThatThrownBy(() -> terminal.run("config check", file))
+        .hasMessageContaining("a file needs its flag: --config-file");
+  }
+
+  @Test
+  void checkPassesWithNotesAndChangesNothing() throws Exception {
+    Path data = directory.resolve("data");
+    String file =
+        ConfigTestKit.file(
+            directory, "data-dir: " + data + "\nstorage-engine: memory\nmax-wals: 3");
+    assertThat(run(Map.of("ETCD_PORT", "tcp://a:1"), "check", "--config-file", file))
+        .isEqualTo("the settings are valid: member default, engine memory, data in %s\n", data);
+    assertThat(data).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"verify", "recover", "init"})
+  void otherCommandsThatReadTheFileNameAMisspeltSetting(String command) throws Exception {
+    String file =
+        ConfigTestKit.file(directory, "wal_dir: x\ndata-dir: " + directory.resolve("absent"));
+    Terminal terminal = new Terminal();
+    assertThatThrownBy(() -> terminal.run(command, "--config-file", file))
+        .isInstanceOfAny(StartException.class, UsageException.class);
+    assertThat(terminal.err()).contains("did you mean wal-dir?");
   }
 }

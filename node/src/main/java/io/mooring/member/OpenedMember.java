@@ -8,6 +8,7 @@ import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
+import io.mooring.config.UnknownSetting;
 import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Futures;
@@ -28,6 +29,8 @@ import io.mooring.replica.Environment;
 import io.mooring.replica.RestoredReplica;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
  * The first stage of a start: the member has its threads, its files and its restored state, and
@@ -179,6 +182,7 @@ final class OpenedMember {
    * @throws RuntimeException when that is not possible; {@link #close} is still needed
    */
   MemberCore join() {
+    reportUnknownSettings();
     tls.start(config, dangers, fatal);
     loops.deploy(raft, "Raft");
     MemberCore core = raft.parts();
@@ -227,5 +231,26 @@ final class OpenedMember {
         .then("ending the threads", loops::close)
         .then("releasing the data directory", storage::release)
         .end();
+  }
+
+  /** Every user of the console sees a danger, so it quotes nothing from the member's settings. */
+  private void reportUnknownSettings() {
+    Dangers.Danger danger = dangers.declare("unknown-setting", "An unknown setting is ignored");
+    if (config.unknownSettings().isEmpty()) {
+      return;
+    }
+    String meant =
+        config.unknownSettings().stream()
+            .map(UnknownSetting::meant)
+            .filter(Objects::nonNull)
+            .distinct()
+            .collect(Collectors.joining(", "));
+    danger.raise(
+        (meant.isEmpty() ? "" : "Probably meant: " + meant + ". ")
+            + "The log of the start and mooring config check name each unknown setting. Correct or"
+            + " remove it, and restart the member."
+            + (meant.contains("data-dir") || meant.contains("DATA_DIR")
+                ? " What the member has stored so far stays in its present data directory."
+                : ""));
   }
 }

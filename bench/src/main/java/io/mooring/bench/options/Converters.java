@@ -67,7 +67,7 @@ final class Converters {
       case "--seconds", "--warm-up", "--idle" -> new Type("TIME", this::seconds);
       case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
       case "--value-size" -> new Type("SIZE", Converters::valueSize);
-      case "--from" -> new Type("BACKUP", Converters::input);
+      case "--from" -> new Type("BACKUP", Path::of);
       case "--cacert", "--cert", "--key", "--peer" -> new Type("FILE", Converters::input);
       case "--output", "--markdown" -> new Type("FILE", Converters::output);
       case "--data-dir" -> new Type("DIRECTORY", Converters::directory);

@@ -1,5 +1,6 @@
 package io.mooring.cli.admin;
 
+import io.mooring.cli.command.Invocation;
 import io.mooring.cli.process.Program;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -17,7 +18,7 @@ final class DataDirOptions {
   @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "the member's data")
   private @Nullable String dataDir;
 
-  NodeConfig settings(Map<String, String> environment) {
+  NodeConfig settings(Invocation invocation) {
     Map<String, String> flags = new HashMap<>();
     if (configFile != null) {
       flags.put("config-file", configFile);
@@ -25,6 +26,9 @@ final class DataDirOptions {
     if (dataDir != null) {
       flags.put("data-dir", dataDir);
     }
-    return NodeConfig.read(Settings.resolve(flags, environment), Program.engineNames());
+    Settings settings = Settings.resolve(flags, invocation.environment());
+    NodeConfig config = NodeConfig.read(settings, Program.engineNames());
+    invocation.warnOfUnknownSettings(config);
+    return config;
   }
 }

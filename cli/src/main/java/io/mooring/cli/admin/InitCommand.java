@@ -70,6 +70,7 @@ public final class InitCommand implements Command {
     parsed.notes().forEach(note -> invocation.err().println("mooring: " + SafeText.of(note)));
     Settings settings = Settings.resolve(parsed.flags(), invocation.environment());
     NodeConfig config = NodeConfig.read(settings, Program.engineNames());
+    invocation.warnOfUnknownSettings(config);
     if (settings.get("initial-cluster").source() == Setting.Source.DEFAULT
         && !config.cluster().needsInit()) {
       throw UsageException.syntax(

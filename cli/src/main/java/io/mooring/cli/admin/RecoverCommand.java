@@ -43,7 +43,7 @@ public final class RecoverCommand implements Command {
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
     invocation.host().silenceLog();
-    try (StoppedMember member = StoppedMember.open(location.settings(invocation.environment()))) {
+    try (StoppedMember member = StoppedMember.open(location.settings(invocation))) {
       Survivor survivor = member.survivor();
       String id = Long.toHexString(survivor.identity().memberId());
       String name = survivor.name().isEmpty() ? id : survivor.name();

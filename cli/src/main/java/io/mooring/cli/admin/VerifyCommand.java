@@ -24,8 +24,7 @@ public final class VerifyCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     invocation.host().silenceLog();
-    try (StoppedMember member =
-        StoppedMember.openToVerify(location.settings(invocation.environment()))) {
+    try (StoppedMember member = StoppedMember.openToVerify(location.settings(invocation))) {
       if (member.clearRefutedMark()) {
         invocation.out().println("The mark of damage is removed.");
       }

@@ -1,5 +1,7 @@
 package io.mooring.cli.command;
 
+import io.mooring.config.NodeConfig;
+import io.mooring.config.UnknownSetting;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Clock;
@@ -28,6 +30,13 @@ public record Invocation(
    */
   public void noteIgnored(String option, String reason) {
     err.println("mooring: " + option + " has no effect: " + reason);
+  }
+
+  /** Tells the user of each misspelt setting of a member, which a command goes on without. */
+  public void warnOfUnknownSettings(NodeConfig config) {
+    for (UnknownSetting setting : config.unknownSettings()) {
+      err.println("mooring: " + SafeText.message(setting.warning()));
+    }
   }
 
   /** What concerns the whole process. The defaults suit a command that shares it with others. */

@@ -21,7 +21,6 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
@@ -154,9 +153,6 @@ public final class RevertCommand extends ClientCommand {
     if (backup == null) {
       return stateAt(
           store, Values.number("to-revision", String.valueOf(toRevision), 1, Long.MAX_VALUE));
-    }
-    if (!Files.isRegularFile(backup)) {
-      throw UsageException.invalid("from", backup.toString(), "no such file");
     }
     try {
       Predicate<Bytes> wanted = key -> range.contains(key) || ProtectedKeys.isOwnRecord(key);

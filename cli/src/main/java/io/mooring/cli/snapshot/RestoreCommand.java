@@ -120,7 +120,7 @@ final class RestoreCommand implements Command {
   public int run(Invocation invocation) {
     PrintStream out = invocation.out();
     PrintStream err = invocation.err();
-    SnapshotCommand.checkExists("restore", file);
+    checkIsBackup();
     Revisions revisions = revisions();
     if (mapSize != null) {
       err.println(
@@ -128,9 +128,10 @@ final class RestoreCommand implements Command {
               + " not applicable to Mooring");
     }
     NodeConfig config = member(invocation.environment());
+    invocation.warnOfUnknownSettings(config);
     noteOptionsOfOtherEngines(config, invocation);
     long startedNs = System.nanoTime();
-    byte[] digest = digest(file, !skipHashCheck);
+    byte[] digest = digest();
     BackupRestore restore = new BackupRestore(config, revisions, progress(err));
     if (restore.joinsLater()) {
       out.printf(
@@ -234,15 +235,27 @@ final class RestoreCommand implements Command {
     return config;
   }
 
-  private static byte[] digest(Path file, boolean checked) {
+  private void checkIsBackup() {
+    try {
+      BackupFile.checkIsBackup(file);
+    } catch (IOException e) {
+      throw refuse(e);
+    }
+  }
+
+  private StartException refuse(IOException fault) {
+    return new StartException("snapshot restore: " + file + ": " + fault.getMessage());
+  }
+
+  private byte[] digest() {
     try {
       byte[] digest = BackupFile.digest(file);
-      if (checked) {
+      if (!skipHashCheck) {
         BackupFile.checkHash(file, digest);
       }
       return digest;
     } catch (IOException e) {
-      throw new StartException("snapshot restore: " + file + ": " + e.getMessage());
+      throw refuse(e);
     }
   }
 

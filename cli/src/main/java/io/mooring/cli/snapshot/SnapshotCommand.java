@@ -1,8 +1,5 @@
 package io.mooring.cli.snapshot;
 
-import io.mooring.base.StartException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import picocli.CommandLine;
 
 /**
@@ -13,11 +10,4 @@ import picocli.CommandLine;
     name = "snapshot",
     description = "Saves, checks and restores backups, those of etcd included.",
     subcommands = {SaveCommand.class, StatusCommand.class, RestoreCommand.class})
-public final class SnapshotCommand {
-
-  static void checkExists(String action, Path file) {
-    if (!Files.isRegularFile(file)) {
-      throw new StartException("snapshot " + action + ": " + file + ": no such file");
-    }
-  }
-}
+public final class SnapshotCommand {}

@@ -36,7 +36,6 @@ final class StatusCommand implements Command {
           case "json" -> BackupStatus::json;
           default -> throw UsageException.invalid("write-out", format, "simple, table or json");
         };
-    SnapshotCommand.checkExists("status", file);
     try {
       invocation.out().println(text.apply(BackupStatus.read(file)));
       return 0;

@@ -162,6 +162,11 @@ class RevertCommandTest {
     Files.write(file, damaged);
     assertThatThrownBy(() -> terminal().run("revert --prefix b/ --from", file.toString()))
         .hasMessageContaining("expected sha256");
+    Files.writeString(file, "text");
+    assertThatThrownBy(() -> terminal().run("revert --prefix b/ --from", file.toString()))
+        .hasMessageEndingWith("not a backup: it is text");
+    assertThatThrownBy(() -> terminal().run("revert --prefix b/ --from", "" + file.getParent()))
+        .hasMessageContaining("not a backup: it is a directory");
   }
 
   @Test

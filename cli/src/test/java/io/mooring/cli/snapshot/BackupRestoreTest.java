@@ -28,6 +28,7 @@ import io.mooring.cli.Terminal;
 import io.mooring.machine.Machine;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,7 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -379,7 +381,7 @@ class BackupRestoreTest {
     Files.write(backup, Arrays.copyOf(file, 4096 * 5));
     assertRefusedWithoutHash("truncated: the database has");
     Files.write(backup, new byte[10_000]);
-    assertRefusedWithoutHash("no bbolt database");
+    assertRefusedWithoutHash("not a backup");
     put(399, KeyValue.newBuilder().setKey(key(5)).setVersion(1), 399);
     store(backup, true);
     assertRefusedWithoutHash(
@@ -390,6 +392,72 @@ class BackupRestoreTest {
     assertRefusedWithoutHash("damaged: the value at revision 400.0");
     assertThat(data).isEmptyDirectory();
     assertThat(directory.resolve(".data.restoring")).doesNotExist();
+  }
+
+  /** Returns the refusal of a file by each command that takes a backup. */
+  private List<String> refusals(Path file) {
+    String data = "--data-dir=" + directory.resolve("data");
+    return Stream.of(
+            List.of("status", file.toString()),
+            List.of("restore", file.toString(), data),
+            List.of("restore", file.toString(), data, "--skip-hash-check"))
+        .map(words -> catchThrowable(() -> new Terminal().run("snapshot", words)).getMessage())
+        .toList();
+  }
+
+  private void assertNoBackup(byte[] content, String reason) throws IOException {
+    assertNoBackup(Files.write(directory.resolve("other.db"), content), reason);
+  }
+
+  private void assertNoBackup(Path file, String reason) {
+    String message = file + ": not a backup: " + reason;
+    assertThat(refusals(file)).allSatisfy(refusal -> assertThat(refusal).contains(message));
+    assertThatThrownBy(() -> new Terminal().run("bench --from", file.toString()))
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void aFileThatIsNoBackupIsCalledThat() throws Exception {
+    assertNoBackup(directory, "it is a directory");
+    assertNoBackup(new byte[0], "it is empty");
+    assertNoBackup(bytes("<html>403 Forbidden</html>\n"), "it is text");
+    assertNoBackup(bytes("x".repeat(4096 + 32)), "it is text"); // as long as a file with a hash
+    assertNoBackup("text".getBytes(StandardCharsets.UTF_16), "it is text");
+    assertNoBackup(new byte[10_000], "it has no page");
+
+    byte[] file = Files.readAllBytes(backup);
+    ByteArrayOutputStream gzip = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(gzip)) {
+      out.write(file);
+    }
+    assertNoBackup(gzip.toByteArray(), "it is a gzip archive; unpack it first");
+    byte[] tar =
+        ByteBuffer.allocate(512 + file.length).put(257, bytes("ustar")).put(512, file).array();
+    assertNoBackup(tar, "it is a tar archive");
+
+    content.clear();
+    bucket("logs").put(bytes("a"), bytes("b"));
+    store(backup, false);
+    assertNoBackup(backup, "it is the bbolt database of another program");
+  }
+
+  @Test
+  void aBackupWithoutItsBeginningOrItsEndIsCalledDamaged() throws Exception {
+    byte[] file = Files.readAllBytes(backup);
+    Files.write(backup, Arrays.copyOf(file, 100));
+    assertThat(refusals(backup)).allSatisfy(refusal -> assertThat(refusal).contains("truncated"));
+    Arrays.fill(file, 0, 2 * 4096, (byte) 0);
+    Files.write(backup, file);
+    assertThat(refusals(backup))
+        .allSatisfy(refusal -> assertThat(refusal).contains("(pages 0 and 1) are damaged"));
+  }
+
+  @Test
+  void aMisspeltSettingIsNamed() throws IOException {
+    Path file = Files.writeString(directory.resolve("m.yml"), "wal_dir: x");
+    assertThat(
+            restore("memory", "--data-dir=" + directory.resolve("data"), "--config-file=" + file))
+        .contains("did you mean wal-dir?");
   }
 
   @Test

@@ -38,10 +38,11 @@ final class AuthSettings {
     return new Auth(
         settings.get("bcrypt-cost").count(),
         Math.min(ttlNs, Setting.MAX_DURATION_NS),
-        jwt(settings.get("auth-token")));
+        jwt(settings));
   }
 
-  private static @Nullable Jwt jwt(Setting setting) {
+  private static @Nullable Jwt jwt(Settings settings) {
+    Setting setting = settings.get("auth-token");
     List<String> parts = List.of(setting.text().split(",", -1));
     String type = parts.get(0).strip().toLowerCase(Locale.ROOT);
     if (!Set.of("", "simple", "jwt").contains(type)) {
@@ -51,8 +52,7 @@ final class AuthSettings {
     Set<String> known = type.equals("jwt") ? JWT_OPTIONS : Set.of();
     for (String option : options.keySet()) {
       if (!known.contains(option)) {
-        String hint = Nearest.hint(option, known, "");
-        setting.warn("unknown option " + ConfigException.quote(option) + " is ignored" + hint);
+        settings.ignore(setting.unknown("option", option, known));
       }
     }
     if (!type.equals("jwt")) {

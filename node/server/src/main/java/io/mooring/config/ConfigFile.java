@@ -1,17 +1,23 @@
 package io.mooring.config;
 
+import io.mooring.api.os.ByteOrderMark;
+import io.mooring.config.YamlDocument.Entry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -72,29 +78,34 @@ final class ConfigFile {
           "log-output",
           "log-package-levels");
 
+  private static final String EXPERIMENTAL = "experimental-";
+
+  /** A longer path is not searched for settings, since each key below it would repeat it. */
+  private static final int MAX_NESTED_KEY_LENGTH = 200;
+
   /** What a decoder makes of bytes that are not of its encoding. */
   private static final char MALFORMED = '\ufffd';
 
   private final Path path;
-  private final Consumer<String> notes;
-  private final Consumer<String> warnings;
+  private final Settings settings;
   private final Map<String, String> values = new LinkedHashMap<>();
 
-  private ConfigFile(Path path, Consumer<String> notes, Consumer<String> warnings) {
+  /** The unknown blocks that have been searched. Aliases can repeat one, even within itself. */
+  private final Set<Node> searched = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  private ConfigFile(Path path, Settings settings) {
     this.path = path;
-    this.notes = notes;
-    this.warnings = warnings;
+    this.settings = settings;
   }
 
   /**
    * Reads a file into values by flag name.
    *
-   * @param notes receives a note for each key of etcd that has no effect
-   * @param warnings receives a warning for each key that is unknown or repeated
+   * @param settings is told of each key that is unknown, repeated or without effect
    * @throws ConfigException names the file
    */
-  static Map<String, String> read(Path path, Consumer<String> notes, Consumer<String> warnings) {
-    ConfigFile file = new ConfigFile(path, notes, warnings);
+  static Map<String, String> read(Path path, Settings settings) {
+    ConfigFile file = new ConfigFile(path, settings);
     Node root = file.parse(file.readText());
     if (root instanceof MappingNode mapping) {
       file.readBlock("", mapping);
@@ -104,16 +115,20 @@ final class ConfigFile {
     return file.values;
   }
 
+  /** Returns whether a name is that of a feature of etcd that is experimental or removed. */
+  static boolean isObsolete(String name) {
+    return name.startsWith(EXPERIMENTAL) || REMOVED.contains(name);
+  }
+
   /** Reads the keys of a block, whose name is empty for the top of the file. */
   private void readBlock(String block, MappingNode mapping) {
-    String parent = block.isEmpty() ? "" : block + ".";
-    for (Map.Entry<String, Node> entry : entries(parent, mapping).entrySet()) {
-      String key = parent + entry.getKey();
-      Node value = entry.getValue();
+    for (Map.Entry<String, Entry> entry : entries(block, mapping).entrySet()) {
+      String key = within(block, entry.getKey());
+      Node value = entry.getValue().value();
       if (!BLOCKS.containsKey(key)) {
         String name = BLOCKS.getOrDefault(block, "") + entry.getKey();
         String flag = name.equals("discovery-username") ? "discovery-user" : name;
-        readKey(key, IN_BLOCK.getOrDefault(key, flag), value);
+        readKey(block, entry.getValue(), IN_BLOCK.getOrDefault(key, flag));
       } else if (value instanceof MappingNode inner) {
         readBlock(key, inner);
       } else if (!YamlDocument.isNull(value)) {
@@ -122,24 +137,33 @@ final class ConfigFile {
     }
   }
 
-  private Map<String, Node> entries(String parent, MappingNode mapping) {
+  private static String within(String block, String key) {
+    return block.isEmpty() ? key : block + "." + key;
+  }
+
+  private Map<String, Entry> entries(String block, MappingNode mapping) {
     return YamlDocument.entries(
         mapping,
         name ->
-            warn("key " + ConfigException.quote(parent + name) + " is repeated; the last wins"));
+            warn(
+                "key "
+                    + ConfigException.quote(within(block, name))
+                    + " is repeated; the last wins"));
   }
 
-  private void readKey(String key, String name, Node value) {
+  private void readKey(String block, Entry entry, String name) {
+    String key = within(block, entry.key());
+    Node value = entry.value();
     Flag flag = FlagCatalogue.instance().find(name);
-    if (name.startsWith("experimental-")) {
-      notes.accept(name + " is accepted but has no effect: Mooring does not have this feature");
-    } else if (REMOVED.contains(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
-      notes.accept(name + " has no effect: etcd has removed the feature");
+    if (name.startsWith(EXPERIMENTAL)) {
+      settings.note(name + " is accepted but has no effect: Mooring does not have this feature");
+    } else if (isObsolete(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
+      settings.note(name + " has no effect: etcd has removed the feature");
+      misplacedSettings(key, value).forEach(settings::ignore); // as below a heading "config"
     } else if (name.equals("config-file")) {
       warn("config-file is ignored: it cannot be set in a file");
     } else if (flag == null) {
-      String hint = Nearest.flagHint(name, FlagCatalogue.instance().names(), "");
-      warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
+      reportUnknown(block, entry);
     } else {
       String text = flag.kind() == Flag.Kind.PAIRS ? pairs(key, value) : text(key, value, ",");
       if (text.indexOf(MALFORMED) >= 0) {
@@ -151,13 +175,87 @@ final class ConfigFile {
     }
   }
 
+  private void reportUnknown(String block, Entry entry) {
+    String key = within(block, entry.key());
+    String meant =
+        entry.value() instanceof MappingNode
+            ? Nearest.of(key, keysWithMappings())
+            : meantKey(block, entry.key());
+    if (meant == null && entry.definesAnchor()) {
+      settings.note("key " + ConfigException.quote(key) + " is no setting, and only has an anchor");
+      return;
+    }
+    List<UnknownSetting> inside = meant == null ? misplacedSettings(key, entry.value()) : List.of();
+    (inside.isEmpty() ? List.of(unknown(key, meant)) : inside).forEach(settings::ignore);
+  }
+
+  private static List<String> keysWithMappings() {
+    Stream<String> flags =
+        FlagCatalogue.instance().all().stream()
+            .filter(flag -> flag.kind() == Flag.Kind.PAIRS)
+            .map(Flag::name);
+    return Stream.concat(BLOCKS.keySet().stream(), flags).sorted().toList();
+  }
+
+  /** Returns the key that was meant, and its place; null if none is similar. */
+  private static @Nullable String meantKey(String block, String written) {
+    FlagGuess atTop = FlagGuess.of(written, FlagGuess.flags());
+    if (block.isEmpty()) {
+      return atTop == null ? null : atTop.name();
+    }
+    FlagGuess inBlock = FlagGuess.of(written, keysOf(block));
+    if (atTop != null && (inBlock == null || atTop.distance() < inBlock.distance())) {
+      return atTop.name() + " at the top level";
+    }
+    return inBlock == null ? null : within(block, inBlock.name());
+  }
+
+  private static List<String> keysOf(String block) {
+    return Stream.concat(
+            withoutPrefix(FlagGuess.flags(), BLOCKS.getOrDefault(block, "")),
+            withoutPrefix(IN_BLOCK.keySet(), block + ".").sorted())
+        .toList();
+  }
+
+  private static Stream<String> withoutPrefix(Collection<String> names, String prefix) {
+    return names.stream()
+        .filter(name -> name.startsWith(prefix))
+        .map(name -> name.substring(prefix.length()));
+  }
+
+  /** Returns all keys below an unknown one if any of them resembles a setting, and else none. */
+  private List<UnknownSetting> misplacedSettings(String key, Node value) {
+    List<UnknownSetting> found = new ArrayList<>();
+    if (value instanceof MappingNode) {
+      collectKeys(key, value, found);
+    }
+    return found.stream().anyMatch(each -> each.meant() != null) ? found : List.of();
+  }
+
+  private void collectKeys(String key, Node value, List<UnknownSetting> found) {
+    if (!(value instanceof MappingNode mapping) || key.length() > MAX_NESTED_KEY_LENGTH) {
+      found.add(unknown(key, meantKey("", key)));
+    } else if (searched.add(mapping)) {
+      for (Entry inner : YamlDocument.entries(mapping, repeated -> {}).values()) {
+        collectKeys(within(key, inner.key()), inner.value(), found);
+      }
+    }
+  }
+
+  private UnknownSetting unknown(String key, @Nullable String meant) {
+    return UnknownSetting.of(String.valueOf(refuse("unknown key").getMessage()), key, meant);
+  }
+
   private String pairs(String key, Node value) {
     if (!(value instanceof MappingNode mapping)) {
       return text(key, value, "\n");
     }
     StringJoiner joined = new StringJoiner("\n");
-    for (Map.Entry<String, Node> entry : entries(key + ".", mapping).entrySet()) {
-      add(key, joined, entry.getKey() + "=" + text("each entry of " + key, entry.getValue(), ","));
+    for (Map.Entry<String, Entry> entry : entries(key, mapping).entrySet()) {
+      add(
+          key,
+          joined,
+          entry.getKey() + "=" + text("each entry of " + key, entry.getValue().value(), ","));
     }
     return joined.toString();
   }
@@ -195,10 +293,7 @@ final class ConfigFile {
     }
   }
 
-  /**
-   * Returns the text without its byte order mark. Windows PowerShell writes UTF-16. Other encodings
-   * do no harm as long as they show only in comments.
-   */
+  /** Encodings other than UTF-8 and UTF-16 do no harm as long as they show only in comments. */
   private String readText() {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(path)) {
@@ -211,10 +306,7 @@ final class ConfigFile {
     if (bytes.length > MAX_BYTES) {
       throw refuse("must not be larger than " + MAX_BYTES + " bytes");
     }
-    int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
-    boolean utf16 = mark == 0xfeff || mark == 0xfffe;
-    String text = new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
+    return new String(ByteOrderMark.remove(bytes), StandardCharsets.UTF_8);
   }
 
   private static String firstLine(@Nullable String message) {
@@ -228,6 +320,6 @@ final class ConfigFile {
   }
 
   private void warn(String text) {
-    warnings.accept(String.valueOf(refuse(text).getMessage()));
+    settings.warn(String.valueOf(refuse(text).getMessage()));
   }
 }

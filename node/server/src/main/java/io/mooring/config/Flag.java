@@ -89,6 +89,10 @@ public record Flag(
 
   /** Returns the name of the environment variable, for a prefix such as {@code ETCD_}. */
   public String variable(String prefix) {
+    return variable(prefix, name);
+  }
+
+  static String variable(String prefix, String name) {
     return prefix + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 }

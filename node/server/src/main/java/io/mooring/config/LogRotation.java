@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.config.YamlDocument.Entry;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -7,7 +8,6 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
-import org.yaml.snakeyaml.nodes.Node;
 
 /**
  * When a log file is replaced by a new one, and which old ones are kept.
@@ -41,11 +41,10 @@ public record LogRotation(
       return null;
     }
     Setting setting = settings.get("log-rotation-config-json");
-    Map<String, Node> json = parse(setting);
+    Map<String, Entry> json = parse(setting);
     for (String key : json.keySet()) {
       if (!KEYS.contains(key)) {
-        String hint = Nearest.hint(key, KEYS, "");
-        setting.warn("unknown key " + ConfigException.quote(key) + " is ignored" + hint);
+        settings.ignore(setting.unknown("key", key, KEYS));
       }
     }
     int megabytes = number(setting, json, "maxsize");
@@ -58,7 +57,7 @@ public record LogRotation(
   }
 
   /** Parses JSON as YAML, which contains it. A parser of Vert.x would create loggers too early. */
-  private static Map<String, Node> parse(Setting setting) {
+  private static Map<String, Entry> parse(Setting setting) {
     try {
       if (YamlDocument.parse(setting.text()) instanceof MappingNode mapping) {
         return YamlDocument.entries(
@@ -71,7 +70,7 @@ public record LogRotation(
   }
 
   /** A negative number means the same as 0, and one above {@link #MAX_NUMBER} is never reached. */
-  private static int number(Setting setting, Map<String, Node> json, String key) {
+  private static int number(Setting setting, Map<String, Entry> json, String key) {
     Long number = Spellings.wholeNumber(text(json, key));
     if (number == null) {
       throw setting.refuse(key + " must be a whole number");
@@ -79,7 +78,7 @@ public record LogRotation(
     return (int) Math.max(0, Math.min(number, MAX_NUMBER));
   }
 
-  private static boolean isTrue(Setting setting, Map<String, Node> json, String key) {
+  private static boolean isTrue(Setting setting, Map<String, Entry> json, String key) {
     Boolean on = Spellings.bool(text(json, key));
     if (on == null) {
       throw setting.refuse(key + " must be true or false");
@@ -88,10 +87,10 @@ public record LogRotation(
   }
 
   /** Returns "0", which is false as well, for a key without a value. */
-  private static String text(Map<String, Node> json, String key) {
-    Node node = json.get(key);
-    return node == null || YamlDocument.isNull(node)
+  private static String text(Map<String, Entry> json, String key) {
+    Entry entry = json.get(key);
+    return entry == null || YamlDocument.isNull(entry.value())
         ? "0"
-        : Objects.requireNonNullElse(YamlDocument.scalar(node), "");
+        : Objects.requireNonNullElse(YamlDocument.scalar(entry.value()), "");
   }
 }

@@ -8,30 +8,42 @@ import org.jspecify.annotations.Nullable;
 /** Suggests a known word for one that is mistyped. */
 public final class Nearest {
 
-  /** Flags that users know from other programs, each with those that do the job here. */
+  /**
+   * Flags that users know from other programs, each with those that do the job here. The keys are
+   * {@linkplain #normalize normalized}.
+   */
   private static final Map<String, List<String>> OTHER_FLAGS =
-      Map.of(
-          "engine", List.of("storage-engine", "engines"),
-          "port", List.of("listen-client-urls", "port-offset", "endpoints"),
-          "host", List.of("listen-client-urls", "endpoints"),
-          "config", List.of("config-file"),
-          "f", List.of("config-file"),
-          "dir", List.of("data-dir"),
-          "recursive", List.of("prefix"),
-          "r", List.of("prefix"),
-          "revision", List.of("rev"));
+      Map.ofEntries(
+          Map.entry("engine", List.of("storage-engine", "engines")),
+          Map.entry("port", List.of("listen-client-urls", "port-offset", "endpoints")),
+          Map.entry("host", List.of("listen-client-urls", "endpoints")),
+          Map.entry("config", List.of("config-file")),
+          Map.entry("f", List.of("config-file")),
+          Map.entry("dir", List.of("data-dir")),
+          Map.entry("datadirectory", List.of("data-dir")),
+          Map.entry("datapath", List.of("data-dir")),
+          Map.entry("cafile", List.of("trusted-ca-file", "cacert")),
+          Map.entry("peercafile", List.of("peer-trusted-ca-file")),
+          Map.entry("recursive", List.of("prefix")),
+          Map.entry("r", List.of("prefix")),
+          Map.entry("revision", List.of("rev")));
 
   private Nearest() {}
 
-  /** Returns the known word with the fewest differences; null when none is similar. */
-  static @Nullable String of(String word, Collection<String> known) {
+  /**
+   * Returns the known word with the fewest differences; null when none is similar. Case and the
+   * separators between words do not count.
+   */
+  static @Nullable String of(String typed, Collection<String> known) {
+    String word = normalize(typed);
     String best = null;
     // Two differences would make a short word into any other, such as port into cors.
     int bestDistance = (word.length() <= 4 ? 1 : Math.max(2, word.length() / 3)) + 1;
     for (String candidate : known) {
+      String other = normalize(candidate);
       // Cheap where the lengths differ too much, so that a word may have any length.
-      boolean hopeless = Math.abs(word.length() - candidate.length()) >= bestDistance;
-      int distance = hopeless ? bestDistance : distance(word, candidate);
+      boolean hopeless = Math.abs(word.length() - other.length()) >= bestDistance;
+      int distance = hopeless ? bestDistance : distance(word, other);
       if (distance < bestDistance) {
         best = candidate;
         bestDistance = distance;
@@ -40,27 +52,42 @@ public final class Nearest {
     return best;
   }
 
+  /** Returns the flag that is spelled alike, or that other programs call so; null for none. */
+  static @Nullable String flag(String name, Collection<String> known) {
+    for (String meant : OTHER_FLAGS.getOrDefault(normalize(name), List.of())) {
+      if (known.contains(meant)) {
+        return meant;
+      }
+    }
+    return of(name, known);
+  }
+
   /** Returns the end of an error message with the suggestion; empty when there is none. */
   public static String hint(String word, Collection<String> known, String prefix) {
     String nearest = of(word, known);
     return nearest == null ? "" : suggest(prefix + nearest);
   }
 
-  /**
-   * Returns the {@link #hint} for an unknown flag, which may also be another program's name for a
-   * known one. All names are without dashes.
-   */
+  /** Returns the {@link #hint} for an unknown {@link #flag}. All names are without dashes. */
   public static String flagHint(String name, Collection<String> known, String prefix) {
-    return OTHER_FLAGS.getOrDefault(name, List.of()).stream()
-        .filter(known::contains)
-        .findFirst()
-        .map(meant -> suggest(prefix + meant))
-        .orElseGet(() -> hint(name, known, prefix));
+    String meant = flag(name, known);
+    return meant == null ? "" : suggest(prefix + meant);
   }
 
   /** Returns the end of an error message that suggests a text. */
   public static String suggest(String meant) {
     return "; did you mean " + meant + "?";
+  }
+
+  /** Returns {@code datadir} for {@code data-dir}, {@code DATA_DIR} and {@code dataDir}. */
+  static String normalize(String word) {
+    StringBuilder letters = new StringBuilder(word.length());
+    for (int i = 0; i < word.length(); i++) {
+      if ("-_. ".indexOf(word.charAt(i)) < 0) {
+        letters.append(Character.toLowerCase(word.charAt(i)));
+      }
+    }
+    return letters.toString();
   }
 
   /** Returns how many letters must be inserted, removed, replaced or swapped with the next one. */

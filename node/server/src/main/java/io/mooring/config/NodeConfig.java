@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param dns the DNS server
  * @param dialects the protocols of other registries that are turned on
  * @param warnings for the log: settings that are ignored, or used otherwise than they are written
+ * @param unknownSettings those of the warnings that are about an unknown name
  */
 public record NodeConfig(
     String name,
@@ -59,7 +60,8 @@ public record NodeConfig(
     Disk disk,
     DnsSettings dns,
     List<DialectSettings> dialects,
-    List<String> warnings) {
+    List<String> warnings,
+    List<UnknownSetting> unknownSettings) {
 
   /**
    * Reads and checks all settings. Changes no file and opens no socket.
@@ -94,7 +96,9 @@ public record NodeConfig(
         Disk.read(settings, engines),
         DnsSettings.read(settings),
         dialects,
-        settings.warnings()); // last, since reading the others adds to them
+        // These come last, since reading the others adds to them.
+        settings.warnings(),
+        settings.unknown());
   }
 
   private static String readName(Setting setting) {
@@ -235,7 +239,8 @@ public record NodeConfig(
         disk,
         dns,
         dialects,
-        warnings);
+        warnings,
+        unknownSettings);
   }
 
   /**

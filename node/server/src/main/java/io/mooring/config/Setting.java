@@ -3,6 +3,7 @@ package io.mooring.config;
 import io.mooring.base.Check;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -43,6 +44,19 @@ public record Setting(
   /** Reports that the member starts, but not quite as this value says. */
   void warn(String consequence) {
     warnings.accept(String.valueOf(refuse(consequence).getMessage()));
+  }
+
+  /**
+   * Describes a name within this value that is none of the known ones.
+   *
+   * @param noun such as {@code option}
+   */
+  UnknownSetting unknown(String noun, String name, Collection<String> known) {
+    String meant = Nearest.of(name, known);
+    String consequence = UnknownSetting.of("unknown " + noun, name, meant).warning();
+    return new UnknownSetting(
+        String.valueOf(refuse(consequence).getMessage()),
+        meant == null ? null : meant + " in " + flag.name());
   }
 
   /** The value without secrets: those of some flags, and the user and password in a URL. */

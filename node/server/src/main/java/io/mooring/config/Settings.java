@@ -30,9 +30,13 @@ public final class Settings {
   private static final List<String> LAUNCHER_VARIABLES =
       List.of("MOORING_JAVA_OPTS", "MOORING_CLASSPATH", "MOORING_PLUGIN_DIR");
 
+  /** The address of a server, as Kubernetes sets ETCD_PORT when there is a service "etcd". */
+  private static final String ADDRESS_VARIABLE = "(.*-)?(host|port(-.*)?)";
+
   private final Map<String, Setting> byName = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
+  private final Set<UnknownSetting> unknown = new LinkedHashSet<>();
   private final @Nullable String systemCaFile;
 
   private Settings(@Nullable String systemCaFile) {
@@ -52,7 +56,7 @@ public final class Settings {
     settings.addEnvironment(environment);
     Path file = settings.configFile();
     if (file != null) {
-      ConfigFile.read(file, settings.notes::add, settings::warn)
+      ConfigFile.read(file, settings)
           .forEach((name, value) -> settings.put(name, value, Source.FILE, file.toString()));
     }
     settings.addCertsDirectory();
@@ -101,6 +105,21 @@ public final class Settings {
     return List.copyOf(notes);
   }
 
+  void note(String note) {
+    notes.add(note);
+  }
+
+  /** Reports a setting whose name is unknown. */
+  void ignore(UnknownSetting setting) {
+    unknown.add(setting);
+    warn(setting.warning());
+  }
+
+  /** The settings that are ignored because their names are unknown. */
+  List<UnknownSetting> unknown() {
+    return List.copyOf(unknown);
+  }
+
   /** Reports that the member starts, but not quite as the settings say. */
   void warn(String warning) {
     warnings.add(warning);
@@ -122,13 +141,40 @@ public final class Settings {
         }
       }
     }
-    // Unknown variables are no error: Kubernetes sets ETCD_PORT when there is a service "etcd".
-    for (String variable : sorted.keySet()) {
-      if (PREFIXES.stream().anyMatch(variable::startsWith)
-          && !LAUNCHER_VARIABLES.contains(variable)) {
-        notes.add("unknown environment variable " + variable + " is ignored");
+    LAUNCHER_VARIABLES.forEach(sorted::remove);
+    sorted.forEach(this::reportUnknownVariable);
+  }
+
+  /** Other programs use these prefixes, too, so only a name like a setting's gets a warning. */
+  private void reportUnknownVariable(String variable, String value) {
+    for (String prefix : PREFIXES) {
+      if (variable.regionMatches(true, 0, prefix, 0, prefix.length())) {
+        String meant = value.isEmpty() ? null : meantVariable(prefix, variable);
+        if (meant != null) {
+          ignore(UnknownSetting.of("unknown environment variable", variable, meant));
+        } else if (variable.startsWith(prefix)) {
+          note("unknown environment variable " + variable + " is ignored");
+        }
       }
     }
+  }
+
+  private static @Nullable String meantVariable(String prefix, String variable) {
+    String name = variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+    if (name.matches(ADDRESS_VARIABLE) || ConfigFile.isObsolete(name)) {
+      return null;
+    }
+    Map<String, String> variables = new LinkedHashMap<>();
+    for (String flag : FlagGuess.flags()) {
+      variables.put(flag, Flag.variable(prefix, flag));
+    }
+    for (String other : LAUNCHER_VARIABLES) {
+      if (other.startsWith(prefix)) {
+        variables.put(other.substring(prefix.length()), other);
+      }
+    }
+    String meant = Nearest.flag(name, variables.keySet());
+    return meant == null ? null : variables.get(meant);
   }
 
   private void addCertsDirectory() {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,14 @@ import org.yaml.snakeyaml.nodes.Tag;
  * expanded, and each scalar stays the text that its flag will parse.
  */
 final class YamlDocument {
+
+  /**
+   * An entry of a mapping.
+   *
+   * @param key as it is written
+   * @param definesAnchor whether the value has an anchor here, rather than being an alias
+   */
+  record Entry(String key, Node value, boolean definesAnchor) {}
 
   private YamlDocument() {}
 
@@ -64,14 +73,14 @@ final class YamlDocument {
    *
    * @param repeated receives each key that the mapping has more than once
    */
-  static Map<String, Node> entries(MappingNode mapping, Consumer<String> repeated) {
+  static Map<String, Entry> entries(MappingNode mapping, Consumer<String> repeated) {
     return entries(mapping, repeated, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
-  private static Map<String, Node> entries(
+  private static Map<String, Entry> entries(
       MappingNode mapping, Consumer<String> repeated, Set<Node> visited) {
-    Map<String, Node> own = new LinkedHashMap<>();
-    Map<String, Node> merged = new LinkedHashMap<>();
+    Map<String, Entry> own = new LinkedHashMap<>();
+    Map<String, Entry> merged = new LinkedHashMap<>();
     if (!visited.add(mapping)) {
       return own;
     }
@@ -84,9 +93,13 @@ final class YamlDocument {
           }
         }
       } else {
-        String text = scalar(entry.getKeyNode());
-        String key = text == null ? "?" : text.toLowerCase(Locale.ROOT);
-        if (own.put(key, value) != null) {
+        String written = Objects.requireNonNullElse(scalar(entry.getKeyNode()), "?");
+        String key = written.toLowerCase(Locale.ROOT);
+        // The node of an alias is that of its anchor, which stands earlier in the text.
+        boolean definesAnchor =
+            value.getAnchor() != null
+                && value.getStartMark().getIndex() > entry.getKeyNode().getStartMark().getIndex();
+        if (own.put(key, new Entry(written, value, definesAnchor)) != null) {
           repeated.accept(key);
         }
       }

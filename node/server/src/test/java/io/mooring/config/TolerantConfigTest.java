@@ -90,7 +90,10 @@ class TolerantConfigTest {
   void aValueThatCannotBeUsedIsReplacedWithAWarning(String given, String used, String warning) {
     NodeConfig config = of(given);
     assertThat(config.warnings()).singleElement().asString().contains(warning);
-    assertThat(config).usingRecursiveComparison().ignoringFields("warnings").isEqualTo(of(used));
+    assertThat(config)
+        .usingRecursiveComparison()
+        .ignoringFields("warnings", "unknownSettings")
+        .isEqualTo(of(used));
   }
 
   @ParameterizedTest
@@ -118,7 +121,7 @@ class TolerantConfigTest {
         .contains(
             "key \"name\" is repeated; the last wins",
             "unknown key \"data-dirr\" is ignored; did you mean data-dir?",
-            "\"client-transport-security.cert-fil\" is ignored; did you mean cert-file?");
+            ".cert-fil\" is ignored; did you mean client-transport-security.cert-file?");
   }
 
   /** A file may have a line of any length, for example if it is no configuration at all. */

@@ -4,7 +4,9 @@ import io.mooring.backup.bolt.BoltException;
 import io.mooring.backup.bolt.BoltReader;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -22,6 +24,25 @@ public final class BackupFile {
   private static final int READ_BYTES = 1 << 20;
 
   private BackupFile() {}
+
+  /**
+   * Checks that a file is a backup, which may still be damaged.
+   *
+   * @throws IOException says what else it is, or why it cannot be read; without the file's name
+   */
+  public static void checkIsBackup(Path file) throws IOException {
+    String other;
+    try {
+      other = ForeignFiles.describe(file);
+    } catch (NoSuchFileException e) {
+      throw new IOException("no such file", e);
+    } catch (AccessDeniedException e) {
+      throw new IOException("no permission to read it", e);
+    }
+    if (other != null) {
+      throw new IOException("not a backup: " + other);
+    }
+  }
 
   /** Computes the SHA-256 of a database. The hash behind it, if there is one, does not count. */
   public static byte[] digest(Path file) throws IOException {

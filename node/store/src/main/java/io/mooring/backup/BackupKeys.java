@@ -31,7 +31,7 @@ public final class BackupKeys {
    */
   public static Collection<KeyValue> read(Path file, Predicate<ByteString> wanted)
       throws IOException {
-    BackupFile.checkHash(file, BackupFile.digest(file));
+    check(file);
     return new Pass(wanted, Long.MAX_VALUE).read(file).values();
   }
 
@@ -42,13 +42,18 @@ public final class BackupKeys {
    */
   public static void forEach(Path file, long heapBytes, Consumer<KeyValue> each)
       throws IOException {
-    BackupFile.checkHash(file, BackupFile.digest(file));
+    check(file);
     for (ByteString next = ByteString.EMPTY; next != null; ) {
       ByteString from = next;
       Pass pass = new Pass(key -> ORDER.compare(key, from) >= 0, heapBytes);
       pass.read(file).values().forEach(each);
       next = pass.end;
     }
+  }
+
+  private static void check(Path file) throws IOException {
+    BackupFile.checkIsBackup(file);
+    BackupFile.checkHash(file, BackupFile.digest(file));
   }
 
   /** One reading of the file, which keeps the lowest wanted keys that fit, and at least one. */

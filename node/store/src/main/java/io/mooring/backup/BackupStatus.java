@@ -24,6 +24,7 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
 
   /** Reads the status, and checks the whole file while doing so. */
   public static BackupStatus read(Path file) throws IOException {
+    BackupFile.checkIsBackup(file);
     try (BoltReader database = BoltReader.open(file)) {
       Metadata metadata = Metadata.read(database);
       Count count = new Count(metadata.finishedCompaction());

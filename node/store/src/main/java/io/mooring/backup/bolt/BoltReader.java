@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +86,28 @@ public final class BoltReader implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns whether the beginning of a file has a meta page, or another page in its place. That
+   * tells a damaged database from a file that never was one.
+   */
+  public static boolean hasPage(byte[] beginning) {
+    ByteBuffer bytes = ByteBuffer.wrap(beginning).order(ByteOrder.LITTLE_ENDIAN);
+    int last = beginning.length - PageFormat.HEADER_BYTES - Integer.BYTES;
+    if (last >= 0 && bytes.getInt(PageFormat.HEADER_BYTES) == PageFormat.MAGIC) {
+      return true;
+    }
+    Set<Integer> types = Set.of(PageFormat.BRANCH, PageFormat.LEAF, PageFormat.META);
+    for (int pageBytes = MIN_PAGE_BYTES; pageBytes <= MAX_PAGE_BYTES; pageBytes *= 2) {
+      for (int at = pageBytes; at <= last; at += pageBytes) {
+        int type = bytes.getShort(at + Long.BYTES);
+        if (bytes.getLong(at) == at / pageBytes && types.contains(type)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   /** Returns the exception for content that is damaged, though its page is well-formed. */
   public static BoltException damaged(String what) {
     return new BoltException("damaged: " + what);
@@ -128,7 +151,7 @@ public final class BoltReader implements AutoCloseable {
 
   private Meta readMeta() throws IOException {
     if (file.size() < 2L * MIN_PAGE_BYTES) {
-      throw new BoltException("no bbolt database: it has only " + file.size() + " bytes");
+      throw new BoltException("truncated: the file has only " + file.size() + " bytes");
     }
     Meta newest = metaAt(0, 0);
     // The second meta is one page behind the first, whose page size is unknown if it is damaged.
@@ -141,8 +164,7 @@ public final class BoltReader implements AutoCloseable {
       }
     }
     if (newest == null) {
-      throw new BoltException(
-          "no bbolt database, or both of its metas (pages 0 and 1) are damaged");
+      throw new BoltException("both metas (pages 0 and 1) are damaged");
     }
     long needed = newest.pageCount * newest.pageBytes;
     if (file.size() < needed) {

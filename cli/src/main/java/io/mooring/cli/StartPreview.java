@@ -1,0 +1,84 @@
+package io.mooring.cli;
+
+import io.mooring.base.StartException;
+import io.mooring.config.CommandLineParser;
+import io.mooring.config.ConfigException;
+import io.mooring.config.NodeConfig;
+import io.mooring.config.Settings;
+import io.mooring.member.datadir.DataFile;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** What a start would make of some settings, and of the data directory that they name. */
+final class StartPreview {
+
+  private static final String UNKNOWN = "unknown";
+
+  final Settings settings;
+  final NodeConfig config;
+  final List<String> notes = new ArrayList<>();
+  final List<String> warnings = new ArrayList<>();
+
+  /** The engine of the start; "unknown" if that depends on a directory that cannot be read. */
+  String engine;
+
+  /** The place that decides the engine. */
+  String engineOrigin;
+
+  /**
+   * Reads the settings. Changes no file.
+   *
+   * @throws ConfigException for a setting that a start refuses
+   */
+  StartPreview(CommandLineParser.Parsed parsed, Map<String, String> environment, Engines engines) {
+    settings = Settings.resolve(parsed.flags(), environment);
+    config = NodeConfig.read(settings, engines.names());
+    notes.addAll(parsed.notes());
+    notes.addAll(settings.notes());
+    warnings.addAll(config.warnings());
+    engine = config.engine();
+    engineOrigin = settings.get("storage-engine").origin();
+    readDataDirectory(engines);
+    if (!config.disk().engineOptions().entries().isEmpty()) {
+      engines.configure(config); // checks the options
+    }
+  }
+
+  private void readDataDirectory(Engines engines) {
+    // A user who only wants to look may not be allowed into the directory.
+    Path format = DataFile.FORMAT.in(config.dataDir());
+    if (!Files.isReadable(format) && !Files.notExists(format)) {
+      notes.add("cannot read " + format + ", which names the engine of an existing store");
+      setEngine(UNKNOWN);
+      return;
+    }
+    try {
+      FormatFile stored = MemberFolder.format(config.dataDir());
+      if (stored == null) {
+        return;
+      }
+      setEngine(MemberFolder.engine(config));
+      engines.provider(stored.engine()); // a start needs it, also to convert the store
+      if (!engine.equals(stored.engine())) {
+        notes.add("a start converts the store from " + stored.engine() + " to " + engine);
+      }
+    } catch (StartException e) {
+      warnings.add(String.valueOf(e.getMessage()));
+      setEngine(UNKNOWN);
+    }
+  }
+
+  /** Records the engine that the data directory decides; one that a setting names stays. */
+  private void setEngine(String ofDirectory) {
+    if (!config.disk().engineGiven()) {
+      engine = ofDirectory;
+      engineOrigin = "data directory";
+    }
+  }
+}
