@@ -45,6 +45,22 @@ class ManualLinksTest {
   /** Its examples are wrong on purpose. */
   private static final String THIS_FILE = "ManualLinksTest.java";
 
+  /** What the messages, alerts and settings of releases name. Installed copies cannot be mended. */
+  private static final List<String> NAMED_BY_RELEASES =
+      List.of(
+          "docs/guides/moving-from-etcd.md",
+          "docs/internals/writing-an-engine.md",
+          "docs/operate/cluster.md",
+          "docs/operate/kubernetes.md",
+          "docs/operate/recovery.md",
+          "docs/reference/catalogue.md",
+          "docs/reference/damage.md",
+          "docs/reference/engines.md",
+          "docs/reference/flags.md",
+          "docs/reference/guarantees.md",
+          "docs/reference/membership.md#a-lost-disk",
+          "docs/reference/outages.md");
+
   @Test
   void everyReferenceLeadsToAFileAndAHeading() throws IOException {
     List<Path> files = ProjectFiles.list();
@@ -57,6 +73,13 @@ class ManualLinksTest {
       }
     }
     assertThat(faults).isEmpty();
+  }
+
+  @Test
+  void whatReleasesNameStillExists(@TempDir Path directory) throws IOException {
+    Path messages = Files.write(directory.resolve("messages.txt"), NAMED_BY_RELEASES);
+
+    assertThat(brokenIn(Sources.root(), messages)).isEmpty();
   }
 
   @Test

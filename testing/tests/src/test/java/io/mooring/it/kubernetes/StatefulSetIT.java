@@ -103,7 +103,7 @@ class StatefulSetIT {
         () ->
             kubelet.sync().isEmpty()
                 && kubelet.page("mooring-0", "/readyz").contains("waiting for a leader"));
-    follow("When most volumes are lost");
+    follow("docs/operate/kubernetes.md", "When most volumes are lost");
     assertOneClusterWithUsersServes("apples");
   }
 
@@ -115,7 +115,7 @@ class StatefulSetIT {
     run(as("root", "mooring-2", "snapshot save " + backups.resolve("BACKUP.db")));
     run(as("root", "mooring-2", "put offer pears"));
 
-    follow("Restore");
+    follow("docs/operate/restore.md", "On Kubernetes");
     assertOneClusterWithUsersServes("apples");
   }
 
@@ -152,9 +152,9 @@ class StatefulSetIT {
         + directory.resolve("certs/clients").resolve(user);
   }
 
-  /** Runs the commands of a section of the page, as they stand there. */
-  private void follow(String heading) {
-    String page = Sources.read(Sources.root().resolve("docs/operate/kubernetes.md"));
+  /** Runs the commands of a section of a page, as they stand there. */
+  private void follow(String path, String heading) {
+    String page = Sources.read(Sources.root().resolve(path));
     String section = page.split("(?m)^## " + heading + "\n", -1)[1].split("(?m)^## ", -1)[0];
     List<String> commands = section.lines().filter(line -> line.startsWith("    ")).toList();
     assertThat(commands).isNotEmpty();

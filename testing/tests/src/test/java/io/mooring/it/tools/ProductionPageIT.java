@@ -35,9 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/operate/production.md and docs/operate/recovery.md: it runs every block of commands
- * and writes every file, in order. The first line of a block says where it runs, or which file it
- * is.
+ * Follows docs/operate/production.md, docs/operate/recovery.md and docs/operate/restore.md: it runs
+ * every fenced block of commands and writes every file, in order. The first line of a block says
+ * where it runs, or which file it is.
  *
  * <p>A machine is a directory and three ports on the loopback address. The test stands in for what
  * needs root or another host: {@code apt}, {@code scp}, {@code sudo}, {@code chown}, and systemd,
@@ -55,6 +55,7 @@ class ProductionPageIT {
   private static final Pattern SCP = Pattern.compile("scp -r (\\S+) 10\\.0\\.0\\.([1-4]):(\\S+)");
   private static final Pattern POSITION = Pattern.compile("term (\\d+), index (\\d+)");
   private static final String RECOVER = "Recover from the loss of a majority";
+  private static final String RESTORE = "Under systemd";
   private static final String OFFER = "/config/shop/shop/offer";
 
   @TempDir Path directory;
@@ -79,8 +80,8 @@ class ProductionPageIT {
     for (String name : List.of("a", "b", "c")) {
       machines.add(new Machine(name, machines.size() + 1));
     }
-    for (String name : List.of("docs/operate/production.md", "docs/operate/recovery.md")) {
-      String page = Sources.read(Sources.root().resolve(name));
+    for (String name : List.of("production.md", "recovery.md", "restore.md")) {
+      String page = Sources.read(Sources.root().resolve("docs/operate").resolve(name));
       sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
     }
   }
@@ -154,7 +155,7 @@ class ProductionPageIT {
         .as("sections with blocks, which the other test follows")
         .filteredOn(text -> text.contains("```"))
         .extracting(text -> text.substring(0, text.indexOf('\n')))
-        .containsExactly(RECOVER, "Restore");
+        .containsExactly(RECOVER, RESTORE);
   }
 
   @Test
@@ -185,7 +186,7 @@ class ProductionPageIT {
     for (Machine machine : machines) {
       Files.copy(backup, machine.path("/var/backups/mooring/restore.db"));
     }
-    follow("Restore");
+    follow(RESTORE);
     awaitReady();
     assertOneClusterServes("pears");
   }
