@@ -6,8 +6,8 @@ import java.util.Locale;
  * The accounts of the {@link MemoryLedger}: all for which a member uses its heap. Whatever a client
  * can make a member hold belongs to a row of this table.
  *
- * <p>docs/reference/limits.md shows the table to operators, and docs/reference/sizing.md what
- * follows from it. A test compares them with it.
+ * <p>docs/internals/memory.md shows the table, and docs/reference/sizing.md what follows from it. A
+ * test compares them with it.
  */
 public enum MemoryUse {
 

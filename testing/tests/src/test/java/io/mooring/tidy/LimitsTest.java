@@ -102,7 +102,7 @@ class LimitsTest {
 
   @Test
   void thePageHasEachAccountOfMemory() {
-    String page = Sources.read(Sources.root().resolve("docs/reference/limits.md"));
+    String page = Sources.read(Sources.root().resolve("docs/internals/memory.md"));
     for (MemoryUse use : MemoryUse.values()) {
       String kind = use.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
       assertThat(page)
