@@ -2,6 +2,7 @@ package io.mooring.it.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.MooringMember;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Codec;
@@ -22,13 +23,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The snippets of docs/guides/client.md. */
+/** The snippets of docs/guides/client.md, and the first one of docs/guides/embedding.md. */
 @Execution(ExecutionMode.SAME_THREAD)
 class ClientManualIT {
 
@@ -39,6 +42,16 @@ class ClientManualIT {
 
   private void show(Object value) {
     shown.add(value);
+  }
+
+  @Test
+  void aFirstPutToAnEmbeddedMember(@TempDir Path dataDir) {
+    try (MooringMember member = MooringMember.builder().dataDir(dataDir).start();
+        MooringClient client = MooringClient.builder().urls(member.clientUrls()).build()) {
+      client.blocking().put("greeting", "hello");
+      show(client.blocking().get("greeting", Codec.STRING)); // Optional[hello]
+    }
+    assertThat(shown).containsExactly(Optional.of("hello"));
   }
 
   @Test
