@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /**
  * Measures what the kit costs a test, and what stays behind after many clusters. It must be the
- * first user of the kit in its JVM. docs/reference/testkit.md has the command.
+ * first user of the kit in its JVM. docs/guides/testkit.md has the command.
  */
 public final class KitBenchmark {
 
