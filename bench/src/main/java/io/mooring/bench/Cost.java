@@ -44,6 +44,8 @@ final class Cost {
               Unit.PERCENT,
               false)
           .unranked();
+  private final Metric busiestTime;
+  private final Metric ceiling;
   private final Metric written;
   private final List<Double> otherWork = new ArrayList<>();
   private final Set<String> generatorWasLimit = new LinkedHashSet<>();
@@ -56,6 +58,10 @@ final class Cost {
   Cost(String unit, RunOptions run) {
     this.run = run;
     this.cpu = Metric.time("CPU time for each " + unit, "of all cores, under full load");
+    this.busiestTime = Metric.time("Its time for each " + unit, "CPU time of the busiest thread");
+    this.ceiling =
+        Metric.rate(
+            "Ceiling, estimated", "with enough cores: the rate at which that thread fills one");
     this.written = Metric.bytes("Written to disk", "by the whole machine, for each " + unit);
   }
 
@@ -86,8 +92,10 @@ final class Cost {
       ownMemory.add(target, after.privateKib() * 1_024.0);
       // The work of Go moves from thread to thread, so theirs says nothing.
       if (!target.equals(Targets.ETCD)) {
-        double share = ThreadTimes.of(members).busiestShareSince(threadsBefore).orElse(Double.NaN);
-        busiestThread.add(target, 100 * share);
+        ThreadTimes.Busiest busiest = ThreadTimes.of(members).busiestSince(threadsBefore);
+        busiestThread.add(target, 100 * busiest.share());
+        busiestTime.add(target, busiest.cpuMs() * 1_000 / count).note(target, busiest.name());
+        ceiling.add(target, count * 1_000 / busiest.cpuMs());
       }
       written.add(target, (Disk.writtenBytes(run.dataDirectory()) - writtenBefore) / count);
     }
@@ -112,8 +120,8 @@ final class Cost {
   List<Metric> metrics(boolean writes) {
     return Metric.measured(
         writes
-            ? List.of(cpu, memory, ownMemory, written, busiestThread)
-            : List.of(cpu, memory, ownMemory, busiestThread));
+            ? List.of(cpu, memory, ownMemory, written, busiestThread, busiestTime, ceiling)
+            : List.of(cpu, memory, ownMemory, busiestThread, busiestTime, ceiling));
   }
 
   /** Returns a warning if other programs have used the machine. */

@@ -111,6 +111,7 @@ public final class JsonReport {
               .put("title", metric.title())
               .put("unit", metric.unit().name())
               .put("moreIsBetter", metric.moreIsBetter())
+              .put("notes", byTarget(metric, metric::note))
               .put(valuesAre, byTarget(metric, metric::values)));
     }
     return all;

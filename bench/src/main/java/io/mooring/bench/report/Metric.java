@@ -16,6 +16,7 @@ public final class Metric {
   private final Unit unit;
   private final boolean moreIsBetter;
   private final Map<String, List<Double>> rounds = new LinkedHashMap<>();
+  private final Map<String, List<String>> notes = new LinkedHashMap<>();
   private @Nullable Aspect aspect;
   private boolean ranked = true;
   private boolean attempted;
@@ -61,6 +62,18 @@ public final class Metric {
     return this;
   }
 
+  /** Says what the value of a round refers to, such as the name of a thread. */
+  public Metric note(String target, String note) {
+    notes.computeIfAbsent(target, name -> new ArrayList<>()).add(note);
+    return this;
+  }
+
+  /** Returns the note that most rounds of a target have; empty if there is none. */
+  String note(String target) {
+    List<String> all = notes.getOrDefault(target, List.of());
+    return all.stream().max(Comparator.comparing(it -> Collections.frequency(all, it))).orElse("");
+  }
+
   /** Makes it count for the {@link Recommendation}. */
   public Metric weighedAs(Aspect counted) {
     aspect = counted;
@@ -82,6 +95,7 @@ public final class Metric {
   Metric withTitle(String other) {
     Metric copy = new Metric(other, explanation, unit, moreIsBetter);
     rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
+    notes.forEach((target, texts) -> copy.notes.put(target, new ArrayList<>(texts)));
     copy.aspect = aspect;
     copy.ranked = ranked;
     copy.attempted = attempted;
@@ -164,9 +178,10 @@ public final class Metric {
     return lowest(one) <= highest(other) && lowest(other) <= highest(one);
   }
 
-  /** Returns the median of a target as text with its unit; a dash if it has none. */
+  /** Returns the median of a target as text with its unit and note; a dash if it has none. */
   public String text(String target) {
-    return values(target).isEmpty() ? "–" : unit.format(median(target));
+    String note = note(target).isEmpty() ? "" : " (" + note(target) + ")";
+    return values(target).isEmpty() ? "–" : unit.format(median(target)) + note;
   }
 
   List<String> cells(List<String> targets) {

@@ -54,20 +54,21 @@ public final class TextReport {
   private void table(String title, List<Metric> metrics) {
     List<String> targets = report.targetsIn(metrics);
     out.append("%-36.36s".formatted(title));
-    targets.forEach(target -> cell(target, target));
+    targets.forEach(target -> cell(metrics, target, target));
     line("");
     for (Metric metric : metrics) {
       out.append("  %-34s".formatted(metric.title()));
       for (String target : targets) {
-        cell(target, metric.values(target).isEmpty() ? "" : metric.text(target));
+        cell(metrics, target, metric.values(target).isEmpty() ? "" : metric.text(target));
       }
       line("");
     }
     line("");
   }
 
-  private void cell(String target, String text) {
-    int width = Math.max(COLUMN_WIDTH, target.length() + 2);
+  private void cell(List<Metric> metrics, String target, String text) {
+    int widest = metrics.stream().mapToInt(it -> it.text(target).length()).max().orElse(0);
+    int width = Math.max(COLUMN_WIDTH, Math.max(widest, target.length()) + 2);
     out.append(" ".repeat(Math.max(1, width - text.length()))).append(text);
   }
 

@@ -50,7 +50,9 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
   }
 
   /** What one thread has used so far. Its CPU time is either that of a compiler, or work. */
-  record OfThread(long compilerMs, long workMs, long wakeUps) {}
+  record OfThread(String name, long compilerMs, long workMs, long wakeUps) {
+    static final OfThread UNUSED = new OfThread("", 0, 0, 0);
+  }
 
   /** Reads the threads of a process, by their ids. */
   static Map<Long, OfThread> threads(long pid) {
@@ -59,10 +61,12 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
       String thread = pid + "/task/" + id;
       try {
         List<String> status = lines(thread + "/status");
-        boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith(COMPILER));
-        long ms = cpuMs(ProcFs.read(thread + "/stat"));
+        String stat = ProcFs.read(thread + "/stat");
+        String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+        long ms = cpuMs(stat);
+        long compilerMs = name.endsWith(COMPILER) ? ms : 0;
         long wakeUps = number(status, "voluntary_ctxt_switches:");
-        all.put(Long.valueOf(id), new OfThread(compiles ? ms : 0, compiles ? 0 : ms, wakeUps));
+        all.put(Long.valueOf(id), new OfThread(name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
         // What has ended uses nothing.
       }

@@ -44,7 +44,7 @@ public final class UsageMeter {
     double compilerMs = ProcessUsage.NO_USE;
     double wakeUps = ProcessUsage.NO_USE;
     for (Map.Entry<Long, ProcessUsage.OfThread> thread : threadsNow.entrySet()) {
-      var before = threads.getOrDefault(thread.getKey(), new ProcessUsage.OfThread(0, 0, 0));
+      var before = threads.getOrDefault(thread.getKey(), ProcessUsage.OfThread.UNUSED);
       compilerMs += thread.getValue().compilerMs() - before.compilerMs();
       wakeUps += thread.getValue().wakeUps() - before.wakeUps();
     }

@@ -155,6 +155,13 @@ class ReportTest {
   }
 
   @Test
+  void aFigureHasTheNoteOfMostRounds() {
+    Metric time = Metric.time("Its time", "");
+    Stream.of("log", "apply", "apply").forEach(name -> time.add("a", 6.4).note("a", name));
+    assertThat(section(time).snapshot().metrics().get(0).text("a")).isEqualTo("6.40 µs (apply)");
+  }
+
+  @Test
   void markdownShowsTheSpread() {
     assertThat(MarkdownReport.of(report()))
         .contains("| Throughput | 61,200/s (60,000/s to 64,000/s) |")

@@ -118,6 +118,8 @@ class BenchIT {
             .contains("Metrics cannot tell", "storage-engine: rocksdb")
             .containsPattern("Engine's files +[1-9].* [1-9]")
             .containsPattern("Busiest thread +[1-9]")
+            .containsPattern("Its time for each request +[0-9.,]+ [µm]s \\(\\S.*\\)")
+            .containsPattern("Ceiling, estimated +[1-9]")
             .containsPattern("Latency samples +[1-9]")
             .doesNotContain("failed", "secret", "says nothing of");
       }
