@@ -8,7 +8,6 @@ import io.mooring.bench.load.NullServer;
 import io.mooring.bench.options.Arguments;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.report.Report;
-import io.mooring.bench.report.ReportFiles;
 import io.mooring.bench.report.TextReport;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -58,7 +57,7 @@ public final class Benchmark {
       throws IOException {
     Progress progress = new Progress(out);
     Plan plan = new Plan(loads, arguments, program, progress);
-    plan.ignored().forEach(ignored);
+    plan.ignored.forEach(ignored);
     Benchmark benchmark = new Benchmark(plan, commandLine, program, out, progress);
     try (benchmark.interruption) {
       benchmark.run();
@@ -68,9 +67,9 @@ public final class Benchmark {
   private void run() throws IOException {
     announce();
     progress.beforeEachStep(this::keepResults);
-    try (Connector connector = new Connector(plan.run().threads(), plan.credentials())) {
+    try (Connector connector = new Connector(plan.run.threads(), plan.credentials)) {
       measureCeiling(connector);
-      for (Step step : plan.steps()) {
+      for (Step step : plan.steps) {
         measure(step, connector);
       }
     } catch (IOException e) {
@@ -86,34 +85,30 @@ public final class Benchmark {
   }
 
   private void announce() {
-    @Nullable ObservedMix observed = plan.observed();
+    @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
       out.printf(
           Locale.ROOT,
           "%s has served %,d operations since its start, in this mix:%n",
-          plan.run().like(),
+          plan.run.like(),
           observed.operations());
       out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITS);
     }
-    plan.warnings().forEach(warning -> out.println("! " + warning));
+    plan.warnings.forEach(warning -> out.println("! " + warning));
     double seconds = CEILING_SECONDS;
-    for (Step step : plan.steps()) {
+    for (Step step : plan.steps) {
       double ofLoads = step.workloads().stream().mapToDouble(Workload::expectedSeconds).sum();
-      seconds += plan.targetCount() * (startSeconds(step) + ofLoads);
+      seconds += plan.targetCount() * (step.setup().startSeconds() + ofLoads);
     }
-    progress.expect(seconds);
-    out.printf(
-        "Measures %s under %s in about %s. Ctrl-C ends it, and keeps the results so far.%n",
-        count(plan.targetCount(), "target"),
-        count(plan.steps().get(0).workloads().size(), "load"),
+    String time =
         seconds < 90
             ? Math.round(seconds / 5) * 5 + " seconds"
-            : Math.round(seconds / 60) + " minutes");
-  }
-
-  private static double startSeconds(Step step) {
-    return Setup.START_SECONDS
-        + (step.workloads().get(0).loadsKeys() ? 0 : step.setup().fillSeconds());
+            : Math.round(seconds / 60) + " minutes";
+    out.printf(
+        "Measures %s under %s%s. Ctrl-C ends it, and keeps the results so far.%n",
+        count(plan.targetCount(), "target"),
+        count(plan.steps.get(0).workloads().size(), "load"),
+        Double.isNaN(seconds) ? "" : " in about " + time);
   }
 
   private static String count(int number, String noun) {
@@ -122,32 +117,26 @@ public final class Benchmark {
 
   /** Warms up the load generator, and measures the most that it can do on this machine. */
   private void measureCeiling(Connector connector) throws IOException {
-    progress.part(CEILING_SECONDS, 1);
     progress.step("load generator alone");
-    Setup setup = plan.steps().get(0).setup();
+    Setup setup = plan.steps.get(0).setup();
     Mix put = Mix.parse("put", setup.space());
     double half = CEILING_SECONDS / 2;
     try (NullServer server = new NullServer();
         Load load = setup.connect(connector, List.of(server.endpoint()))) {
       load.run(put, 0, half, Load.Progress.NONE);
-      results.ceiling(load.run(put, 0, half, Load.Progress.NONE).succeededCalls() / half);
+      results.ceilingPerSecond = load.run(put, 0, half, Load.Progress.NONE).succeededCalls() / half;
     }
   }
 
   private void measure(Step step, Connector connector) throws IOException {
     List<Workload> loads = step.workloads();
-    int targetCount = plan.targetCount();
     try (Targets targets =
         new Targets(plan, step.setup(), program, connector, interruption, results)) {
       for (int i = 0; i < loads.size(); i++) {
         Workload load = loads.get(i);
         if (i == 0) {
-          progress.part(
-              targetCount * (startSeconds(step) + load.expectedSeconds()),
-              targetCount * (1 + load.progressSteps()));
           targets.start(load);
         } else {
-          progress.part(targetCount * load.expectedSeconds(), targetCount * load.progressSteps());
           Turns.once(targets.subjects(), loads.get(i - 1)::restore);
           Turns.once(targets.subjects(), load::warmUp);
         }
@@ -171,7 +160,7 @@ public final class Benchmark {
   /** Prints first, so that a file that cannot be written does not lose the results. */
   private void publish(Report report) throws IOException {
     out.print(TextReport.of(report));
-    Path page = ReportFiles.write(report, plan.run().output(), plan.run().markdown());
+    Path page = report.write(plan.run.output(), plan.run.markdown());
     out.println("Report: " + page.toAbsolutePath().toUri());
   }
 }

@@ -70,29 +70,12 @@ final class CatalogueBench extends Workload {
     return Metric.time(title + ", 99 %", "from sending the put " + explanation);
   }
 
-  @Override
-  double expectedSeconds() {
-    return 2 * Setup.START_SECONDS
-        + instanceCount / 8_000.0
-        + 3.0 * (warmUp.mostSeconds() + SHORT_WARM_UP_SECONDS)
-        + 6.0 * turns.rounds() * seconds;
-  }
-
-  @Override
-  int progressSteps() {
-    return 5 + 3 * turns.rounds();
-  }
-
   private Instances instances() {
     return new Instances(instanceCount);
   }
 
   @Override
-  void measure(List<Subject> subjects) throws IOException {
-    Turns.once(subjects, this::measure);
-  }
-
-  private void measure(Subject subject) throws IOException {
+  void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
     progress.step(target + " starts with and without the catalogue");
     InetSocketAddress address = LocalServers.freeDnsAddress();
@@ -122,7 +105,7 @@ final class CatalogueBench extends Workload {
             ChangeProbe.PER_SECOND);
     List<Metric> metrics =
         List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
-    return section(description, Metric.measured(metrics)).withLatencies(latenciesToDns);
+    return section(description, metrics).withLatencies(latenciesToDns);
   }
 
   private Subject start(Subject model, String suffix, List<String> flags) throws IOException {
@@ -134,13 +117,9 @@ final class CatalogueBench extends Workload {
 
   private void measureHeap(String target, Subject on, Subject off) {
     progress.step("catalogue: heap, " + target);
-    try {
-      long with = LiveHeap.bytes(on.target.processes().get(0));
-      long without = LiveHeap.bytes(off.target.processes().get(0));
-      heap.add(target, (double) Math.max(0, with - without) / instanceCount);
-    } catch (IOException e) {
-      warnings.add("The heap was not measured: " + e.getMessage());
-    }
+    double with = LiveHeap.bytes(on.target.processes().get(0), warnings);
+    double without = LiveHeap.bytes(off.target.processes().get(0), warnings);
+    heap.add(target, Math.max(0, with - without) / instanceCount);
   }
 
   private void measurePuts(String target, Subject on, Subject off) throws IOException {

@@ -42,16 +42,6 @@ final class CatchUpBench extends RoundsWorkload {
   }
 
   @Override
-  double expectedSeconds() {
-    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
-  }
-
-  @Override
-  int progressSteps() {
-    return 2 + turns.rounds();
-  }
-
-  @Override
   void warmUp(Subject subject) throws IOException {
     String target = subject.name();
     long firstRevision = subject.revision();

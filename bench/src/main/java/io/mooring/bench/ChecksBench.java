@@ -45,24 +45,7 @@ final class ChecksBench extends Workload {
   }
 
   @Override
-  double expectedSeconds() {
-    return 3 * Setup.START_SECONDS
-        + instanceCount / 400.0
-        + warmUpSeconds
-        + (turns.rounds() + 2.0) * CheckedInstances.INTERVAL_SECONDS;
-  }
-
-  @Override
-  int progressSteps() {
-    return 2 + turns.rounds();
-  }
-
-  @Override
-  void measure(List<Subject> subjects) throws IOException {
-    Turns.once(subjects, this::measure);
-  }
-
-  private void measure(Subject subject) throws IOException {
+  void turn(Subject subject, List<Subject> all) throws IOException {
     InetSocketAddress dns = LocalServers.freeDnsAddress();
     String probesLoopback = "--health-check-networks=127.0.0.1";
     List<List<String>> flags =

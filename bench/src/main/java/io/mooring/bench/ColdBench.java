@@ -37,16 +37,7 @@ final class ColdBench extends RoundsWorkload {
   ColdBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store.keys(), clients, cluster, compaction, turns);
-  }
-
-  @Override
-  String roundName() {
-    return "cold start";
-  }
-
-  @Override
-  double expectedSeconds() {
-    return seconds + turns.rounds() * (double) (ROUND_SECONDS + Setup.START_SECONDS);
+    roundName = "cold start";
   }
 
   /** Warms up the load generator, which would otherwise be cold for the first target. */

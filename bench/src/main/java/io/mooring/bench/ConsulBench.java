@@ -13,7 +13,6 @@ import io.mooring.bench.support.Text;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -53,17 +52,14 @@ final class ConsulBench extends DialectBench {
           "after a session with a lock for each instance has expired, all together");
 
   ConsulBench(Setup setup) {
-    super(CONSUL, EndingSessions.LIFE_SECONDS, setup);
+    super(CONSUL, setup);
   }
 
   @Override
-  Set<String> unusedOptions() {
-    return has(Job.LISTS) ? Set.of() : Set.of("--watchers");
-  }
-
-  @Override
-  int progressSteps() {
-    return super.progressSteps() + (has(Job.LISTS) ? WAKE_WARM_UPS + turns.rounds() : 0);
+  void check() {
+    if (!has(Job.LISTS)) {
+      unusedOptions.add("--watchers");
+    }
   }
 
   @Override

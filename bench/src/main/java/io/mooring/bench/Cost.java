@@ -1,17 +1,20 @@
 package io.mooring.bench;
 
 import io.mooring.bench.options.RunOptions;
-import io.mooring.bench.report.Aspect;
+import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Unit;
-import io.mooring.bench.target.Disk;
+import io.mooring.bench.report.Need;
+import io.mooring.bench.target.DiskUse;
 import io.mooring.bench.target.Machine;
 import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.ProcessUsage.OfThread;
 import io.mooring.bench.target.ThreadTimes;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -20,6 +23,7 @@ import java.util.Set;
  */
 final class Cost {
 
+  private static final int CORES = Runtime.getRuntime().availableProcessors();
   private static final double BUSY_SHARE = 0.1;
   private static final double GENERATOR_LIMIT = 0.9;
 
@@ -30,23 +34,49 @@ final class Cost {
     long run() throws IOException;
   }
 
+  /** What has been used until one moment. */
+  private final class Reading {
+    final long timeNs = System.nanoTime();
+    final Machine.Clock machine = Machine.Clock.read();
+    final double generatorMs = ProcessUsage.of(List.of(ProcessHandle.current().pid())).cpuMs();
+    final double writtenBytes = DiskUse.writtenBytes(run.dataDirectory());
+    final List<Long> members;
+    final ProcessUsage usage;
+    final ThreadTimes threads;
+    final double oursMs;
+
+    Reading(Subject subject, List<Subject> all) {
+      members = subject.target.processes();
+      usage = ProcessUsage.of(members);
+      threads = ThreadTimes.of(members);
+      oursMs = generatorMs + ProcessUsage.of(Subject.processes(all)).cpuMs();
+    }
+
+    double compilerMsSince(Reading earlier) {
+      return (double) threads.since(earlier.threads).sum(OfThread::compilerMs);
+    }
+
+    double msSince(Reading earlier) {
+      return (timeNs - earlier.timeNs) / 1e6;
+    }
+  }
+
   private final RunOptions run;
   private final Metric cpu;
   private final Metric memory =
       Metric.bytes("Resident memory", "cached files of the store included");
   private final Metric ownMemory =
       Metric.bytes("Memory of its own", "the part that no cached file takes")
-          .weighedAs(Aspect.MEMORY);
+          .answering(Need.MEMORY);
   private final Metric busiestThread =
-      new Metric(
+      Metric.percent(
               "Busiest thread",
-              "its share of a member's CPU time: with 25 %, more than four cores do not help",
-              Unit.PERCENT,
-              false)
+              "its share of a member's CPU time: with 25 %, more than four cores do not help")
           .unranked();
   private final Metric busiestTime;
   private final Metric ceiling;
   private final Metric written;
+  final Metric compilerMsPerSecond = Metric.count("Compilers", "under full load");
   private final List<Double> otherWork = new ArrayList<>();
   private final Set<String> generatorWasLimit = new LinkedHashSet<>();
 
@@ -65,63 +95,75 @@ final class Cost {
     this.written = Metric.bytes("Written to disk", "by the whole machine, for each " + unit);
   }
 
-  /** Measures one target, while the others rest. */
-  void measure(Subject subject, List<Subject> all, FullLoad load) throws IOException {
+  /**
+   * Measures one target while the others rest, lets it settle, and returns its throughput. The time
+   * in which all cores would do the work that it has left behind counts as part of the load.
+   */
+  double rate(Subject subject, List<Subject> all, int seconds, boolean writes, FullLoad load)
+      throws IOException {
     String target = subject.name();
-    List<Long> ours = new ArrayList<>(List.of(ProcessHandle.current().pid()));
-    all.forEach(one -> ours.addAll(one.target.processes()));
-    List<Long> members = subject.target.processes();
-    ThreadTimes threadsBefore = ThreadTimes.of(members);
-    Machine.Clock clockBefore = Machine.Clock.read();
-    ProcessUsage oursBefore = ProcessUsage.of(ours);
-    ProcessUsage generatorBefore = ProcessUsage.of(ours.subList(0, 1));
-    ProcessUsage before = ProcessUsage.of(members);
-    double writtenBefore = Disk.writtenBytes(run.dataDirectory());
-    long startNs = System.nanoTime();
+    Reading start = new Reading(subject, all);
+    long count = load.run();
+    Reading loaded = new Reading(subject, all);
+    subject.settle(writes);
+    Reading end = new Reading(subject, all);
 
-    long count = Math.max(1, load.run());
-
-    double elapsedMs = (System.nanoTime() - startNs) / 1e6;
-    ProcessUsage after = subject.target.usage();
-    double generatorMs = ProcessUsage.of(ours.subList(0, 1)).cpuMs() - generatorBefore.cpuMs();
-    double oursMs = ProcessUsage.of(ours).cpuMs() - oursBefore.cpuMs();
-    Machine.Clock clockAfter = Machine.Clock.read();
-    if (!subject.target.processes().isEmpty()) {
-      cpu.add(target, (after.cpuMs() - before.cpuMs()) * 1_000.0 / count);
-      memory.add(target, after.residentKib() * 1_024.0);
-      ownMemory.add(target, after.privateKib() * 1_024.0);
-      // The work of Go moves from thread to thread, so theirs says nothing.
-      if (!target.equals(Targets.ETCD)) {
-        ThreadTimes.Busiest busiest = ThreadTimes.of(members).busiestSince(threadsBefore);
-        busiestThread.add(target, 100 * busiest.share());
-        busiestTime.add(target, busiest.cpuMs() * 1_000 / count).note(target, busiest.name());
-        ceiling.add(target, count * 1_000 / busiest.cpuMs());
-      }
-      written.add(target, (Disk.writtenBytes(run.dataDirectory()) - writtenBefore) / count);
-    }
-    // The time of a member that was restarted meanwhile would count as that of another program.
-    boolean sameMembers = members.equals(subject.target.processes());
-    if (sameMembers && clockAfter.total() > 0) {
-      double total = clockAfter.total() - clockBefore.total();
-      double busy = clockAfter.busy() - clockBefore.busy();
-      int cores = Runtime.getRuntime().availableProcessors();
-      otherWork.add(busy / Math.max(1, total) - oursMs / (elapsedMs * cores));
-    }
-    if (generatorMs / elapsedMs > GENERATOR_LIMIT * run.threads()) {
+    noteOtherWork(start, end);
+    double generatorCores = (loaded.generatorMs - start.generatorMs) / loaded.msSince(start);
+    if (generatorCores > GENERATOR_LIMIT * run.threads()) {
       generatorWasLimit.add(target);
+    }
+    if (!end.members.isEmpty()) {
+      memory.add(target, loaded.usage.residentKib() * 1_024.0);
+      ownMemory.add(target, loaded.usage.privateKib() * 1_024.0);
+      compilerMsPerSecond.add(target, loaded.compilerMsSince(start) / seconds);
+      addCosts(target, Math.max(1, count), start, end);
+      if (writes) {
+        written.add(target, (end.writtenBytes - start.writtenBytes) / Math.max(1, count));
+      }
+    }
+    double behindMs = end.usage.cpuMs() - loaded.usage.cpuMs() - end.compilerMsSince(loaded);
+    return count / (seconds + (behindMs > 0 ? behindMs / 1_000 / CORES : 0)); // NaN without /proc
+  }
+
+  private void addCosts(String target, long count, Reading start, Reading end) {
+    cpu.add(target, (end.usage.cpuMs() - start.usage.cpuMs()) * 1_000 / count);
+    ThreadTimes used = end.threads.since(start.threads);
+    // The work of Go moves from thread to thread, so theirs says nothing.
+    OfThread thread = target.equals(Targets.ETCD) ? null : used.busiest().orElse(null);
+    if (thread != null) {
+      busiestThread.add(target, 100 * used.share(thread));
+      busiestTime.add(target, 1e3 * thread.workMs() / count).note(target, thread.name());
+      ceiling.add(target, 1e3 * count / thread.workMs());
     }
   }
 
-  /**
-   * Returns the metrics that have values.
-   *
-   * @param writes whether the load writes so much that the disk matters
-   */
-  List<Metric> metrics(boolean writes) {
-    return Metric.measured(
-        writes
-            ? List.of(cpu, memory, ownMemory, written, busiestThread, busiestTime, ceiling)
-            : List.of(cpu, memory, ownMemory, busiestThread, busiestTime, ceiling));
+  /** Runs a load and returns its result. Measures only what other programs do meanwhile. */
+  long watchMachine(Subject subject, List<Subject> all, FullLoad load) throws IOException {
+    Reading start = new Reading(subject, all);
+    long result = load.run();
+    noteOtherWork(start, new Reading(subject, all));
+    return result;
+  }
+
+  private void noteOtherWork(Reading start, Reading end) {
+    double total = end.machine.total() - start.machine.total();
+    // The time of a member that was restarted meanwhile would count as that of another program.
+    if (start.members.equals(end.members) && total > 0) {
+      double ours = (end.oursMs - start.oursMs) / (end.msSince(start) * CORES);
+      otherWork.add((end.machine.busy() - start.machine.busy()) / total - ours);
+    }
+  }
+
+  /** Forgets a round that does not count, beyond the {@link #metrics}. */
+  void clear() {
+    compilerMsPerSecond.clear();
+    otherWork.clear();
+    generatorWasLimit.clear();
+  }
+
+  List<Metric> metrics() {
+    return List.of(cpu, memory, ownMemory, written, busiestThread, busiestTime, ceiling);
   }
 
   /** Returns a warning if other programs have used the machine. */
@@ -134,15 +176,23 @@ final class Cost {
                 .formatted(Math.round(100 * others)));
   }
 
-  /** Names what else may have been the limit. */
-  List<String> warnings() {
-    List<String> all = new ArrayList<>(otherWork());
-    if (!generatorWasLimit.isEmpty()) {
-      all.add(
-          ("The load generator was the limit for %s, which could be faster. --threads %s helps"
-                  + " where cores are free.")
-              .formatted(String.join(", ", generatorWasLimit), run.threads() + 1));
+  /** Returns the warnings that forbid advice, for a load of so many rounds. */
+  Map<Doubt, String> doubts(int rounds) {
+    Map<Doubt, String> doubts = new EnumMap<>(Doubt.class);
+    if (rounds == 1) {
+      doubts.put(Doubt.ONE_ROUND, "One round cannot tell a difference from noise. Raise --rounds.");
     }
-    return all;
+    otherWork().forEach(warning -> doubts.put(Doubt.BUSY_MACHINE, warning));
+    return doubts;
+  }
+
+  /** Returns a warning if the load generator was the limit. */
+  List<String> warnings() {
+    String warning =
+        "The load generator was the limit for %s, which could be faster. --threads %s helps where"
+            + " cores are free.";
+    return generatorWasLimit.isEmpty()
+        ? List.of()
+        : List.of(warning.formatted(String.join(", ", generatorWasLimit), run.threads() + 1));
   }
 }

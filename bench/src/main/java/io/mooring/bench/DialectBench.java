@@ -16,7 +16,6 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -34,9 +33,6 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   private static final int LANES = 64;
   private static final int READY_SECONDS = 120;
   private static final int POLL_MS = 200;
-
-  /** About how long both servers take to start and to list their instances. */
-  private static final int PREPARATION_SECONDS = 60;
 
   /** A part of the load that can be measured alone. */
   enum Job {
@@ -76,20 +72,15 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
 
   final Metric writeCpu = Metric.time("CPU time of a write", "in the warm server");
 
-  /** About how long a round of writes takes beyond {@code --seconds}. */
-  private final int extraWriteSeconds;
-
   private final OtherRegistry protocol;
-  private List<Report.TargetFacts> peers = List.of();
   private final Metric heartbeats = Metric.rate("Heartbeats", "from 64 connections");
   private final Metric lists = Metric.rate("Lists", "from 64 connections, which accept gzip");
   private final Metric memory = Metric.bytes("Memory", "after each round, without files");
 
-  DialectBench(OtherRegistry protocol, int extraWriteSeconds, Setup setup) {
+  DialectBench(OtherRegistry protocol, Setup setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
     uses(turns, warmUp);
     this.protocol = protocol;
-    this.extraWriteSeconds = extraWriteSeconds;
   }
 
   /** Waits until the lists of a server have all instances. */
@@ -107,28 +98,6 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     return jobs.isEmpty() || jobs.contains(job);
   }
 
-  private long jobCount() {
-    return EnumSet.allOf(Job.class).stream().filter(this::has).count();
-  }
-
-  @Override
-  double expectedSeconds() {
-    int perJob = warmUp.mostSeconds() + turns.rounds() * seconds;
-    int ofWrites = has(Job.WRITES) ? turns.rounds() * extraWriteSeconds : 0;
-    return PREPARATION_SECONDS + 2.0 * (jobCount() * perJob + ofWrites);
-  }
-
-  @Override
-  int progressSteps() {
-    int comparisons = (hasReads() ? 1 : 0) + (has(Job.WRITES) ? 1 : 0);
-    int ofServer = 1 + (int) jobCount() + comparisons * turns.rounds();
-    return (peerProgram == null ? 1 : 2) * ofServer;
-  }
-
-  private boolean hasReads() {
-    return has(Job.HEARTBEATS) || has(Job.LISTS);
-  }
-
   @Override
   void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
@@ -140,13 +109,13 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
       servers.add(new Server(subject.name(), port, member.target.processes()));
       if (peer != null) {
         servers.add(serverOf(peer));
-        peers = List.of(new Report.TargetFacts(protocol.word(), peer.name(), "its defaults"));
+        peers.add(new Report.TargetFacts(protocol.word(), peer.name(), "its defaults"));
       }
       for (Server server : servers) {
         progress.step(protocol.word() + ": the instances register, " + server.name);
         fill(calls, server.port);
       }
-      if (hasReads()) {
+      if (has(Job.HEARTBEATS) || has(Job.LISTS)) {
         compare(servers, this::warmUpHeartbeatsAndLists, this::measureHeartbeatsAndLists);
       }
       measureOwnReads(calls, servers.get(0));
@@ -165,12 +134,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
             instances, OtherRegistry.PER_SERVICE, ownDescription);
     List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
     metrics.addAll(ownMetrics);
-    return section(description, Metric.measured(metrics)).withCurves(warmUp.curves());
-  }
-
-  @Override
-  List<Report.TargetFacts> peers() {
-    return peers;
+    return section(description, metrics).withCurves(warmUp.curves());
   }
 
   final Subject startMember(Subject subject, int port) throws IOException {

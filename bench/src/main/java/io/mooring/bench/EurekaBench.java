@@ -25,25 +25,17 @@ final class EurekaBench extends DialectBench {
   /** A batch of registrations has this multiple of the instances that stay registered. */
   private static final int BATCH_FACTOR = 10;
 
-  /** About how long a server starts and takes its first registrations. */
-  private static final int NEW_SERVER_SECONDS = 12;
-
   private final Metric firstRegistrations =
       Metric.rate("First registrations", "on a new server, from 64 connections");
   private final Metric registrations =
       Metric.rate("Registrations", "of new instances on a warm server");
 
   EurekaBench(Setup setup) {
-    super(EUREKA, NEW_SERVER_SECONDS, setup);
+    super(EUREKA, setup);
   }
 
   private int batchSize() {
     return BATCH_FACTOR * instances;
-  }
-
-  @Override
-  int progressSteps() {
-    return super.progressSteps() + (has(Job.WRITES) ? turns.rounds() : 0);
   }
 
   @Override

@@ -53,16 +53,6 @@ final class EurekaFaultsBench extends Workload {
   }
 
   @Override
-  double expectedSeconds() {
-    return 3 * Setup.START_SECONDS + instances / 1_000.0 + seconds;
-  }
-
-  @Override
-  int progressSteps() {
-    return 2;
-  }
-
-  @Override
   void measure(List<Subject> subjects) throws IOException {
     Subject subject = subjects.get(0);
     List<List<String>> flags = new ArrayList<>();

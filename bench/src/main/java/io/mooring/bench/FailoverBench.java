@@ -43,11 +43,6 @@ final class FailoverBench extends RoundsWorkload {
   }
 
   @Override
-  double expectedSeconds() {
-    return turns.rounds() * (warmUpSeconds + 2.0 * Setup.START_SECONDS);
-  }
-
-  @Override
   Section report() {
     String description =
         ("The leader is killed after %s s of puts from %s, to %s.%s The new leader has one"

@@ -1,12 +1,13 @@
 package io.mooring.bench;
 
-import io.mooring.bench.report.Aspect;
+import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** Starts new members on empty directories, and measures how fast they take all keys. */
@@ -18,36 +19,29 @@ import picocli.CommandLine.Command;
             + "by transactions of up to 100 puts.")
 final class FillBench extends RoundsWorkload {
 
-  private final Metric rate = Metric.rate("Keys loaded", "by new members").weighedAs(Aspect.SPEED);
+  private final Metric rate = Metric.rate("Keys loaded", "by new members").answering(Need.SPEED);
+  private final Cost cost = new Cost("key", setup.run());
 
   FillBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, cluster, turns);
-  }
-
-  @Override
-  Set<String> unusedOptions() {
-    return Set.of("--leases", "--distribution");
-  }
-
-  @Override
-  boolean loadsKeys() {
-    return true;
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * (Setup.START_SECONDS + setup.fillSeconds());
+    unusedOptions.addAll(List.of("--leases", "--distribution"));
+    loadsKeys = true;
   }
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    if (subject.isFilled()) {
+    if (subject.filled) {
       subject.startEmpty();
     }
     Subject.awaitRest(all);
     double keys = (double) store.data().count() * store.versions();
-    rate.add(subject.name(), keys * 1e9 / subject.fill());
+    rate.add(subject.name(), keys * 1e9 / cost.watchMachine(subject, all, subject::fill));
+  }
+
+  @Override
+  Map<Doubt, String> doubts() {
+    return cost.doubts(turns.rounds());
   }
 
   @Override

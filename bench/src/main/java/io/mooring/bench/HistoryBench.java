@@ -6,12 +6,10 @@ import static io.mooring.bench.support.Waits.await;
 
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,30 +33,14 @@ final class HistoryBench extends RoundsWorkload {
 
   private final Metric replaced = Metric.rate("Instances replaced", "a delete, a lease and a put");
   private final Metric kept =
-      new Metric("By space, in %", "of the rate by age in the same round", Unit.PERCENT, true);
+      Metric.percent("By space, in %", "of the rate by age in the same round");
 
-  private final List<Report.TargetFacts> clusters = new ArrayList<>();
   private int round;
 
   HistoryBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
     uses(turns);
-  }
-
-  @Override
-  boolean loadsKeys() {
-    return true;
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * 2 * (2 * seconds + 6.0 * Setup.START_SECONDS);
-  }
-
-  @Override
-  void restore(Subject subject) throws IOException {
-    subject.startEmpty();
-    subject.fill();
+    loadsKeys = true;
   }
 
   @Override
@@ -84,8 +66,7 @@ final class HistoryBench extends RoundsWorkload {
     progress.now(name);
     try (ProductionRegistry registry =
         new ProductionRegistry(subject, setup, EACH_ENGINE, flags, shape())) {
-      clusters.add(registry.facts(name));
-      registry.bestRate(seconds);
+      peers.add(registry.facts(name));
       double rate = registry.bestRate(seconds);
       replaced.add(name, rate);
       warnings.addAll(registry.outcome().warnings(name));
@@ -96,11 +77,6 @@ final class HistoryBench extends RoundsWorkload {
 
   private RegistryShape shape() {
     return RegistryShape.productionOnHosts(instances);
-  }
-
-  @Override
-  List<Report.TargetFacts> peers() {
-    return clusters;
   }
 
   @Override

@@ -3,9 +3,9 @@ package io.mooring.bench;
 import io.mooring.bench.load.KeyWatchers;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Recorder;
-import io.mooring.bench.report.Aspect;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
@@ -20,14 +20,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Measures a mix of requests.
- *
- * <p>Each target warms up until its rate no longer rises. Then the targets take turns for some
- * rounds. A round has two phases: one in which the clients send as fast as the target answers,
- * which gives its throughput, and one at a fixed rate that is the same for all, which gives
- * latencies that can be compared.
- */
+/** Measures a mix of requests. */
 @Command(
     description =
         """
@@ -41,7 +34,7 @@ import picocli.CommandLine.Option;
           lease          a lease granted and revoked
           renew          a lease renewed on a stream that stays open; renew-each on a new one\
         """)
-final class MixBench extends RoundsWorkload {
+final class MixBench extends TwoPhaseWorkload {
 
   /** What a service registry's clients do all day; the default load. */
   static final String REGISTRY_CALLS = "renew=40,range-10=35,get=15,put=10";
@@ -54,24 +47,25 @@ final class MixBench extends RoundsWorkload {
   /** With fewer samples, the 99.9th percentile is merely the slowest request. */
   private static final int FEWEST_SAMPLES = 1_000;
 
-  @Option(names = "--seconds", description = "of each of the two phases of a turn [4s]")
-  private int seconds = 4;
-
   @Option(
       names = "--rate",
-      description = "requests a second for the latencies [half of what the slowest target can]")
+      description =
+          "requests a second that your clients send: the latencies are taken at it, and the advice"
+              + " names the cheapest engine that carries twice as many [for the latencies, half of"
+              + " what the slowest target can]")
   private int rate;
 
   private final String operations;
-  private final Cost cost = new Cost("request", setup.run());
 
-  private final Metric throughput = Metric.rate("Throughput", "").weighedAs(Aspect.SPEED);
+  /** The rate at which a running member has served this mix; 0 if it is unknown. */
+  double observedRate;
+
   private final Metric median = latency("Median latency");
-  private final Metric slowest = latency("99th percentile").weighedAs(Aspect.LATENCY);
+  private final Metric slowest = latency("99th percentile").answering(Need.LATENCY);
   private final Metric tail = latency("99.9th percentile");
   private final Metric engineFiles =
       Metric.bytes("Engine's files", "without the log, after loading; memory: 3 × the data or more")
-          .weighedAs(Aspect.DISK);
+          .answering(Need.DISK);
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
 
@@ -81,8 +75,9 @@ final class MixBench extends RoundsWorkload {
    * @param operations as for {@link Mix#parse}
    */
   MixBench(String operations, Setup setup) {
-    super(setup, Scope.ANY_SERVER);
-    uses(store, clients, cluster, compaction, turns, warmUp);
+    super(setup, Metric.rate("Throughput", ""), "request");
+    uses(clients);
+    roundName = "round";
     this.operations = operations;
   }
 
@@ -96,18 +91,9 @@ final class MixBench extends RoundsWorkload {
   }
 
   @Override
-  String roundName() {
-    return "round";
-  }
-
-  @Override
   void check() {
+    super.check();
     var unused = mix();
-  }
-
-  @Override
-  double expectedSeconds() {
-    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
   }
 
   private Mix mix() {
@@ -140,16 +126,17 @@ final class MixBench extends RoundsWorkload {
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
-    Subject.awaitRest(all);
     subject.followLeader();
     try (KeyWatchers unused = watch(subject)) {
-      cost.measure(subject, all, () -> fullLoad(subject));
       fixedLoad(subject);
+      subject.compactAll();
+      Cost.FullLoad full = () -> run(subject, 0).succeededCalls();
+      throughput.add(target, cost.rate(subject, all, seconds, mix().writes(), full));
     }
     if (subject.followLeader()) {
       warnings.add(target + " changed its leader under load, so some requests went elsewhere.");
     }
-    @Nullable DiskUse files = subject.loadedFiles();
+    @Nullable DiskUse files = subject.loadedFiles;
     if (files != null && engineFiles.values(target).isEmpty()) {
       engineFiles.add(target, files.engineBytes());
     }
@@ -185,12 +172,6 @@ final class MixBench extends RoundsWorkload {
     return recorder;
   }
 
-  private long fullLoad(Subject subject) throws IOException {
-    long succeeded = run(subject, 0).succeededCalls();
-    throughput.add(subject.name(), (double) succeeded / seconds);
-    return succeeded;
-  }
-
   private void addDetails(String target, Recorder recorder) {
     List<String> names = mix().names();
     for (int i = 0; i < names.size(); i++) {
@@ -222,9 +203,10 @@ final class MixBench extends RoundsWorkload {
                 clients.describe(),
                 Unit.PER_SECOND.format(fixedRate()),
                 cluster.describe());
+    throughput.demanded(rate > 0 ? rate : observedRate);
     List<Metric> metrics = new ArrayList<>(List.of(throughput, median, slowest, tail));
-    metrics.addAll(cost.metrics(mix.writes()));
-    metrics.addAll(Metric.measured(List.of(engineFiles)));
+    metrics.addAll(cost.metrics());
+    metrics.add(engineFiles);
     return section(description, metrics)
         .withDetails(List.copyOf(details.values()))
         .withLatencies(latencies)

@@ -1,6 +1,8 @@
 package io.mooring.bench;
 
+import io.mooring.bench.options.EngineChoice;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -13,18 +15,25 @@ import java.util.regex.Pattern;
  *
  * @param mix as on the command line, in thousandths
  * @param operations how many it has counted
+ * @param perSecond their mean rate; 0 if the time of its start is unknown
+ * @param engine its storage engine; for etcd, the default one
  */
-record ObservedMix(String mix, long operations) {
+record ObservedMix(String mix, long operations, double perSecond, String engine) {
 
   static final String LIMITS =
       "Metrics cannot tell how many keys a read returns, what a transaction does, or which keys are"
           + " hot. So each read counts as a get, and each transaction as a put; range-N and"
           + " --distribution correct that. Watches, calls to other members and requests in other"
-          + " protocols than gRPC are left out.";
+          + " protocols than gRPC are left out. The rate is that member's mean since its start;"
+          + " give the peak of your cluster with --rate.";
 
   private static final String CALLS = "grpc_server_started_total";
   private static final String MESSAGES = "grpc_server_msg_received_total";
   private static final String NUMBER = "[0-9]+(?:\\.[0-9]+)?(?:[eE]\\+?[0-9]+)?";
+  private static final Pattern START =
+      Pattern.compile("(?m)^process_start_time_seconds (" + NUMBER + ")");
+  private static final Pattern ENGINE =
+      Pattern.compile("(?m)^mooring_server_version\\{[^}]*engine=\"([^\"]+)\"");
   private static final int SHARES = 1_000;
 
   /**
@@ -33,7 +42,7 @@ record ObservedMix(String mix, long operations) {
    * @param metrics a page in the text format of Prometheus
    * @throws IOException if the page has no counters of etcd's API, or they are all 0
    */
-  static ObservedMix of(String metrics) throws IOException {
+  static ObservedMix of(String metrics, Instant now) throws IOException {
     if (!metrics.contains("etcd_server_")) {
       throw new IOException("its page /metrics is not that of Mooring or etcd");
     }
@@ -63,7 +72,15 @@ record ObservedMix(String mix, long operations) {
             mix.add(operation + "=" + share);
           }
         });
-    return new ObservedMix(mix.toString(), Math.round(total));
+    Matcher start = START.matcher(metrics);
+    double seconds =
+        start.find() ? now.toEpochMilli() / 1e3 - Double.parseDouble(start.group(1)) : 0;
+    Matcher engine = ENGINE.matcher(metrics);
+    return new ObservedMix(
+        mix.toString(),
+        Math.round(total),
+        seconds > 0 ? total / seconds : 0,
+        engine.find() ? engine.group(1) : EngineChoice.DEFAULT_ENGINE);
   }
 
   /** Adds up the series of a counter whose method matches a pattern. */

@@ -9,7 +9,6 @@ import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RetryStorm;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
-import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
 import java.util.Arrays;
@@ -43,13 +42,9 @@ final class OverloadBench extends RoundsWorkload {
 
   private final Metric best = Metric.rate("Best throughput", "of 4,096 clients");
   private final Metric offered =
-      new Metric(
-          "Offered",
-          "with retries, of the best; below 200 % the generator was the limit",
-          Unit.PERCENT,
-          true);
-  private final Metric kept =
-      new Metric("Under overload", "answered in time, of the best", Unit.PERCENT, true);
+      Metric.percent(
+          "Offered", "with retries, of the best; below 200 % the generator was the limit");
+  private final Metric kept = Metric.percent("Under overload", "answered in time, of the best");
   private final Metric recovery = Metric.time("Recovery", "until no put fails any more");
   private final Metric elections = Metric.count("Elections", "must be 0");
   private final Metric expired = Metric.count("Expired leases", "must be 0");
@@ -57,16 +52,7 @@ final class OverloadBench extends RoundsWorkload {
   OverloadBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, cluster, compaction, turns);
-  }
-
-  @Override
-  int usualMembers() {
-    return 3;
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * (2.0 * seconds + RECOVERY_SECONDS);
+    usualMembers = 3;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.Workload.Scope;
 import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.Arguments;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.options.KeyOptions;
@@ -10,7 +11,10 @@ import io.mooring.bench.options.Program;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,16 +45,23 @@ final class Plan {
   private static final Map<String, String> PRODUCTION_DEFAULTS =
       Map.of("--members", "3", "--keys", "100000");
 
-  private final Arguments arguments;
   private final Program program;
-  private final RunOptions run = new RunOptions();
-  private final Credentials credentials;
   private final List<String> loads;
-  private final List<Step> steps = new ArrayList<>();
-  private final List<EngineChoice> engines;
-  private final Map<String, String> ignored = new LinkedHashMap<>();
-  private final List<String> warnings = new ArrayList<>();
-  private @Nullable ObservedMix observed;
+
+  final Arguments arguments;
+  final RunOptions run = new RunOptions();
+  final Credentials credentials;
+  final List<Step> steps = new ArrayList<>();
+  final List<EngineChoice> engines;
+
+  /** The options that have no effect, and the reason for each. */
+  final Map<String, String> ignored = new LinkedHashMap<>();
+
+  /** What was asked for and cannot be measured. */
+  final List<String> warnings = new ArrayList<>();
+
+  /** The mix of {@code --like}, which is the last load. */
+  @Nullable ObservedMix observed;
 
   /**
    * Makes the plan. Reads the backup and the metrics, if any are named.
@@ -74,7 +85,7 @@ final class Plan {
         arguments
             .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
-    Backups backups = new Backups(program, run);
+    Map<Path, Dataset> backups = new HashMap<>();
     for (Arguments ofStep : complete.steps()) {
       steps.add(step(ofStep, Setup.of(program, run, backups, isRegistry, progress)));
     }
@@ -91,7 +102,7 @@ final class Plan {
       return;
     }
     try {
-      observed = ObservedMix.of(program.readMetrics(server, credentials));
+      observed = ObservedMix.of(program.readMetrics(server, credentials), Instant.now());
       loads.add(observed.mix());
     } catch (IOException e) {
       String cause = "--like: %s: %s".formatted(server, e.getMessage());
@@ -107,11 +118,14 @@ final class Plan {
     List<Workload> workloads = loads.stream().map(word -> Workloads.named(word, setup)).toList();
     for (Workload load : workloads) {
       load.optionHolders().forEach(ofStep::applyTo);
-      setup.cluster().members().prefer(load.usualMembers());
+      setup.cluster().members().prefer(load.usualMembers);
     }
     for (Workload load : workloads) {
       checkScope(load, setup);
       load.check();
+    }
+    if (observed != null && workloads.get(workloads.size() - 1) instanceof MixBench mix) {
+      mix.observedRate = observed.perSecond();
     }
     if (setup.cluster().recipients() == Recipients.FOLLOWERS && setup.cluster().size() == 1) {
       throw new IllegalArgumentException(
@@ -121,11 +135,11 @@ final class Plan {
   }
 
   private void checkScope(Workload load, Setup setup) {
-    if (run.isProduction() && !load.suitsProduction()) {
+    if (run.isProduction() && !load.suitsProduction) {
       throw new IllegalArgumentException(load.name() + " cannot run with --production");
     }
     boolean hasRunningServer = !run.endpoints().isEmpty();
-    if (load.scope().startsOwnMembers()
+    if (load.scope.startsOwnMembers()
         && (hasRunningServer || run.etcd() != null || setup.cluster().size() > 1)) {
       throw new IllegalArgumentException(
           load.name()
@@ -138,7 +152,7 @@ final class Plan {
               Stream.of("--members", "--leases", "--production", "--compaction")
                   .filter(this::isGiven)
                   .toList());
-      if (load.scope() == Scope.DISPOSABLE_SERVERS) {
+      if (load.scope == Scope.DISPOSABLE_SERVERS) {
         unfit.add(load.name());
       }
       if (!unfit.isEmpty()) {
@@ -253,33 +267,11 @@ final class Plan {
   }
 
   private boolean allLoads(Predicate<Scope> test) {
-    return steps.get(0).workloads().stream().map(Workload::scope).allMatch(test);
+    return steps.get(0).workloads().stream().map(load -> load.scope).allMatch(test);
   }
 
   private String anyLoad() {
     return String.join(" or ", loads);
-  }
-
-  RunOptions run() {
-    return run;
-  }
-
-  Credentials credentials() {
-    return credentials;
-  }
-
-  List<Step> steps() {
-    return steps;
-  }
-
-  /** Returns the option whose values the steps have, or null. */
-  @Nullable String growing() {
-    return arguments.growing();
-  }
-
-  /** Returns the engines to start. */
-  List<EngineChoice> engines() {
-    return engines;
   }
 
   /** Returns all options that the members of an engine get, by their names. */
@@ -290,20 +282,5 @@ final class Plan {
 
   int targetCount() {
     return engines.size() + (run.etcd() == null ? 0 : 1) + (run.endpoints().isEmpty() ? 0 : 1);
-  }
-
-  /** Returns the mix of {@code --like}, which is the last load, or null. */
-  @Nullable ObservedMix observed() {
-    return observed;
-  }
-
-  /** Returns the options that have no effect, and the reason for each. */
-  Map<String, String> ignored() {
-    return ignored;
-  }
-
-  /** Returns what was asked for and cannot be measured. */
-  List<String> warnings() {
-    return warnings;
   }
 }

@@ -88,8 +88,9 @@ final class ProductionRegistry implements AutoCloseable {
         name, "Mooring " + setup.program().version(), cluster.target.command());
   }
 
-  /** Replaces instances as fast as the cluster takes it, and returns how many in a second. */
+  /** Returns how many instances are replaced in a second, after a warm-up of the same length. */
   double bestRate(int seconds) throws IOException {
+    await(clients.reregisterAtOnce(seconds), seconds + PATIENCE_SECONDS);
     long beganNs = System.nanoTime();
     long replaced = await(clients.reregisterAtOnce(seconds), seconds + PATIENCE_SECONDS);
     return replaced * 1e9 / (System.nanoTime() - beganNs);

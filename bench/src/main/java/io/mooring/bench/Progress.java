@@ -1,6 +1,7 @@
 package io.mooring.bench;
 
 import io.mooring.api.os.CurrentProcess;
+import io.mooring.bench.support.Text;
 import java.io.PrintStream;
 
 /**
@@ -12,25 +13,14 @@ final class Progress {
 
   private final PrintStream out;
   private final boolean terminal;
+  private final long startNs = System.nanoTime();
   private volatile boolean ended;
   private String step = "";
   private Runnable beforeStep = () -> {};
 
-  // In expected seconds, which only weigh the steps against each other.
-  private double expectedSeconds = 1;
-  private double done;
-  private double stepWeight;
-  private double runningWeight;
-  private double partEnd;
-
   Progress(PrintStream out) {
     this.out = out;
     this.terminal = CurrentProcess.isTerminal(1);
-  }
-
-  /** Sets the length of the whole run. */
-  void expect(double seconds) {
-    expectedSeconds = seconds;
   }
 
   /** Sets an action for the moments between two steps, when nothing is being timed. */
@@ -38,19 +28,9 @@ final class Progress {
     beforeStep = action;
   }
 
-  /** Starts a part of the run, which is expected to have so many steps of equal length. */
-  void part(double seconds, int steps) {
-    done = partEnd;
-    partEnd += seconds;
-    stepWeight = seconds / steps;
-    runningWeight = 0;
-  }
-
-  /** Starts a step, and counts the one before as done. */
+  /** Starts a step. */
   void step(String text) {
     beforeStep.run();
-    done = Math.min(partEnd, done + runningWeight);
-    runningWeight = stepWeight;
     step = text;
     if (ended) {
       return;
@@ -58,14 +38,14 @@ final class Progress {
     if (terminal) {
       now("");
     } else {
-      out.println(percent() + step);
+      out.println(elapsed() + step);
     }
   }
 
   /** Shows a figure of the current step. */
   void now(String figure) {
     if (terminal && !ended) {
-      String line = percent() + step + (figure.isEmpty() ? "" : ": " + figure);
+      String line = elapsed() + step + (figure.isEmpty() ? "" : ": " + figure);
       String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
       out.print("\r" + cut + " ".repeat(WIDTH - cut.length()));
       out.flush();
@@ -80,8 +60,9 @@ final class Progress {
     }
   }
 
-  private String percent() {
-    return "%3s %%  ".formatted(Math.round(Math.min(99, 100 * done / expectedSeconds)));
+  private String elapsed() {
+    long seconds = (System.nanoTime() - startNs) / 1_000_000_000;
+    return Text.format("%2d:%02d  ", seconds / 60, seconds % 60);
   }
 
   /** Removes the changing line; nothing more is shown. */

@@ -62,11 +62,6 @@ final class PurgeBench extends RoundsWorkload {
     uses(store, clients, cluster, turns);
   }
 
-  @Override
-  double expectedSeconds() {
-    return warmUpSeconds + turns.rounds() * (3 * seconds + 2 * setup.fillSeconds());
-  }
-
   private int putsPerSecond() {
     return rate == 0 ? DEFAULT_RATE : rate;
   }

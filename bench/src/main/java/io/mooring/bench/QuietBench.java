@@ -47,6 +47,12 @@ sealed class QuietBench extends RoundsWorkload {
   static final class WithFaults extends QuietBench {
     WithFaults(Setup setup) {
       super(setup);
+      suitsProduction = false;
+    }
+
+    @Override
+    void check() {
+      members.requireCluster(name());
     }
   }
 
@@ -64,9 +70,6 @@ sealed class QuietBench extends RoundsWorkload {
   private static final int WINDOW_STEPS = 4;
   private static final int EARLY_END_SECONDS = 40;
   private static final double GENERATOR_LIMIT_PERCENT = 90;
-
-  /** For the estimate of a round's length. */
-  private static final int INSTANCES_PER_SECOND = 500;
 
   @Option(names = "--clients", description = "which share the instances and watchers [500]")
   private int clientCount = 500;
@@ -92,6 +95,7 @@ sealed class QuietBench extends RoundsWorkload {
   @Option(names = "--seconds", description = "of renewals and changes [180s]")
   private int seconds = 180;
 
+  private final boolean hasFaults = this instanceof WithFaults;
   private final Cost cost = new Cost("run", setup.run());
   private final Latencies allLatencies = new Latencies("Changes, until each watcher");
 
@@ -138,34 +142,8 @@ sealed class QuietBench extends RoundsWorkload {
   QuietBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(members, turns);
+    usualMembers = 3;
     turns.prefer(1);
-  }
-
-  @Override
-  int usualMembers() {
-    return 3;
-  }
-
-  @Override
-  void check() {
-    if (hasFaults()) {
-      members.requireCluster(name());
-    }
-  }
-
-  @Override
-  boolean suitsProduction() {
-    return !hasFaults();
-  }
-
-  @Override
-  double expectedSeconds() {
-    return Setup.START_SECONDS
-        + turns.rounds() * (idleSeconds + 3.0 * instances / INSTANCES_PER_SECOND + seconds);
-  }
-
-  private boolean hasFaults() {
-    return this instanceof WithFaults;
   }
 
   private RegistryShape shape() {
@@ -215,7 +193,7 @@ sealed class QuietBench extends RoundsWorkload {
         shape.watchers(),
         schedule.seconds(),
         restartsPerSecond(),
-        hasFaults()
+        hasFaults
             ? " After a third of it the leader is killed and started again; after two thirds"
                 + " all clients connect again at once."
             : "",
@@ -238,7 +216,7 @@ sealed class QuietBench extends RoundsWorkload {
     try (Registry registry = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       firstUs = register(registry);
       await(registry.watch(), PATIENCE_SECONDS);
-      cost.measure(subject, all, () -> serve(subject, registry, load));
+      cost.watchMachine(subject, all, () -> serve(subject, registry, load));
       outcome = await(registry.outcome(EVENT_PATIENCE_SECONDS), PATIENCE_SECONDS);
       leader = subject.leader();
       await(registry.finish(), PATIENCE_SECONDS);
@@ -285,7 +263,6 @@ sealed class QuietBench extends RoundsWorkload {
   private int serve(Subject subject, Registry registry, List<Step> load) throws IOException {
     LocalServers servers = subject.servers();
     List<Long> self = List.of(ProcessHandle.current().pid());
-    boolean faults = hasFaults();
     Schedule schedule = Schedule.of(seconds);
     int steps = schedule.steps;
     UsageMeter meter = new UsageMeter(servers.processes());
@@ -294,12 +271,12 @@ sealed class QuietBench extends RoundsWorkload {
     long startNs = System.nanoTime();
     CompletableFuture<Void> restarts = registry.reregister(restartsPerSecond(), schedule.seconds());
     for (int i = 0; i < steps; i++) {
-      if (faults && i == steps / 3) {
+      if (hasFaults && i == steps / 3) {
         int leader = subject.leader();
         servers.kill(leader);
         servers.startMember(leader);
       }
-      if (faults && i == 2 * steps / 3) {
+      if (hasFaults && i == 2 * steps / 3) {
         registry.reconnect();
       }
       Waits.pause(
@@ -315,7 +292,7 @@ sealed class QuietBench extends RoundsWorkload {
       progress.now(Double.isNaN(percent) ? "" : Unit.PERCENT.format(percent) + " of a core");
     }
     await(restarts, PATIENCE_SECONDS);
-    if (faults) {
+    if (hasFaults) {
       subject.awaitReturn();
     }
     return steps;

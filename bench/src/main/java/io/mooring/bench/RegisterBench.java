@@ -44,11 +44,6 @@ final class RegisterBench extends RoundsWorkload {
     uses(members, turns);
   }
 
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * (2.0 * Setup.START_SECONDS + seconds);
-  }
-
   private RegistryShape shape() {
     return RegistryShape.manyServices(instances, watchers, members.count());
   }

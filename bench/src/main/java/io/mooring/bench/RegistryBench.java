@@ -12,7 +12,6 @@ import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Recipients;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -34,9 +33,6 @@ final class RegistryBench extends RoundsWorkload {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PART_SECONDS = 6;
-
-  /** For the estimate of a day's length: instances that register and leave in a second. */
-  private static final int INSTANCES_PER_SECOND = 5_000;
 
   /** The changes of a release are open calls of one connection. */
   private static final int MAX_RELEASED = 8_000;
@@ -71,15 +67,8 @@ final class RegistryBench extends RoundsWorkload {
   }
 
   @Override
-  double expectedSeconds() {
-    int timedSeconds = 2 * PART_SECONDS + ttlSeconds() + lastPartSeconds();
-    return turns.rounds() * (timedSeconds + (double) instances / INSTANCES_PER_SECOND);
-  }
-
-  @Override
   Section report() {
-    List<Metric> metrics = new ArrayList<>(List.of(last, slowest, register, renewals));
-    metrics.addAll(Metric.measured(List.of(late, cpu)));
+    List<Metric> metrics = List.of(last, slowest, register, renewals, late, cpu);
     String description =
         Text.format(
             "%,d instances with leases of %d s, %,d watchers that each see all of them,"

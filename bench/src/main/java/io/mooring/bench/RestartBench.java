@@ -30,16 +30,7 @@ final class RestartBench extends RoundsWorkload {
   RestartBench(Setup setup) {
     super(setup, Scope.STARTED_SERVERS);
     uses(store, clients, cluster, compaction, turns);
-  }
-
-  @Override
-  boolean suitsProduction() {
-    return false;
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * (seconds + 3.0 * Setup.START_SECONDS);
+    suitsProduction = false;
   }
 
   @Override

@@ -4,16 +4,19 @@ import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.bench.Plan.Step;
 import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.EngineChoice;
+import io.mooring.bench.report.Advice.Candidate;
+import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Growth;
-import io.mooring.bench.report.Recommendation;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Verdict;
 import io.mooring.bench.target.Machine;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,22 +41,26 @@ final class Results {
   /** Only the first step's is needed: all steps have the same backup, if they have one. */
   private final Dataset data;
 
-  private final List<Recommendation.Candidate> engines = new ArrayList<>();
+  private final List<Candidate> engines = new ArrayList<>();
   private final Map<String, Report.TargetFacts> targets = new LinkedHashMap<>();
   private final Set<String> lostTargets = new HashSet<>();
-  private final List<String> warnings;
+  private final Set<Doubt> doubts = EnumSet.noneOf(Doubt.class);
+  final List<String> warnings;
   private final Map<Measurement, Section> finished = new LinkedHashMap<>();
   private @Nullable Measurement running;
-  private double ceilingPerSecond;
+
+  /** What the load generator reaches against a server that does nothing. */
+  double ceilingPerSecond;
 
   Results(Plan plan, String commandLine) {
     this.plan = plan;
     this.commandLine = commandLine;
-    Path directory = plan.run().dataDirectory();
+    Path directory = plan.run.dataDirectory();
     this.machine = Machine.describe(directory);
-    this.data = plan.steps().get(0).setup().store().data();
-    this.warnings = new ArrayList<>(plan.warnings());
-    if (plan.observed() != null) {
+    this.data = plan.steps.get(0).setup().store().data();
+    this.warnings = new ArrayList<>(plan.warnings);
+    @Nullable ObservedMix observed = plan.observed;
+    if (observed != null) {
       warnings.add("The last load is the mix of --like. " + ObservedMix.LIMITS);
     }
     if (Machine.isInMemory(directory)) {
@@ -61,18 +68,12 @@ final class Results {
           "The data was in memory (%s), where syncing costs nothing. Name a disk with --data-dir."
               .formatted(directory));
     }
-    for (EngineChoice choice : plan.engines()) {
+    String current = observed == null ? EngineChoice.DEFAULT_ENGINE : observed.engine();
+    for (EngineChoice choice : plan.engines) {
+      String name = choice.name();
       engines.add(
-          new Recommendation.Candidate(
-              choice.name(),
-              choice.engine(),
-              plan.settingsOf(choice),
-              choice.name().equals(EngineChoice.DEFAULT_ENGINE)));
+          new Candidate(name, choice.engine(), plan.settingsOf(choice), name.equals(current)));
     }
-  }
-
-  void ceiling(double callsPerSecond) {
-    ceilingPerSecond = callsPerSecond;
   }
 
   void started(Report.TargetFacts target) {
@@ -82,11 +83,10 @@ final class Results {
   /** Notes that a target takes no further part. */
   void lost(String target, String cause) {
     lostTargets.add(target);
-    warn("%s failed, and lacks results from then on: %s".formatted(target, cause));
-  }
-
-  void warn(String warning) {
-    warnings.add(warning);
+    if (Targets.isEngine(target) && !cause.startsWith(Targets.TOO_LARGE)) {
+      doubts.add(Doubt.LOST_CANDIDATE);
+    }
+    warnings.add("%s failed, and lacks results from then on: %s".formatted(target, cause));
   }
 
   /** Notes the load whose {@link Workload#report} grows from now on. */
@@ -97,8 +97,8 @@ final class Results {
   /** Takes the results of the load that has begun last. */
   void finish() {
     if (running != null) {
-      finished.put(running, running.load.report());
-      running.load.peers().forEach(this::started);
+      finished.put(running, running.load.report().snapshot(data::conceal));
+      running.load.peers.forEach(this::started);
       running = null;
     }
   }
@@ -112,8 +112,8 @@ final class Results {
   Report partialReport() {
     Map<Measurement, Section> sections = new LinkedHashMap<>(finished);
     if (running != null) {
-      running.load.peers().forEach(this::started);
-      Section part = running.load.report().snapshot();
+      running.load.peers.forEach(this::started);
+      Section part = running.load.report().snapshot(data::conceal);
       if (!part.metrics().isEmpty()) {
         sections.put(running, part);
       }
@@ -121,17 +121,16 @@ final class Results {
     return report(sections, /* complete= */ false);
   }
 
-  private Report report(Map<Measurement, Section> measured, boolean complete) {
-    Map<Measurement, Section> sections = new LinkedHashMap<>();
-    measured.forEach(
-        (key, section) ->
-            sections.put(key, section.concealed(data::conceal).withoutUnmeasurable()));
+  private Report report(Map<Measurement, Section> sections, boolean complete) {
     List<String> allWarnings = new ArrayList<>(warnings);
     allWarnings.replaceAll(data::conceal);
+    Set<Doubt> allDoubts = new HashSet<>(doubts);
+    sections.keySet().forEach(key -> allDoubts.addAll(key.load.doubts().keySet()));
     if (!complete) {
+      allDoubts.add(Doubt.INTERRUPTED);
       allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");
     }
-    @Nullable String growing = plan.growing();
+    @Nullable String growing = plan.arguments.growing();
     List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();
     return new Report(
         TIME.format(Instant.now()),
@@ -142,17 +141,17 @@ final class Results {
         List.copyOf(targets.values()),
         plain,
         growing == null ? List.of() : growth(growing, sections),
-        recommend(plain),
+        Verdict.of(plain, engines, lostTargets, allDoubts, heapMib()),
         allWarnings);
   }
 
   /** Sorts the results of all steps by their loads. */
   private List<Growth> growth(String option, Map<Measurement, Section> sections) {
     List<Growth> all = new ArrayList<>();
-    for (int i = 0; i < plan.steps().get(0).workloads().size(); i++) {
+    for (int i = 0; i < plan.steps.get(0).workloads().size(); i++) {
       List<Integer> values = new ArrayList<>();
       List<Section> ofLoad = new ArrayList<>();
-      for (Step step : plan.steps()) {
+      for (Step step : plan.steps) {
         @Nullable Section section = sections.get(new Measurement(step, step.workloads().get(i)));
         if (section != null) {
           values.add(step.arguments().number(option));
@@ -166,16 +165,9 @@ final class Results {
     return all;
   }
 
-  private @Nullable Recommendation recommend(List<Section> sections) {
-    if (engines.size() < 2) {
-      return null;
-    }
-    // Two versions of each key, its lease, and its row in that lease.
+  /** What the engine memory needs: two versions of each key, its lease, and its row in that. */
+  private long heapMib() {
     long rows = 2L * data.count();
-    long heapMib = HeapLimit.neededMib(HeapLimit.storeBytes(2 * data.totalBytes(), rows, rows));
-    return Recommendation.of(
-        sections,
-        engines.stream().filter(it -> !lostTargets.contains(it.name())).toList(),
-        heapMib);
+    return HeapLimit.neededMib(HeapLimit.storeBytes(2 * data.totalBytes(), rows, rows));
   }
 }

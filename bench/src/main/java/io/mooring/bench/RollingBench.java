@@ -38,22 +38,12 @@ final class RollingBench extends RoundsWorkload {
   RollingBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
     uses(store, clients, members, compaction, turns);
-  }
-
-  @Override
-  int usualMembers() {
-    return 3;
+    usualMembers = 3;
   }
 
   @Override
   void check() {
     members.requireCluster(name());
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds()
-        * (fullSeconds + members.count() * (PAUSE_SECONDS + 2.0 * Setup.START_SECONDS));
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.mooring.bench;
 
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.BackupData;
+import io.mooring.bench.load.Dataset;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.options.ClientOptions;
@@ -11,7 +13,10 @@ import io.mooring.bench.options.Program;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.options.StoreOptions;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * What the loads on one set of servers share. A load takes a group of these options with {@link
@@ -29,16 +34,19 @@ record Setup(
     boolean isRegistry,
     Progress progress) {
 
-  /** About how long a member takes to start. */
-  static final int START_SECONDS = 4;
-
+  private static final int START_SECONDS = 4;
   private static final double LOADED_KEYS_PER_SECOND = 40_000;
 
-  /** Returns a setup whose groups have their defaults. */
+  /** Returns a setup whose groups have their defaults. Steps share the backups that are read. */
   static Setup of(
-      Program program, RunOptions run, Backups backups, boolean isRegistry, Progress progress) {
+      Program program,
+      RunOptions run,
+      Map<Path, Dataset> backups,
+      boolean isRegistry,
+      Progress progress) {
     ClientOptions clients = new ClientOptions();
-    StoreOptions store = new StoreOptions(backups);
+    StoreOptions store =
+        new StoreOptions(file -> backups.computeIfAbsent(file, it -> readBackup(it, program, run)));
     return new Setup(
         program,
         run,
@@ -55,13 +63,32 @@ record Setup(
         store.data(), store.leases(clients.count()), clients.distribution(), isRegistry);
   }
 
-  /** Returns about how long a target takes to load the keys and leases. */
-  double fillSeconds() {
-    KeySpace space = space();
-    return ((double) space.count() * store.versions() + space.leases()) / LOADED_KEYS_PER_SECOND;
+  /** Returns about how long a target takes to start, and to load the keys and leases. */
+  double startSeconds() {
+    double loaded = (double) space().count() * store.versions() + space().leases();
+    return START_SECONDS + loaded / LOADED_KEYS_PER_SECOND;
   }
 
   Load connect(Connector connector, List<Endpoint> members) throws IOException {
     return Load.connect(connector, members, space(), clients.count(), run.threads());
+  }
+
+  private static Dataset readBackup(Path file, Program program, RunOptions run) {
+    try {
+      Dataset data = new BackupData(each -> program.readBackup(file, each), run.dataDirectory());
+      if (data.count() == 0) {
+        throw new IllegalArgumentException("--from: the backup " + file + " has no keys");
+      }
+      return data;
+    } catch (UncheckedIOException e) {
+      throw new IllegalArgumentException(
+          "--from: cannot copy the keys to %s: %s".formatted(run.dataDirectory(), e.getMessage()),
+          e);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          "--from: %s is not a complete backup of Mooring or etcd: %s"
+              .formatted(file, e.getMessage()),
+          e);
+    }
   }
 }

@@ -1,7 +1,7 @@
 package io.mooring.bench;
 
-import io.mooring.bench.report.Aspect;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
@@ -10,7 +10,6 @@ import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.ProcessUsage;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Command;
 
 /** Measures what the loaded keys take in memory and on the disk. */
@@ -29,23 +28,19 @@ final class SizeBench extends Workload {
       Metric.bytes("Resident memory", "resident, cached files of the store included");
   private final Metric own =
       Metric.bytes("Memory of its own", "the part that no cached file takes")
-          .weighedAs(Aspect.MEMORY);
+          .answering(Need.MEMORY);
   private final Metric disk = Metric.bytes("Disk", "all files, the log included");
   private final Metric perKey = Metric.bytes("Disk for a key", "all files by the number of keys");
   private final Metric engine =
       Metric.bytes("Engine's files", "the store without the log; memory: 3 × the data or more")
-          .weighedAs(Aspect.DISK);
+          .answering(Need.DISK);
   private final Metric log =
       Metric.bytes("Log", "of Raft, which is cut from time to time").unranked();
 
   SizeBench(Setup setup) {
     super(setup, Scope.STARTED_SERVERS);
     uses(store, clients, members);
-  }
-
-  @Override
-  Set<String> unusedOptions() {
-    return Set.of("--distribution");
+    unusedOptions.add("--distribution");
   }
 
   @Override
@@ -54,18 +49,14 @@ final class SizeBench extends Workload {
   }
 
   @Override
-  int progressSteps() {
-    return 1;
-  }
-
-  @Override
   void measure(List<Subject> subjects) throws IOException {
     progress.step("the stores settle");
     Waits.pause(SETTLE_MS);
-    Turns.once(subjects, this::measure);
+    super.measure(subjects);
   }
 
-  private void measure(Subject subject) throws IOException {
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
     subject.checkAlive();
     if (subject.target instanceof LocalServers servers) {
       String name = servers.name();

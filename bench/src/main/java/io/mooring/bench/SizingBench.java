@@ -50,23 +50,8 @@ final class SizingBench extends RoundsWorkload {
   SizingBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS);
     uses(turns);
+    loadsKeys = true;
     turns.prefer(1);
-  }
-
-  @Override
-  boolean loadsKeys() {
-    return true;
-  }
-
-  @Override
-  double expectedSeconds() {
-    return turns.rounds() * (2 * seconds + 6.0 * Setup.START_SECONDS + instances / 1_000.0);
-  }
-
-  @Override
-  void restore(Subject subject) throws IOException {
-    subject.startEmpty();
-    subject.fill();
   }
 
   @Override
@@ -87,10 +72,10 @@ final class SizingBench extends RoundsWorkload {
                 "%s: the heap is too small; the catalogue has only %,.0f instances.",
                 target, listed));
       }
-      heap.add(target, largest(member -> liveHeapBytes(servers.processes().get(member))));
+      heap.add(
+          target, largest(member -> LiveHeap.bytes(servers.processes().get(member), warnings)));
       diskAtRest.add(target, largest(servers::diskBytes));
 
-      registry.bestRate(seconds);
       replaced.add(target, registry.bestRate(seconds));
       warnings.addAll(registry.outcome().warnings(target));
       warnings.addAll(await(registry.clients.calls(), PATIENCE_SECONDS).warnings(target));
@@ -114,15 +99,6 @@ final class SizingBench extends RoundsWorkload {
       largest = Math.max(largest, figure.measure(member));
     }
     return largest;
-  }
-
-  private double liveHeapBytes(long pid) {
-    try {
-      return (double) LiveHeap.bytes(pid);
-    } catch (IOException e) {
-      warnings.add("The heap was not measured: " + e.getMessage());
-      return Double.NaN;
-    }
   }
 
   private RegistryShape shape() {

@@ -9,7 +9,6 @@ import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
-import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
@@ -68,7 +67,6 @@ final class SoakBench extends RoundsWorkload {
   private final Metric reach =
       new Metric("History", "how far back it reaches at the end", Unit.MICROSECONDS, true);
   private final List<Footprint> footprints = new ArrayList<>();
-  private final List<Report.TargetFacts> clusters = new ArrayList<>();
 
   /** The disk or the memory of one member over time. */
   private static final class Footprint {
@@ -97,6 +95,7 @@ final class SoakBench extends RoundsWorkload {
 
   SoakBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
+    loadsKeys = true;
     turns.prefer(1);
     for (String engine : EACH_ENGINE) {
       footprints.add(new Footprint(engine + ": disk"));
@@ -105,19 +104,8 @@ final class SoakBench extends RoundsWorkload {
   }
 
   @Override
-  boolean loadsKeys() {
-    return true;
-  }
-
-  @Override
   double expectedSeconds() {
-    return seconds + 6.0 * Setup.START_SECONDS;
-  }
-
-  @Override
-  void restore(Subject subject) throws IOException {
-    subject.startEmpty();
-    subject.fill();
+    return seconds;
   }
 
   private int perSecond() {
@@ -140,7 +128,7 @@ final class SoakBench extends RoundsWorkload {
     List<String> quota = List.of("--quota-backend-bytes=" + quotaBytes());
     try (ProductionRegistry registry =
         new ProductionRegistry(subject, setup, EACH_ENGINE, quota, shape)) {
-      clusters.add(registry.facts(TARGET));
+      peers.add(registry.facts(TARGET));
       serve(registry);
       double reachSeconds = 0;
       for (int member = 0; member < EACH_ENGINE.size(); member++) {
@@ -240,11 +228,6 @@ final class SoakBench extends RoundsWorkload {
       warnings.add("A backup from " + EACH_ENGINE.get(member) + " failed: " + e.getMessage());
       return false;
     }
-  }
-
-  @Override
-  List<Report.TargetFacts> peers() {
-    return clusters;
   }
 
   @Override

@@ -38,6 +38,9 @@ final class Subject implements AutoCloseable {
   private static final int REST_STEP_MS = 200;
   private static final int MOST_REST_MS = 3_000;
 
+  /** After so long without a write, an engine writes out all that it has held back. */
+  private static final int IDLE_MS = 1_000;
+
   final Target target;
   final String version;
   final KeySpace space;
@@ -50,10 +53,20 @@ final class Subject implements AutoCloseable {
   private Compaction compaction;
   private List<Endpoint> recipients;
   private Load load;
-  private boolean filled;
-  private @Nullable DiskUse loadedFiles;
-  private UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
-  private boolean lost;
+
+  boolean filled;
+
+  /** Whether the target takes no further part in the benchmark. */
+  boolean lost;
+
+  /**
+   * The files as they were when the keys had first been loaded; null for a running server. Later a
+   * faster target has more history, so that sizes can no longer be compared.
+   */
+  @Nullable DiskUse loadedFiles;
+
+  /** Is told of a failure, and puts it into words for the user. */
+  UnaryOperator<IOException> diagnosis = UnaryOperator.identity();
 
   /**
    * Waits until a target serves, and connects the clients.
@@ -70,7 +83,7 @@ final class Subject implements AutoCloseable {
     if (target instanceof RunningServer) {
       connector.logIn(target.endpoints().get(0));
     }
-    awaitReady(READY_SECONDS);
+    awaitReady(READY_SECONDS, /* isEmpty= */ true);
     this.version = Recipients.status(endpoint(), admin).getVersion();
     this.compaction = newCompaction();
     this.recipients = recipients();
@@ -102,7 +115,9 @@ final class Subject implements AutoCloseable {
    * @param flagsByMember the further flags of each member
    */
   Subject startVariant(String suffix, List<List<String>> flagsByMember) throws IOException {
-    return new Subject(servers().startCluster(suffix, flagsByMember), connector, setup);
+    LocalServers variant = servers().variant(suffix);
+    variant.start(flagsByMember);
+    return new Subject(variant, connector, setup);
   }
 
   /**
@@ -123,28 +138,6 @@ final class Subject implements AutoCloseable {
       loadedFiles = servers.diskUse(setup.store().totalBytes());
     }
     return tookNs;
-  }
-
-  /**
-   * Returns the files as they were when the keys had first been loaded; null for a running server.
-   * Later a faster target has more history, so that sizes can no longer be compared.
-   */
-  @Nullable DiskUse loadedFiles() {
-    return loadedFiles;
-  }
-
-  boolean isFilled() {
-    return filled;
-  }
-
-  /** Whether the target takes no further part in the benchmark. */
-  boolean isLost() {
-    return lost;
-  }
-
-  /** Sets who is told of a failure, and puts it into words for the user. */
-  void onFailure(UnaryOperator<IOException> listener) {
-    diagnosis = listener;
   }
 
   /** Ends the target's part in the benchmark, and returns the reason for the user. */
@@ -189,6 +182,20 @@ final class Subject implements AutoCloseable {
   /** Returns a watcher for a phase, which also compacts the target. */
   Load.Progress compacting(int seconds, Load.Progress watcher) {
     return compaction.during(seconds, recipients, watcher);
+  }
+
+  /** Removes the history of the phases so far, unless compaction is off. */
+  void compactAll() {
+    compaction.compactAll(recipients.get(0));
+  }
+
+  /** Makes the target do all work that it has put off: its compaction and its write-behind. */
+  void settle(boolean hasWritten) throws IOException {
+    if (hasWritten) {
+      compactAll();
+      Waits.pause(IDLE_MS);
+    }
+    awaitRest(List.of(this));
   }
 
   /** Waits for the compaction, and returns warnings about it since the last call. */
@@ -263,7 +270,8 @@ final class Subject implements AutoCloseable {
     servers().startEmpty();
     filled = false;
     compaction = newCompaction();
-    awaitReturn();
+    awaitReady(WRITE_SECONDS, /* isEmpty= */ true);
+    reconnect(recipients());
   }
 
   /** Waits until all members serve again after some were stopped, and connects the clients anew. */
@@ -280,13 +288,30 @@ final class Subject implements AutoCloseable {
 
   /** Waits until all members serve. */
   void awaitReady(long seconds) throws IOException {
-    for (Endpoint member : target.endpoints()) {
-      Waits.until(() -> serves(member), POLL_MS, seconds, name() + " does not serve at " + member);
+    awaitReady(seconds, /* isEmpty= */ false);
+  }
+
+  private void awaitReady(long seconds, boolean isEmpty) throws IOException {
+    Waits.until(() -> allServe(isEmpty), POLL_MS, seconds, name() + " does not serve");
+  }
+
+  private boolean allServe(boolean isEmpty) throws IOException {
+    try {
+      checkAlive();
+    } catch (IOException ended) {
+      if (!servers().retryTakenPort(isEmpty)) {
+        throw ended;
+      }
     }
+    for (Endpoint member : target.endpoints()) {
+      if (!serves(member)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private boolean serves(Endpoint member) throws IOException {
-    checkAlive();
     try {
       if (production() != null) {
         Production.logIn(member, admin, connector); // a member that has restarted knows no token
@@ -300,13 +325,16 @@ final class Subject implements AutoCloseable {
     }
   }
 
+  static List<Long> processes(List<Subject> subjects) {
+    return subjects.stream().flatMap(subject -> subject.target.processes().stream()).toList();
+  }
+
   /**
    * Waits until the targets have ended what they do behind their turn, such as compiling and
    * writing behind, since it would slow down the next. Gives up after some seconds.
    */
   static void awaitRest(List<Subject> subjects) throws IOException {
-    List<Long> processes = new ArrayList<>();
-    subjects.forEach(subject -> processes.addAll(subject.target.processes()));
+    List<Long> processes = processes(subjects);
     for (int i = 0; i < MOST_REST_MS / REST_STEP_MS; i++) {
       double beforeMs = ProcessUsage.of(processes).cpuMs();
       Waits.pause(REST_STEP_MS);

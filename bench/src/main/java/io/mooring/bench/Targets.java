@@ -30,6 +30,11 @@ final class Targets implements AutoCloseable {
   /** The name of the target of {@code --against}. */
   static final String ETCD = "etcd";
 
+  /** Begins the reason of the only failure that is known to be an engine's own. */
+  static final String TOO_LARGE = "the store is too large for this engine";
+
+  private static final String SERVER = "server";
+
   /** Mooring has no quota; etcd would refuse writes at 2 GiB. */
   private static final long ETCD_QUOTA_BYTES = 64L << 30;
 
@@ -69,7 +74,11 @@ final class Targets implements AutoCloseable {
     this.connector = connector;
     this.interruption = interruption;
     this.results = results;
-    this.dataDirectory = plan.run().dataDirectory();
+    this.dataDirectory = plan.run.dataDirectory();
+  }
+
+  static boolean isEngine(String target) {
+    return !target.equals(ETCD) && !target.equals(SERVER);
   }
 
   /** Returns the targets that have started. */
@@ -99,13 +108,13 @@ final class Targets implements AutoCloseable {
 
   private Map<String, Starter> starters() {
     Map<String, Starter> starters = new LinkedHashMap<>();
-    for (EngineChoice choice : plan.engines()) {
+    for (EngineChoice choice : plan.engines) {
       List<String> command = new ArrayList<>(program.command());
       command.addAll(List.of("--storage-engine", choice.engine()));
-      if (plan.run().isProduction()) {
+      if (plan.run.isProduction()) {
         command.add("--preset=registry");
       }
-      for (String option : choice.options(plan.run().engineOptions())) {
+      for (String option : choice.options(plan.run.engineOptions())) {
         command.add("--engine-option=" + option);
       }
       if (OperatingSystem.EXTENDS_MAPPED_FILES
@@ -116,14 +125,14 @@ final class Targets implements AutoCloseable {
       }
       starters.put(choice.name(), () -> startServers(choice.name(), command));
     }
-    @Nullable Path etcd = plan.run().etcd();
+    @Nullable Path etcd = plan.run.etcd();
     if (etcd != null) {
       List<String> command =
           List.of(etcd.toString(), "--quota-backend-bytes", Long.toString(ETCD_QUOTA_BYTES));
       starters.put(ETCD, () -> startServers(ETCD, command));
     }
-    if (!plan.run().endpoints().isEmpty()) {
-      starters.put("server", this::runningServer);
+    if (!plan.run.endpoints().isEmpty()) {
+      starters.put(SERVER, this::runningServer);
     }
     return starters;
   }
@@ -144,7 +153,7 @@ final class Targets implements AutoCloseable {
         });
     setup.progress().step(name + " starts");
     try {
-      if (plan.run().isProduction()) {
+      if (plan.run.isProduction()) {
         servers.secure(program::makeCertificates);
       }
       servers.start(setup.cluster().members().count());
@@ -166,13 +175,13 @@ final class Targets implements AutoCloseable {
   }
 
   private Target runningServer() {
-    RunningServer server = new RunningServer("server", plan.run().endpoints());
+    RunningServer server = new RunningServer(SERVER, plan.run.endpoints());
     interruption.add(
         () -> {
           // The clients must not write after the deletion.
           connector.close();
           Endpoint first = server.endpoints().get(0);
-          try (Connector own = new Connector(1, plan.credentials())) {
+          try (Connector own = new Connector(1, plan.credentials)) {
             own.logIn(first);
             Load.clean(own, first, setup.space());
             return first + ": the keys of the benchmark deleted";
@@ -192,7 +201,7 @@ final class Targets implements AutoCloseable {
       throw e;
     }
     try {
-      if (!first.loadsKeys()) {
+      if (!first.loadsKeys) {
         subject.fill();
       }
       Subject.awaitRest(subjects);
@@ -202,13 +211,12 @@ final class Targets implements AutoCloseable {
       close(subject);
       throw new IOException(cause, e);
     }
-    subject.onFailure(cause -> lose(target.name(), explain(subject, cause), cause));
+    subject.diagnosis = cause -> lose(target.name(), explain(subject, cause), cause);
     subjects.add(subject);
-    boolean ours = plan.engines().stream().anyMatch(it -> it.name().equals(target.name()));
     results.started(
         new Report.TargetFacts(
             target.name(),
-            ours ? "Mooring " + program.version() : "version " + subject.version,
+            isEngine(target.name()) ? "Mooring " + program.version() : "version " + subject.version,
             target.command()));
   }
 
@@ -235,9 +243,9 @@ final class Targets implements AutoCloseable {
       return tooLargeForDisk();
     }
     if (refused || evidence.contains("OutOfMemoryError")) {
-      return ("the store is too large for this engine: %s. The engine memory needs a larger"
-              + " heap, as with MOORING_JAVA_OPTS=-Xmx8g; lmdb is limited by its option map-bytes.")
-          .formatted(describeStore());
+      return ("%s: %s. The engine memory needs a larger heap, as with MOORING_JAVA_OPTS=-Xmx8g;"
+              + " lmdb is limited by its option map-bytes.")
+          .formatted(TOO_LARGE, describeStore());
     }
     return message;
   }
@@ -275,7 +283,7 @@ final class Targets implements AutoCloseable {
         Load.clean(connector, subject.endpoint(), subject.space);
       }
     } catch (IOException e) {
-      results.warn(keysLeft(subject.endpoint(), e));
+      results.warnings.add(keysLeft(subject.endpoint(), e));
     }
   }
 

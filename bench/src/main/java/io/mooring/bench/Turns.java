@@ -27,7 +27,7 @@ final class Turns {
     this.progress = progress;
   }
 
-  /** Changes the default, for a load with long rounds. */
+  /** Changes the default. */
   void prefer(int usualRounds) {
     rounds = usualRounds;
   }
@@ -54,10 +54,16 @@ final class Turns {
     }
   }
 
-  /** Another target begins each round, so that none always runs after the same. */
+  /**
+   * Another target begins each round, and the direction changes, so that none always follows the
+   * same.
+   */
   static <T> List<T> order(int round, List<T> targets) {
     List<T> order = new ArrayList<>(targets);
     Collections.rotate(order, -round);
+    if (round / targets.size() % 2 == 1) {
+      Collections.reverse(order);
+    }
     return order;
   }
 
@@ -71,13 +77,13 @@ final class Turns {
    * @throws IOException when no target is left
    */
   static void once(List<Subject> subjects, Turn<Subject> turn) throws IOException {
-    for (Subject subject : subjects.stream().filter(it -> !it.isLost()).toList()) {
+    for (Subject subject : subjects.stream().filter(it -> !it.lost).toList()) {
       try {
         turn.run(subject);
         subject.checkAlive();
       } catch (IOException e) {
         IOException explained = subject.failed(e);
-        if (subjects.stream().allMatch(Subject::isLost)) {
+        if (subjects.stream().allMatch(it -> it.lost)) {
           throw explained;
         }
       }

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +39,7 @@ public final class Usage {
     Progress silent =
         new Progress(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
-    RunOptions run = new RunOptions();
-    Setup defaults = Setup.of(program, run, new Backups(program, run), false, silent);
+    Setup defaults = Setup.of(program, new RunOptions(), new HashMap<>(), false, silent);
     this.mix = new MixBench(MixBench.REGISTRY_CALLS, defaults);
     this.others = Workloads.all(defaults);
   }

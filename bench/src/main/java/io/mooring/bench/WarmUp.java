@@ -1,16 +1,22 @@
 package io.mooring.bench;
 
 import io.mooring.bench.load.Load;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
+import io.mooring.bench.report.Ratio;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import picocli.CommandLine.Option;
 
@@ -28,10 +34,15 @@ final class WarmUp {
   private static final double SHARE_OF_SLOWEST = 0.5;
 
   /** With busier compilers a flat curve is only a plateau: the fast code is still being made. */
-  private static final long IDLE_COMPILER_MS_PER_SECOND = 100;
+  static final long IDLE_COMPILER_MS_PER_SECOND = 100;
+
+  /** A JVM goes on compiling a little for minutes; only this much spoils the rounds. */
+  private static final long BUSY_COMPILER_MS_PER_SECOND = 200;
+
+  /** A first round that is every target's slowest is chance, unless it lacks this much. */
+  private static final double SLOW_FIRST_ROUND = 0.85;
 
   /** Full load that reports its progress, and ends when that tells it to. */
-  @FunctionalInterface
   interface FullLoad {
     void run(Load.Progress watcher) throws IOException;
   }
@@ -39,20 +50,22 @@ final class WarmUp {
   @Option(
       names = "--warm-up",
       description = "at most; it ends when the rate no longer rises [${DEFAULT-VALUE}s]")
-  private int mostSeconds;
+  private int mostSeconds = 24;
 
   private final Progress progress;
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
   private final Map<String, Double> rates = new HashMap<>();
-  private final List<String> stillRising = new ArrayList<>();
+  private final List<String> risingCurves = new ArrayList<>();
+  private Metric roundRates = Metric.rate("", "");
+  private Metric roundCompilerMs = Metric.count("", "");
 
   WarmUp(Progress progress) {
-    this(24, progress);
+    this.progress = progress;
   }
 
-  WarmUp(int mostSeconds, Progress progress) {
-    this.mostSeconds = mostSeconds;
-    this.progress = progress;
+  /** Changes the default. */
+  void prefer(int usualSeconds) {
+    mostSeconds = usualSeconds;
   }
 
   int mostSeconds() {
@@ -83,7 +96,7 @@ final class WarmUp {
     curves.put(target, trend.curve);
     rates.put(target, trend.lastRate());
     if (trend.rising()) {
-      stillRising.add(target);
+      risingCurves.add(target);
     }
   }
 
@@ -104,14 +117,52 @@ final class WarmUp {
     return Math.floor(rate / unit) * unit;
   }
 
-  /** Names the targets whose warm-up ended too early. */
+  /** Lets the measured rounds show, too, whether the targets were warm. */
+  void judgeAlsoBy(Metric rates, Metric compilerMsPerSecond) {
+    roundRates = rates;
+    roundCompilerMs = compilerMsPerSecond;
+  }
+
+  /** Notes that the warm-up has gone on behind the curves, so that their ends say nothing. */
+  void rehearsed() {
+    risingCurves.clear();
+  }
+
+  /** Whether the compilers of a target took more than so much in most rounds so far. */
+  boolean compiles(String target, long msPerSecond) {
+    return !roundCompilerMs.values(target).isEmpty()
+        && roundCompilerMs.median(target) > msPerSecond;
+  }
+
+  /** Returns the targets whose warm-up ended too early. */
+  Set<String> stillRising() {
+    Set<String> rising = new LinkedHashSet<>(risingCurves);
+    List<String> targets = roundRates.targets();
+    for (String target : targets) {
+      List<Double> all = roundRates.values(target);
+      List<Double> later = all.subList((all.size() + 1) / 2, all.size());
+      boolean gains = !later.isEmpty() && Ratio.of(later, all, Need.SPEED).isShown();
+      if (gains || compiles(target, BUSY_COMPILER_MS_PER_SECOND)) {
+        rising.add(target);
+      }
+    }
+    if (targets.size() > 1 && targets.stream().allMatch(this::beginsSlowly)) {
+      rising.addAll(targets);
+    }
+    return rising;
+  }
+
+  private boolean beginsSlowly(String target) {
+    List<Double> all = roundRates.values(target);
+    double first = all.get(0);
+    return first <= Collections.min(all) && first < SLOW_FIRST_ROUND * roundRates.median(target);
+  }
+
   List<String> warnings() {
-    return stillRising.isEmpty()
+    String warning = "Still getting faster after the warm-up: %s. --warm-up %s shows their speed.";
+    return stillRising().isEmpty()
         ? List.of()
-        : List.of(
-            ("Still getting faster after %s s of warm-up: %s. --warm-up %s shows more of their"
-                    + " speed.")
-                .formatted(mostSeconds, String.join(", ", stillRising), mostSeconds * 4));
+        : List.of(warning.formatted(String.join(", ", stillRising()), mostSeconds * 4));
   }
 
   /** Decides whether the rate still rises, from the mean of the last seconds and those before. */
@@ -121,7 +172,7 @@ final class WarmUp {
     private final LongSupplier compilerMs;
     private final boolean endsWhenFlat;
     private long seenCompilerMs;
-    private boolean compiling;
+    private int quietSeconds; // of the compilers
     private double stepStart;
     private long stepCount;
     private double meanRate;
@@ -149,7 +200,7 @@ final class WarmUp {
       }
       counts.add(succeeded);
       long nowMs = compilerMs.getAsLong();
-      compiling = nowMs - seenCompilerMs > IDLE_COMPILER_MS_PER_SECOND;
+      quietSeconds = nowMs - seenCompilerMs > IDLE_COMPILER_MS_PER_SECOND ? 0 : quietSeconds + 1;
       seenCompilerMs = nowMs;
       progress.now(Unit.PER_SECOND.format(rate(0, 1)));
       ended = endsWhenFlat && counts.size() > 2 * TREND_SECONDS && !rising();
@@ -170,7 +221,7 @@ final class WarmUp {
 
     boolean rising() {
       double before = rate(TREND_SECONDS, TREND_SECONDS);
-      return compiling || before == 0 || lastRate() > STILL_RISING * before;
+      return quietSeconds < TREND_SECONDS || before == 0 || lastRate() > STILL_RISING * before;
     }
   }
 }

@@ -2,9 +2,9 @@ package io.mooring.bench;
 
 import io.mooring.bench.load.FanOut;
 import io.mooring.bench.load.Load;
-import io.mooring.bench.report.Aspect;
 import io.mooring.bench.report.Latencies;
 import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
@@ -14,19 +14,14 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Measures how fast changes reach many watchers of one prefix.
- *
- * <p>As with requests, a round has two phases: full load gives the events that a target delivers in
- * a second, and a fixed rate of changes that is the same for all gives the latencies.
- */
+/** Measures how fast changes reach many watchers of one prefix. */
 @Command(
     name = "watch",
     header = "many watchers of one prefix that all see every change",
     description =
         "Measures the events that a server delivers in a second, the latency to the first and"
             + " to the last watcher, and the events that are missed.")
-final class WatchBench extends RoundsWorkload {
+final class WatchBench extends TwoPhaseWorkload {
 
   @Option(names = "--watchers", description = "of the prefix [1000]")
   private int watchers = 1_000;
@@ -36,30 +31,17 @@ final class WatchBench extends RoundsWorkload {
       description = "changes a second for the latencies [half of what the slowest target can]")
   private int rate;
 
-  @Option(names = "--seconds", description = "of each of the two phases of a turn [3s]")
-  private int seconds = 3;
-
-  private final Cost cost = new Cost("event", setup.run());
-
-  private final Metric delivered =
-      Metric.rate("Events delivered", "to all watchers together").weighedAs(Aspect.SPEED);
   private final Metric first = Metric.time("Change to first watcher", "median");
   private final Metric last = Metric.time("Change to last watcher", "median");
   private final Metric slowest =
       Metric.time("Slowest 1 % of changes", "until the last watcher has them")
-          .weighedAs(Aspect.LATENCY);
+          .answering(Need.LATENCY);
   private final Latencies latencies =
       new Latencies("Changes at the fixed rate, until the last watcher");
   private final Metric missed = Metric.count("Events that a watcher missed", "");
 
   WatchBench(Setup setup) {
-    super(setup, Scope.ANY_SERVER);
-    uses(store, cluster, compaction, turns, warmUp);
-  }
-
-  @Override
-  double expectedSeconds() {
-    return warmUp.mostSeconds() + 2.0 * turns.rounds() * seconds;
+    super(setup, Metric.rate("Events delivered", "to all watchers together"), "event");
   }
 
   /** The watchers last for one turn, so that they cost the other targets and loads nothing. */
@@ -79,13 +61,14 @@ final class WatchBench extends RoundsWorkload {
   void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
     try (FanOut fanOut = open(subject)) {
-      Subject.awaitRest(all);
-      cost.measure(subject, all, () -> fullLoad(subject, fanOut));
       FanOut.Outcome paced = run(subject, fanOut, fixedRate());
       latencies.add(target, paced.last());
       first.add(target, paced.first().getValueAtPercentile(50));
       last.add(target, paced.last().getValueAtPercentile(50));
       slowest.add(target, paced.last().getValueAtPercentile(99));
+      subject.compactAll();
+      Cost.FullLoad full = () -> run(subject, fanOut, 0).events();
+      throughput.add(target, cost.rate(subject, all, seconds, /* writes= */ true, full));
     }
   }
 
@@ -95,8 +78,8 @@ final class WatchBench extends RoundsWorkload {
 
   @Override
   Section report() {
-    List<Metric> metrics = new ArrayList<>(List.of(delivered, last, first, slowest));
-    metrics.addAll(cost.metrics(false));
+    List<Metric> metrics = new ArrayList<>(List.of(throughput, last, first, slowest));
+    metrics.addAll(cost.metrics());
     return section(describe(), metrics)
         .withDetails(List.of(missed))
         .withLatencies(latencies)
@@ -115,12 +98,6 @@ final class WatchBench extends RoundsWorkload {
         FanOut.WINDOW,
         Unit.COUNT.format(fixedRate()),
         cluster.describe());
-  }
-
-  private long fullLoad(Subject subject, FanOut fanOut) throws IOException {
-    long events = run(subject, fanOut, 0).events();
-    delivered.add(subject.name(), (double) events / seconds);
-    return events;
   }
 
   private FanOut.Outcome run(Subject subject, FanOut fanOut, double perSecond) throws IOException {

@@ -5,14 +5,18 @@ import io.mooring.bench.options.ClusterOptions;
 import io.mooring.bench.options.CompactionOptions;
 import io.mooring.bench.options.MemberOptions;
 import io.mooring.bench.options.StoreOptions;
+import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.Production;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -57,12 +61,28 @@ abstract class Workload {
   final Turns turns;
   final WarmUp warmUp;
 
-  private final Scope scope;
+  /** The servers beside the targets that {@link #measure} has started itself. */
+  final List<Report.TargetFacts> peers = new ArrayList<>();
+
+  /** Those of its declared options on which its results do not depend. */
+  final Set<String> unusedOptions = new HashSet<>();
+
+  /** The size of the clusters unless another is asked for. */
+  int usualMembers = 1;
+
+  /** Whether it loads the keys itself, so that targets need not have them before. */
+  boolean loadsKeys;
+
+  /** Whether its clients use TLS, and log in again after a member has restarted. */
+  boolean suitsProduction;
+
+  final Scope scope;
   private final List<Object> groups = new ArrayList<>();
 
   Workload(Setup setup, Scope scope) {
     this.setup = setup;
     this.scope = scope;
+    suitsProduction = !scope.startsOwnMembers();
     progress = setup.progress();
     store = setup.store();
     clients = setup.clients();
@@ -88,25 +108,6 @@ abstract class Workload {
     return getClass().getAnnotation(Command.class).name();
   }
 
-  final Scope scope() {
-    return scope;
-  }
-
-  /** Whether its clients use TLS, and log in again after a member has restarted. */
-  boolean suitsProduction() {
-    return !scope().startsOwnMembers();
-  }
-
-  /** Returns the size of the clusters unless another is asked for. */
-  int usualMembers() {
-    return 1;
-  }
-
-  /** Returns those of its declared options on which its results do not depend. */
-  Set<String> unusedOptions() {
-    return Set.of();
-  }
-
   /**
    * Checks its options together, before anything is started.
    *
@@ -114,28 +115,30 @@ abstract class Workload {
    */
   void check() {}
 
-  /** Whether it loads the keys itself, so that targets need not have them before. */
-  boolean loadsKeys() {
-    return false;
-  }
-
-  /** Returns about how long it takes for one target. */
-  abstract double expectedSeconds();
-
-  /** Returns how many steps of progress it shows for one target. */
-  int progressSteps() {
-    return turns.rounds() + (groups.contains(warmUp) ? 1 : 0);
+  /** Returns about how long it takes for one target; NaN if that depends on the target's speed. */
+  double expectedSeconds() {
+    return Double.NaN;
   }
 
   /** Prepares one target; for the first load, this follows directly after the target's start. */
   void warmUp(Subject subject) throws IOException {}
 
-  /** Measures all targets in turn. */
-  abstract void measure(List<Subject> subjects) throws IOException;
+  /** Measures all targets; unless it is overridden, in one turn each. */
+  void measure(List<Subject> subjects) throws IOException {
+    Turns.once(subjects, subject -> turn(subject, subjects));
+  }
 
-  /** Gives a target its keys back, if the load has lost them and another one follows. */
+  /** Measures one of the targets once. A load that has its own {@link #measure} may not need it. */
+  void turn(Subject subject, List<Subject> all) throws IOException {}
+
+  /**
+   * Gives a target its members and keys back, if the load has lost them and another one follows.
+   */
   void restore(Subject subject) throws IOException {
-    if (!subject.isFilled()) {
+    if (subject.target instanceof LocalServers servers && servers.processes().isEmpty()) {
+      subject.startEmpty();
+    }
+    if (!subject.filled) {
       subject.fill();
     }
   }
@@ -146,18 +149,19 @@ abstract class Workload {
    */
   abstract Section report();
 
+  /** Returns those of its warnings so far that forbid advice. */
+  Map<Doubt, String> doubts() {
+    return Map.of();
+  }
+
   /** Begins a report, with the warnings so far and the settings that every load must name. */
   final Section section(String description, List<Metric> metrics) {
     String settings =
         (groups.contains(compaction) ? compaction.describe() : "")
             + (setup.run().isProduction() ? Production.DESCRIPTION : "");
     return Section.of(name(), description + settings, metrics)
+        .withWarnings(doubts().values())
         .withWarnings(warnings)
         .withWarnings(warmUp.warnings());
-  }
-
-  /** Returns the servers beside the targets that {@link #measure} has started itself. */
-  List<Report.TargetFacts> peers() {
-    return List.of();
   }
 }

@@ -48,7 +48,7 @@ final class Workloads {
   static List<OptionSpec> optionsOf(Workload load, Arguments arguments) {
     return load.optionHolders().stream()
         .flatMap(holder -> arguments.declaredBy(holder).stream())
-        .filter(option -> !load.unusedOptions().contains(option.longestName()))
+        .filter(option -> !load.unusedOptions.contains(option.longestName()))
         .toList();
   }
 }

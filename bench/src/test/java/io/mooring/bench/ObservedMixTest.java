@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class ObservedMixTest {
 
   private static final String IDLE = "etcd_server_has_leader 1\n";
+
+  private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
 
   private static String series(String counter, String method, String value) {
     return "grpc_server_%s_total{grpc_method=\"%s\",grpc_service=\"s\",grpc_type=\"t\"} %s\n"
@@ -30,8 +33,9 @@ class ObservedMixTest {
             + series("started", "LeaseKeepAlive", "12")
             + series("msg_received", "LeaseKeepAlive", "5000000")
             + series("started", "Status", "9000000");
-    assertThat(ObservedMix.of(page))
-        .isEqualTo(new ObservedMix("get=200,put=200,delete=50,lease=50,renew=500", 10_000_000));
+    assertThat(ObservedMix.of(page, NOW))
+        .isEqualTo(
+            new ObservedMix("get=200,put=200,delete=50,lease=50,renew=500", 10_000_000, 0, "lmdb"));
   }
 
   @Test
@@ -40,14 +44,28 @@ class ObservedMixTest {
         IDLE
             + series("started", "LeaseKeepAlive", "70")
             + series("msg_received", "LeaseKeepAlive", "70");
-    assertThat(ObservedMix.of(page).mix()).isEqualTo("renew-each=1000");
+    assertThat(ObservedMix.of(page, NOW).mix()).isEqualTo("renew-each=1000");
+  }
+
+  @Test
+  void knowsTheMeanRateAndTheEngine() throws IOException {
+    String page =
+        IDLE
+            + series("started", "Put", "50000")
+            + "mooring_server_version{engine=\"rocksdb\",server_version=\"1\"} 1.0\n"
+            + "process_start_time_seconds 1.7999999E9\n";
+    assertThat(ObservedMix.of(page, NOW))
+        .isEqualTo(new ObservedMix("put=1000", 50_000, 500, "rocksdb"));
+    assertThat(ObservedMix.of(page, NOW.minusSeconds(200)).perSecond())
+        .as("with a clock that lags behind the member's")
+        .isZero();
   }
 
   @Test
   void saysWhyAPageHasNoMix() {
-    assertThatThrownBy(() -> ObservedMix.of("<html>"))
+    assertThatThrownBy(() -> ObservedMix.of("<html>", NOW))
         .hasMessageContaining("not that of Mooring or etcd");
-    assertThatThrownBy(() -> ObservedMix.of(IDLE + series("started", "Put", "0")))
+    assertThatThrownBy(() -> ObservedMix.of(IDLE + series("started", "Put", "0"), NOW))
         .hasMessageContaining("name a member that clients use");
   }
 }

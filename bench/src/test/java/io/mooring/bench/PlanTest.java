@@ -12,8 +12,10 @@ import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.options.Program;
+import io.mooring.bench.report.JsonReport;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Recipients;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,15 +110,15 @@ class PlanTest {
   }
 
   private static Setup setup(String line) {
-    return parse(line).steps().get(0).setup();
+    return parse(line).steps.get(0).setup();
   }
 
   private static List<String> engines(String line) {
-    return parse(line).engines().stream().map(EngineChoice::name).toList();
+    return parse(line).engines.stream().map(EngineChoice::name).toList();
   }
 
   private static List<Section> sections(Plan plan) {
-    return plan.steps().get(0).workloads().stream().map(Workload::report).toList();
+    return plan.steps.get(0).workloads().stream().map(Workload::report).toList();
   }
 
   @Test
@@ -171,8 +174,8 @@ class PlanTest {
   @Test
   void startsNoEngineWhenARunningServerIsNamed() {
     Plan plan = parse("put --endpoints https://db:2379,other");
-    assertThat(plan.engines()).isEmpty();
-    assertThat(plan.run().endpoints())
+    assertThat(plan.engines).isEmpty();
+    assertThat(plan.run.endpoints())
         .containsExactly(new Endpoint("db", 2379, true), new Endpoint("other", 2379, false));
     assertThat(engines("--endpoints=a --engines=lmdb")).containsExactly("lmdb");
   }
@@ -181,7 +184,7 @@ class PlanTest {
   void anEngineMayComeAgainWithOtherSettings() {
     Plan plan = parse("--engines RocksDB,rocksdb,rocksdb:compression=zstd:path=a:b");
     assertThat(plan.targetCount()).isEqualTo(2);
-    assertThat(plan.engines().get(1).options(List.of("x=1")))
+    assertThat(plan.engines.get(1).options(List.of("x=1")))
         .containsExactly("x=1", "rocksdb.compression=zstd", "rocksdb.path=a:b");
   }
 
@@ -199,14 +202,47 @@ class PlanTest {
   @Test
   void everyLoadCanReportBeforeItHasMeasured() {
     for (Workload load : Workloads.all(setup(""))) {
-      assertThat(load.report().snapshot().metrics()).as(load.name()).isEmpty();
-      assertThat(load.expectedSeconds()).as(load.name()).isPositive();
+      assertThat(load.report().snapshot(text -> text).metrics()).as(load.name()).isEmpty();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', 14", "watch, 14", "put --rounds 5, 5", "put --seconds 20, 3", "restart, 3"})
+  void theRoundsFitTheTimeUnlessTheyAreGiven(String line, int rounds) {
+    assertThat(parse(line).steps.get(0).workloads().get(0).turns.rounds()).isEqualTo(rounds);
+  }
+
+  @Test
+  void eachTargetFollowsEachOtherEquallyOften() {
+    assertThat(IntStream.range(0, 6).mapToObj(round -> Turns.order(round, ENGINES)))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void onlyACandidateThatMayNotBeAtFaultForbidsAdvice() {
+    assertThat(doubtsAfterLosing("memory", "memory has ended by itself: cannot listen"))
+        .containsExactly("lost_candidate");
+    assertThat(doubtsAfterLosing("memory", Targets.TOO_LARGE + ": 9 GiB")).isEmpty();
+    assertThat(doubtsAfterLosing("etcd", "etcd has ended by itself")).isEmpty();
+  }
+
+  private static JsonArray doubtsAfterLosing(String target, String cause) {
+    Plan plan = parse("put");
+    Results results = new Results(plan, "");
+    MixBench load = (MixBench) plan.steps.get(0).workloads().get(0);
+    load.throughput.add("lmdb", 100).add("rocksdb", 100);
+    results.lost(target, cause);
+    load.throughput.add("memory", 100);
+    results.begin(plan.steps.get(0), load);
+    results.finish();
+    return new JsonObject(JsonReport.of(results.report()))
+        .getJsonObject("verdict")
+        .getJsonArray("doubts");
   }
 
   @Test
   void aCurveOfSizesMayHaveUnits() {
-    assertThat(parse("put --value-size 100,4KiB").steps())
+    assertThat(parse("put --value-size 100,4KiB").steps)
         .extracting(step -> step.arguments().number("--value-size"))
         .containsExactly(100, 4_096);
   }
@@ -228,7 +264,7 @@ class PlanTest {
         .containsExactly("size", "put=1000");
     Plan plan = parse("size --like gone");
     assertThat(sections(plan)).extracting(Section::name).containsExactly("size");
-    assertThat(plan.warnings()).singleElement().asString().contains("Connection refused");
+    assertThat(plan.warnings).singleElement().asString().contains("Connection refused");
   }
 
   @Test
@@ -307,7 +343,7 @@ class PlanTest {
   }
 
   private static Map<String, String> ignored(String line) {
-    return parse(line).ignored();
+    return parse(line).ignored;
   }
 
   @ParameterizedTest

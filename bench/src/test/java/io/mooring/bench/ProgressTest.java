@@ -10,18 +10,13 @@ import org.junit.jupiter.api.Test;
 class ProgressTest {
 
   @Test
-  void theShareFollowsTheStepsAndStaysWithinItsPart() {
+  void eachStepIsALineWithTheElapsedTime() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Progress progress = new Progress(new PrintStream(out, true, UTF_8));
-    progress.expect(1_000);
-    progress.part(400, 2);
-    for (String step : new String[] {"a", "b", "unplanned", "another"}) {
-      progress.step(step);
-    }
-    progress.part(600, 3);
+    progress.step("a");
+    progress.step("b");
+    progress.end();
     progress.step("c");
-    progress.step("d");
-    assertThat(out.toString(UTF_8))
-        .containsSubsequence("  0 %  a", "20 %  b", "40 %  another", "40 %  c", "60 %  d");
+    assertThat(out.toString(UTF_8)).matches("(?s).*\\d:\\d\\d  a.*\\d:\\d\\d  b\\s*");
   }
 }

@@ -2,10 +2,14 @@ package io.mooring.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.bench.report.Metric;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class WarmUpTest {
@@ -14,9 +18,15 @@ class WarmUpTest {
 
   private final PrintStream nowhere =
       new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-  private final WarmUp warmUp = new WarmUp(MOST_SECONDS, new Progress(nowhere));
+  private final WarmUp warmUp = warmUp(MOST_SECONDS);
 
   private int compilingSeconds;
+
+  private WarmUp warmUp(int mostSeconds) {
+    WarmUp made = new WarmUp(new Progress(nowhere));
+    made.prefer(mostSeconds);
+    return made;
+  }
 
   /** Warms up a target with one rate for each second, and returns how many seconds that took. */
   private int seconds(String target, int... rates) throws IOException {
@@ -65,18 +75,44 @@ class WarmUpTest {
   @Test
   void waitsForBusyCompilers() throws IOException {
     compilingSeconds = 8;
-    assertThat(seconds("a", 100, 100, 100, 100, 100, 100, 100, 100, 100, 100)).isEqualTo(9);
+    assertThat(seconds("a", 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100, 100))
+        .isEqualTo(11);
   }
 
   @Test
   void namesTargetsThatStillGetFaster() throws IOException {
     assertThat(seconds("a", 10, 20, 40, 80, 160, 320, 640, 1_280)).isEqualTo(8);
-    assertThat(warmUp.warnings()).singleElement().asString().contains("of warm-up: a.");
+    assertThat(warmUp.warnings()).singleElement().asString().contains("after the warm-up: a.");
+  }
+
+  private Set<String> risingIn(Map<String, List<Integer>> rounds, int compilerMsOfA) {
+    Metric rates = Metric.rate("", "");
+    rounds.forEach((target, values) -> values.forEach(value -> rates.add(target, value)));
+    warmUp.judgeAlsoBy(rates, Metric.count("", "").add("a", compilerMsOfA));
+    return warmUp.stillRising();
+  }
+
+  @Test
+  void theRoundsShowAWarmUpThatEndedTooEarly() {
+    List<Integer> level = List.of(95, 110, 90, 100, 105, 92, 108, 100);
+    List<Integer> rising = List.of(60, 66, 75, 82, 90, 97, 104, 110);
+    assertThat(risingIn(Map.of("a", level, "b", level), 0)).isEmpty();
+    assertThat(risingIn(Map.of("a", level, "b", rising), 0)).containsExactly("b");
+    assertThat(risingIn(Map.of("a", level, "b", level), 300)).containsExactly("a");
+  }
+
+  @Test
+  void noticesAFirstRoundThatIsSlowForAll() {
+    // Puts of lmdb and rocksdb, after curves that had looked flat.
+    List<Integer> lmdb = List.of(16_700, 29_500, 26_900);
+    List<Integer> rocksdb = List.of(19_400, 25_500, 28_500);
+    assertThat(risingIn(Map.of("a", lmdb, "b", rocksdb), 0)).containsOnly("a", "b");
+    assertThat(risingIn(Map.of("a", lmdb, "b", List.of(26_000, 25_500, 28_500)), 0)).isEmpty();
   }
 
   @Test
   void aWarmUpOfOneSecondGivesARate() throws IOException {
-    WarmUp brief = new WarmUp(1, new Progress(nowhere));
+    WarmUp brief = warmUp(1);
     brief.run(
         "a",
         () -> 0,

@@ -25,8 +25,8 @@ import picocli.CommandLine.Spec;
       "Compares storage engines, or any servers that speak etcd's API.",
       "",
       """
-      It runs on this machine, writes one HTML page, and ends with the engine to take. Without a \
-      load and options it compares all engines under the calls of a service registry, in a few \
+      It runs on this machine, says which engine wins at what, and writes one HTML page. Without a \
+      load and options it compares all engines under the calls of a service registry, within five \
       minutes. For example:
         mooring bench --from backup.db --like http://localhost:2379
         mooring bench size put get --values records --engines lmdb,rocksdb:compression=zstd

@@ -71,15 +71,8 @@ public final class CheckedInstances implements AutoCloseable {
     JsonObject check =
         JsonObject.of("url", url + "/health/" + number, "interval", INTERVAL_SECONDS + "s");
     JsonObject body =
-        JsonObject.of(
-            "service",
-            service,
-            "id",
-            "i" + number,
-            "endpoints",
-            JsonArray.of(url),
-            "checks",
-            JsonArray.of(check));
+        JsonObject.of("service", service, "id", "i" + number, "endpoints", JsonArray.of(url))
+            .put("checks", JsonArray.of(check));
     return calls.expect(
         new HttpCalls.Call(
             HttpMethod.POST, member.port(), "/catalogue/v1/register", body.encode()));

@@ -47,6 +47,15 @@ public final class Compaction {
     };
   }
 
+  /** Removes all history now, and waits until it is gone. Does nothing if compaction is off. */
+  public void compactAll(Endpoint member) {
+    if (wantedSeconds > 0) {
+      running.join();
+      compact(member, Double.POSITIVE_INFINITY); // notes the revision, to which the next one goes
+      compact(member, Double.POSITIVE_INFINITY);
+    }
+  }
+
   private void compact(Endpoint member, double periodSeconds) {
     long startNs = System.nanoTime();
     long revision = periodRevision;

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 public final class EndingSessions {
 
   /** Consul's shortest TTL is 10 s, and it waits twice that. */
-  public static final int LIFE_SECONDS = 20;
+  private static final int LIFE_SECONDS = 20;
 
   private static final String SESSION = "{\"TTL\":\"10s\",\"LockDelay\":\"0s\"}";
   private static final String LOCKS = "/v1/kv/bench-locks/";

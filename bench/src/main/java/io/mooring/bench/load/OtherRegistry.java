@@ -18,23 +18,11 @@ public enum OtherRegistry {
     public Call register(int port, int number, int ttlSeconds) {
       String host = hostOf(number);
       JsonObject instance =
-          JsonObject.of(
-                  "instanceId",
-                  "i" + number,
-                  "app",
-                  serviceOf(number),
-                  "hostName",
-                  host,
-                  "ipAddr",
-                  host)
+          JsonObject.of("instanceId", "i" + number, "app", serviceOf(number))
+              .put("hostName", host)
+              .put("ipAddr", host)
               .put("port", JsonObject.of("$", 8080, "@enabled", "true"))
-              .put(
-                  "dataCenterInfo",
-                  JsonObject.of(
-                      "@class",
-                      "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo",
-                      "name",
-                      "MyOwn"))
+              .put("dataCenterInfo", JsonObject.of("@class", DATA_CENTER, "name", "MyOwn"))
               .put("leaseInfo", JsonObject.of("durationInSecs", ttlSeconds))
               .put("metadata", JsonObject.of("management.port", "8080", "zone", "eu-1"))
               .put("homePageUrl", "http://" + host + ":8080/")
@@ -106,6 +94,9 @@ public enum OtherRegistry {
   };
 
   public static final int PER_SERVICE = 25;
+
+  private static final String DATA_CENTER =
+      "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
 
   static String serviceOf(int number) {
     return "service-" + number / PER_SERVICE;

@@ -33,6 +33,7 @@ public final class CompactionOptions {
   public String describe() {
     return seconds() == 0
         ? " Compaction is off."
-        : " Compaction runs about every %s s, and at least once in a phase.".formatted(seconds());
+        : " Compaction runs about every %s s, and at least once in a phase or at its end."
+            .formatted(seconds());
   }
 }

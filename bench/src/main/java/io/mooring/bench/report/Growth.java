@@ -31,7 +31,7 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
     for (int i = 0; i < steps.size(); i++) {
       for (Metric metric : sections.get(i).metrics()) {
         curves
-            .computeIfAbsent(metric.title(), title -> new ArrayList<>())
+            .computeIfAbsent(metric.title, title -> new ArrayList<>())
             .add(metric.withTitle(Text.format("%,d", steps.get(i))));
       }
     }

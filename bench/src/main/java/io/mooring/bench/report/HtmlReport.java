@@ -7,9 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The report as one HTML file that needs nothing else. Text and bars are plain HTML; only the
@@ -39,7 +39,6 @@ public final class HtmlReport {
   }
 
   private String page() throws IOException {
-
     out.append(
         """
         <!doctype html>
@@ -60,14 +59,18 @@ public final class HtmlReport {
                 resource("report.css"),
                 report.targets().stream().mapToInt(it -> it.name().length() + 1).max().orElse(0),
                 escape(report.finished())));
+    List<String> warnings = report.allWarnings();
+    if (!warnings.isEmpty()) {
+      out.append("<ul class=\"warnings\">");
+      warnings.forEach(warning -> element("li", "", warning));
+      out.append("</ul>\n");
+    }
     element("h1", "", headline());
-    warnings(report.warnings());
-    @Nullable Recommendation recommendation = report.recommendation();
-    if (recommendation != null) {
-      recommendation(recommendation);
+    if (report.verdict() != null) {
+      verdict(report.verdict());
     }
     for (int i = 0; i < report.sections().size(); i++) {
-      section(i, report.sections().size() == 1 && recommendation == null);
+      section(i, report.sections().size() == 1 && report.verdict() == null);
     }
     for (int i = 0; i < report.growth().size(); i++) {
       growth(i);
@@ -84,24 +87,25 @@ public final class HtmlReport {
   }
 
   private String headline() {
-    if (report.recommendation() != null) {
-      return report.recommendation().headline();
+    if (report.verdict() != null) {
+      return report.verdict().headline();
     }
     if (!report.growth().isEmpty()) {
       return "What changes with --" + report.growth().get(0).option();
     }
     int loads = report.sections().size();
-    return loads == 1 ? Headline.of(report.sections().get(0)) : loads + " loads compared";
+    return loads == 1 ? report.sections().get(0).headline() : loads + " loads compared";
   }
 
-  private void recommendation(Recommendation recommendation) {
-    element("p", "lead", recommendation.reasons());
+  private void verdict(Verdict verdict) {
     out.append("<div class=\"grid\">\n");
-    openCard("card wide", "Verdict", recommendation.method());
-    table(recommendation.scores());
-    out.append("</div>\n");
-    openCard("card wide", "The setting", Recommendation.HOW_TO_SWITCH);
-    element("pre", "", recommendation.setting());
+    if (!verdict.table().isEmpty()) {
+      openCard("card wide answers", "By need", Verdict.METHOD);
+      table(verdict.table());
+      out.append("</div>\n");
+    }
+    openCard("card wide", verdict.advice().text(), verdict.advice().steps());
+    element("pre", "", verdict.advice().setting());
     out.append("</div>\n</div>\n");
   }
 
@@ -109,10 +113,9 @@ public final class HtmlReport {
     Section section = report.sections().get(index);
     if (!single) {
       element("p", "kicker", section.name());
-      element("h2", "", Headline.of(section));
+      element("h2", "", section.headline());
     }
     element("p", "soft", section.description());
-    warnings(section.warnings());
     out.append("<div class=\"grid\">\n");
     for (int i = 0; i < section.metrics().size(); i++) {
       // Behind the first there are two in a row; an odd one at the end fills its row.
@@ -127,13 +130,13 @@ public final class HtmlReport {
     }
     for (int i = 0; i < section.curves().timelines().size(); i++) {
       Metric timeline = section.curves().timelines().get(i);
-      openCard("card", timeline.title() + " over time", sentence(timeline.explanation()));
+      openCard("card", timeline.label() + " over time", sentence(timeline.explanation));
       chart(timeline.targets(), "data-section=\"%s\" data-timeline=\"%s\"".formatted(index, i));
       out.append("</div>\n");
     }
     if (!section.details().isEmpty()) {
       openCard("card wide", "In detail", "Medians of the rounds");
-      table(section.details());
+      table(report.table("", section.details(), Metric::text));
       out.append("</div>\n");
     }
     out.append("</div>\n");
@@ -144,44 +147,32 @@ public final class HtmlReport {
     Growth growth = report.growth().get(index);
     element("h2", "", growth.title());
     element("p", "soft", growth.description());
-    warnings(growth.warnings());
     out.append("<div class=\"grid\">\n");
-    growth
-        .curves()
-        .forEach(
-            (title, steps) -> {
-              openCard(
-                  "card", title, steps.get(0).moreIsBetter() ? "More is better" : "Less is better");
-              chart(
-                  steps.get(0).targets(),
-                  "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, title));
-              table(steps);
-              out.append("</div>\n");
-            });
+    for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
+      Metric first = curve.getValue().get(0);
+      openCard("card", Metric.label(curve.getKey()), sentence(direction(first)));
+      chart(
+          first.targets(),
+          "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, curve.getKey()));
+      table(report.table("", curve.getValue(), Metric::text));
+      out.append("</div>\n");
+    }
     out.append("</div>\n");
   }
 
-  private void warnings(List<String> warnings) {
-    if (!warnings.isEmpty()) {
-      out.append("<ul class=\"warnings\">");
-      warnings.forEach(warning -> element("li", "", warning));
-      out.append("</ul>\n");
-    }
+  private static String direction(Metric metric) {
+    return metric.moreIsBetter ? "more is better" : "less is better";
   }
 
   private void bars(Metric metric, boolean wide) {
-    if (metric.targets().isEmpty()) {
-      return;
-    }
-    String direction = metric.moreIsBetter() ? "more is better" : "less is better";
     String caption =
-        Stream.of(metric.explanation(), metric.isRanked() ? direction : "")
+        Stream.of(metric.explanation, metric.ranked ? direction(metric) : "")
             .filter(part -> !part.isEmpty())
             .collect(Collectors.joining(" · "));
-    openCard(wide ? "card wide" : "card", metric.title(), sentence(caption));
+    openCard(wide ? "card wide" : "card", metric.label(), sentence(caption));
     double most = metric.targets().stream().mapToDouble(metric::highest).max().orElse(1);
     double scale = most > 0 ? 100 / most : 0;
-    String best = metric.isRanked() ? metric.ranking().get(0) : "";
+    String best = metric.ranked ? metric.ranking().get(0) : "";
     for (String target : report.targetsIn(List.of(metric))) {
       double low = metric.lowest(target) * scale;
       double high = metric.highest(target) * scale;
@@ -228,12 +219,12 @@ public final class HtmlReport {
   private void histogram(Latencies latencies) {
     Metric samples = latencies.samples();
     List<String> targets = report.targetsIn(List.of(samples));
-    openCard("card wide", "Histogram of latencies", latencies.subject() + ", in all rounds");
+    openCard("card wide", "Histogram of latencies", latencies.subject + ", in all rounds");
     out.append("<div class=\"scroll\"><table class=\"histogram\">");
-    row("th", "", targets);
+    row("th", Report.row("", targets.stream()));
     for (Metric bucket : latencies.buckets()) {
       out.append("<tr>");
-      element("td", "", bucket.title());
+      element("td", "", bucket.title);
       for (String target : targets) {
         double count = bucket.median(target);
         out.append(
@@ -245,7 +236,7 @@ public final class HtmlReport {
       }
       out.append("</tr>\n");
     }
-    row("td", "Samples", samples.cells(targets));
+    row("td", Report.row("Samples", targets.stream().map(samples::text)));
     out.append("</table></div></div>\n");
   }
 
@@ -268,11 +259,11 @@ public final class HtmlReport {
     out.append("</div><div class=\"chart\" ").append(attributes).append("></div>");
   }
 
-  private void table(List<Metric> metrics) {
-    List<String> targets = report.targetsIn(metrics);
+  private void table(List<List<String>> rows) {
     out.append("<div class=\"scroll\"><table>");
-    row("th", "", targets);
-    metrics.forEach(metric -> row("td", metric.title(), metric.cells(targets)));
+    for (int i = 0; i < rows.size(); i++) {
+      row(i == 0 ? "th" : "td", rows.get(i));
+    }
     out.append("</table></div>");
   }
 
@@ -280,8 +271,8 @@ public final class HtmlReport {
     out.append("<details><summary>Every round</summary><div class=\"scroll\"><table>\n");
     for (Metric metric : section.metrics()) {
       for (String target : metric.targets()) {
-        List<String> values = metric.values(target).stream().map(metric.unit()::format).toList();
-        row("td", metric.title() + ", " + target, values);
+        Stream<String> values = metric.values(target).stream().map(metric.unit::format);
+        row("td", Report.row(metric.label() + ", " + target, values));
       }
     }
     out.append("</table></div></details>\n");
@@ -304,9 +295,7 @@ public final class HtmlReport {
     element("p", "soft", "This benchmark again:");
     element("pre", "", report.command());
     element("p", "soft", "The targets were started with:");
-    for (Report.TargetFacts target : report.targets()) {
-      element("pre", "", target.command());
-    }
+    report.targets().forEach(target -> element("pre", "", target.command()));
     out.append(
         """
         <p><a id="raw" download="benchmark.json">All figures as JSON</a></p>
@@ -323,9 +312,8 @@ public final class HtmlReport {
     element("p", "soft", caption);
   }
 
-  private void row(String tag, String title, List<String> cells) {
+  private void row(String tag, List<String> cells) {
     out.append("<tr>");
-    element(tag, "", title);
     cells.forEach(cell -> element(tag, "", cell));
     out.append("</tr>\n");
   }

@@ -2,8 +2,13 @@ package io.mooring.bench.report;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The report as JSON, for programs that compare results. */
@@ -13,14 +18,6 @@ public final class JsonReport {
 
   /** Returns the whole report, with every round. */
   public static String of(Report report) {
-    JsonArray targets = new JsonArray();
-    for (Report.TargetFacts target : report.targets()) {
-      targets.add(
-          new JsonObject()
-              .put("name", target.name())
-              .put("version", target.version())
-              .put("command", target.command()));
-    }
     return new JsonObject()
         .put("finished", report.finished())
         .put("complete", report.complete())
@@ -34,41 +31,85 @@ public final class JsonReport {
                 .put("system", report.machine().system())
                 .put("fileSystem", report.machine().fileSystem()))
         .put("ceilingPerSecond", Math.round(report.ceilingPerSecond()))
-        .put("targets", targets)
-        .put("sections", sections(report.sections()))
+        .put("targets", report.targets().stream().map(JsonReport::target).toList())
+        .put("sections", report.sections().stream().map(JsonReport::section).toList())
         .put("growth", new JsonArray(report.growth().stream().map(JsonReport::growth).toList()))
-        .put("verdict", verdict(report.recommendation()))
+        .put("verdict", verdict(report.verdict()))
         .put("warnings", new JsonArray(report.warnings()))
         .encode();
   }
 
-  private static @Nullable JsonObject verdict(@Nullable Recommendation verdict) {
+  private static JsonObject target(Report.TargetFacts facts) {
+    return JsonObject.of(
+        "name", facts.name(), "version", facts.version(), "command", facts.command());
+  }
+
+  private static @Nullable JsonObject verdict(@Nullable Verdict verdict) {
     if (verdict == null) {
       return null;
     }
-    JsonObject scores = new JsonObject();
-    verdict.scores().forEach(score -> scores.put(score.title(), wholeNumbers(score)));
+    Advice advice = verdict.advice();
     return new JsonObject()
-        .put("target", verdict.choice().name())
-        .put("engine", verdict.choice().engine())
-        .put("decided", verdict.decided())
-        .put("reasons", verdict.reasons())
-        .put("scores", scores)
-        .put("setting", verdict.setting());
+        .put("target", advice.choice().name())
+        .put("engine", advice.choice().engine())
+        .put("decided", advice.decided())
+        .put("reasons", advice.text())
+        .put("doubts", verdict.doubts().stream().sorted().map(JsonReport::word).toList())
+        .put("answers", verdict.answers().stream().map(JsonReport::answer).toList())
+        .put("scores", scores(verdict.answers()))
+        .put("setting", advice.setting());
+  }
+
+  private static JsonObject answer(Answer answer) {
+    JsonObject leads = new JsonObject();
+    for (String other : answer.ranking().subList(1, answer.ranking().size())) {
+      Ratio lead = answer.leadOver(other);
+      Double high = Double.isInfinite(lead.high()) ? null : lead.high();
+      leads.put(other, JsonObject.of("ratio", lead.value(), "low", lead.low(), "high", high));
+    }
+    return new JsonObject()
+        .put("need", word(answer.need()))
+        .put("load", answer.load())
+        .put("best", answer.best())
+        .put("shown", answer.hasWinner())
+        .put("leads", leads);
+  }
+
+  /** Only programs that read this field get it: nothing in the verdict follows from it. */
+  private static JsonObject scores(List<Answer> answers) {
+    JsonObject scores = new JsonObject();
+    answers.stream()
+        .collect(Collectors.groupingBy(Answer::need, TreeMap::new, Collectors.toList()))
+        .forEach((need, ofNeed) -> scores.put(word(need), percentOfBest(ofNeed)));
+    return scores.put("all together", percentOfBest(answers));
+  }
+
+  private static JsonObject percentOfBest(List<Answer> answers) {
+    Map<String, Double> lags = new TreeMap<>(); // the mean logarithm of the lead over each engine
+    for (Answer answer : answers) {
+      for (String engine : answer.ranking()) {
+        lags.merge(engine, Math.log(answer.leadOver(engine).value()) / answers.size(), Double::sum);
+      }
+    }
+    double least = Collections.min(lags.values());
+    JsonObject percent = new JsonObject();
+    lags.forEach((engine, lag) -> percent.put(engine, Math.round(100 * Math.exp(least - lag))));
+    return percent;
+  }
+
+  private static String word(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
   }
 
   private static JsonObject latencies(Latencies latencies) {
+    Metric samples = latencies.samples();
     List<Metric> buckets = latencies.buckets();
     Function<String, List<Long>> counts =
         target -> buckets.stream().map(it -> (long) it.median(target)).toList();
     return new JsonObject()
-        .put("samples", wholeNumbers(latencies.samples()))
+        .put("samples", byTarget(samples, target -> (long) samples.median(target)))
         .put("upperBoundsUs", new JsonArray(latencies.boundsUs()))
-        .put("counts", byTarget(latencies.samples(), counts));
-  }
-
-  private static JsonObject wholeNumbers(Metric metric) {
-    return byTarget(metric, target -> (long) metric.median(target));
+        .put("counts", byTarget(samples, counts));
   }
 
   private static JsonObject byTarget(Metric metric, Function<String, ?> value) {
@@ -81,39 +122,29 @@ public final class JsonReport {
     return new JsonObject()
         .put("option", growth.option())
         .put("steps", new JsonArray(growth.steps()))
-        .put("sections", sections(growth.sections()));
-  }
-
-  private static JsonArray sections(List<Section> sections) {
-    return new JsonArray(sections.stream().map(JsonReport::section).toList());
+        .put("sections", growth.sections().stream().map(JsonReport::section).toList());
   }
 
   private static JsonObject section(Section section) {
-    JsonObject curves = new JsonObject();
-    section.curves().warmUp().forEach((target, curve) -> curves.put(target, new JsonArray(curve)));
     return new JsonObject()
         .put("name", section.name())
         .put("description", section.description())
         .put("metrics", metrics(section.metrics(), "rounds"))
         .put("details", metrics(section.details(), "rounds"))
         .put("latencies", latencies(section.latencies()))
-        .put("warmUp", curves)
+        .put("warmUp", section.curves().warmUp())
         .put("timelines", metrics(section.curves().timelines(), "steps"))
         .put("stepMs", section.curves().stepMs())
         .put("warnings", new JsonArray(section.warnings()));
   }
 
   private static JsonArray metrics(List<Metric> metrics, String valuesAre) {
-    JsonArray all = new JsonArray();
-    for (Metric metric : metrics) {
-      all.add(
-          new JsonObject()
-              .put("title", metric.title())
-              .put("unit", metric.unit().name())
-              .put("moreIsBetter", metric.moreIsBetter())
-              .put("notes", byTarget(metric, metric::note))
-              .put(valuesAre, byTarget(metric, metric::values)));
-    }
-    return all;
+    Function<Metric, JsonObject> json =
+        metric ->
+            JsonObject.of("title", metric.title, "unit", metric.unit.name())
+                .put("moreIsBetter", metric.moreIsBetter)
+                .put("notes", byTarget(metric, metric::note))
+                .put(valuesAre, byTarget(metric, metric::values));
+    return new JsonArray(metrics.stream().map(json).toList());
   }
 }

@@ -19,8 +19,8 @@ public final class Latencies {
           .flatMap(decade -> LongStream.of(decade, 2 * decade, 5 * decade))
           .toArray();
 
-  private final String subject;
-  private final Map<String, long[]> counts = new LinkedHashMap<>();
+  final String subject;
+  final Map<String, long[]> counts = new LinkedHashMap<>();
 
   /**
    * Creates a histogram without samples.
@@ -46,10 +46,6 @@ public final class Latencies {
     Latencies copy = new Latencies(subject);
     counts.forEach((target, buckets) -> copy.counts.put(target, buckets.clone()));
     return copy;
-  }
-
-  String subject() {
-    return subject;
   }
 
   boolean isEmpty() {

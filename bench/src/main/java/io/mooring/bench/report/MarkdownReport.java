@@ -3,6 +3,7 @@ package io.mooring.bench.report;
 import io.mooring.bench.target.Machine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The report as Markdown, for documentation that is kept with the sources. */
@@ -22,46 +23,37 @@ public final class MarkdownReport {
 
   private String page() {
     out.append("# Benchmarks\n\n");
+    report.allWarnings().forEach(warning -> paragraph("> " + warning));
+    @Nullable Verdict verdict = report.verdict();
+    if (verdict != null) {
+      paragraph("## Verdict");
+      table(verdict.table());
+      paragraph(Verdict.METHOD);
+      paragraph("**" + verdict.advice().text() + "** " + verdict.advice().steps());
+      paragraph("```yaml\n" + verdict.advice().setting() + "```");
+    }
     for (Section section : report.sections()) {
-
       paragraph("## " + section.name());
-      paragraph("**" + Headline.of(section) + "**");
+      paragraph("**" + section.headline() + "**");
       paragraph(section.description());
-      table(section.metrics(), true);
-      if (!section.details().isEmpty()) {
-        table(section.details(), false);
-      }
+      table(report.table("", section.metrics(), MarkdownReport::withSpread));
+      figures(section.details());
       if (!section.latencies().isEmpty()) {
-        paragraph(section.latencies().subject() + ", by their latency:");
+        paragraph(section.latencies().subject + ", by their latency:");
         List<Metric> rows = new ArrayList<>(section.latencies().buckets());
         rows.add(section.latencies().samples());
-        table(rows, false);
+        figures(rows);
       }
-      list(section.warnings());
     }
     for (Growth growth : report.growth()) {
       paragraph("## " + growth.title());
       paragraph(growth.description());
-      growth
-          .curves()
-          .forEach(
-              (title, steps) -> {
-                paragraph("### " + title);
-                table(steps, false);
-              });
-      list(growth.warnings());
-    }
-    @Nullable Recommendation verdict = report.recommendation();
-    if (verdict != null) {
-      paragraph("## Verdict");
-      table(verdict.scores(), false);
-      paragraph(verdict.method());
-      paragraph("**" + verdict.headline() + "** " + verdict.reasons());
-      paragraph(Recommendation.HOW_TO_SWITCH);
-      paragraph("```yaml\n" + verdict.setting() + "```");
+      for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
+        paragraph("### " + Metric.label(curve.getKey()));
+        figures(curve.getValue());
+      }
     }
     paragraph("## How it was measured");
-    report.warnings().forEach(this::paragraph);
     Machine machine = report.machine();
     paragraph(
         "On %s, %s, data on %s, finished at %s."
@@ -73,9 +65,7 @@ public final class MarkdownReport {
             + " itself reaches "
             + Unit.PER_SECOND.format(report.ceilingPerSecond())
             + " against a server that does nothing.");
-    for (Report.TargetFacts target : report.targets()) {
-      out.append("- ").append(target.name()).append(": ").append(target.version()).append('\n');
-    }
+    report.targets().forEach(it -> out.append("- " + it.name() + ": " + it.version() + "\n"));
     out.append("\nThe same again:\n\n    ").append(report.command()).append('\n');
     return out.toString();
   }
@@ -84,33 +74,27 @@ public final class MarkdownReport {
     out.append(text.strip()).append("\n\n");
   }
 
-  private void list(List<String> items) {
-    if (!items.isEmpty()) {
-      paragraph("- " + String.join("\n- ", items));
+  private void figures(List<Metric> metrics) {
+    table(report.table("", metrics, Metric::text));
+  }
+
+  private void table(List<List<String>> rows) {
+    if (rows.size() > 1) {
+      List<String> lines = new ArrayList<>();
+      rows.forEach(row -> lines.add("| " + String.join(" | ", row) + " |"));
+      lines.add(1, "|" + "---|".repeat(rows.get(0).size()));
+      paragraph(String.join("\n", lines));
     }
   }
 
-  private void table(List<Metric> metrics, boolean withSpread) {
-    List<String> targets = report.targetsIn(metrics);
-    out.append("| | ").append(String.join(" | ", targets)).append(" |\n|---|");
-    out.append("---|".repeat(targets.size())).append('\n');
-    for (Metric metric : metrics) {
-      if (!metric.targets().isEmpty()) {
-        List<String> cells = targets.stream().map(it -> cell(metric, it, withSpread)).toList();
-        out.append("| %s | %s |\n".formatted(metric.title(), String.join(" | ", cells)));
-      }
-    }
-    out.append('\n');
-  }
-
-  private static String cell(Metric metric, String target, boolean withSpread) {
-    if (!withSpread || metric.values(target).size() < 2) {
+  private static String withSpread(Metric metric, String target) {
+    if (metric.values(target).size() < 2) {
       return metric.text(target);
     }
     return "%s (%s to %s)"
         .formatted(
             metric.text(target),
-            metric.unit().format(metric.lowest(target)),
-            metric.unit().format(metric.highest(target)));
+            metric.unit.format(metric.lowest(target)),
+            metric.unit.format(metric.highest(target)));
   }
 }

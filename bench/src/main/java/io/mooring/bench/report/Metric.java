@@ -11,15 +11,16 @@ import org.jspecify.annotations.Nullable;
 /** One measured quantity of all targets, with a value for each round. */
 public final class Metric {
 
-  private final String title;
-  private final String explanation;
-  private final Unit unit;
-  private final boolean moreIsBetter;
+  final String title;
+  final String explanation;
+  final Unit unit;
+  final boolean moreIsBetter;
   private final Map<String, List<Double>> rounds = new LinkedHashMap<>();
   private final Map<String, List<String>> notes = new LinkedHashMap<>();
-  private @Nullable Aspect aspect;
-  private boolean ranked = true;
-  private boolean attempted;
+  @Nullable Need need;
+  double demand;
+  boolean ranked = true;
+  boolean attempted;
 
   /**
    * Creates a metric without values.
@@ -48,6 +49,11 @@ public final class Metric {
     return new Metric(title, explanation, Unit.BYTES, false);
   }
 
+  /** Creates a share in hundredths, of which more is better. */
+  public static Metric percent(String title, String explanation) {
+    return new Metric(title, explanation, Unit.PERCENT, true);
+  }
+
   /** Creates a plain number, of which less is better. */
   public static Metric count(String title, String explanation) {
     return new Metric(title, explanation, Unit.COUNT, false);
@@ -62,6 +68,13 @@ public final class Metric {
     return this;
   }
 
+  /** Forgets all rounds so far. */
+  public void clear() {
+    rounds.clear();
+    notes.clear();
+    attempted = false;
+  }
+
   /** Says what the value of a round refers to, such as the name of a thread. */
   public Metric note(String target, String note) {
     notes.computeIfAbsent(target, name -> new ArrayList<>()).add(note);
@@ -74,9 +87,15 @@ public final class Metric {
     return all.stream().max(Comparator.comparing(it -> Collections.frequency(all, it))).orElse("");
   }
 
-  /** Makes it count for the {@link Recommendation}. */
-  public Metric weighedAs(Aspect counted) {
-    aspect = counted;
+  /** Makes it the figure by which the {@link Verdict} answers a need. */
+  public Metric answering(Need answered) {
+    need = answered;
+    return this;
+  }
+
+  /** Sets the rate that the user's clients send; 0 if it is unknown. */
+  public Metric demanded(double perSecond) {
+    demand = perSecond;
     return this;
   }
 
@@ -86,52 +105,24 @@ public final class Metric {
     return this;
   }
 
-  /** Returns those of some metrics that the run has tried to measure. */
-  public static List<Metric> measured(List<Metric> metrics) {
-    return metrics.stream().filter(Metric::isAttempted).toList();
-  }
-
   /** Returns a copy with another title. */
   Metric withTitle(String other) {
     Metric copy = new Metric(other, explanation, unit, moreIsBetter);
     rounds.forEach((target, values) -> copy.rounds.put(target, new ArrayList<>(values)));
     notes.forEach((target, texts) -> copy.notes.put(target, new ArrayList<>(texts)));
-    copy.aspect = aspect;
+    copy.need = need;
+    copy.demand = demand;
     copy.ranked = ranked;
-    copy.attempted = attempted;
     return copy;
   }
 
-  public String title() {
-    return title;
+  String label() {
+    return label(title);
   }
 
-  public String explanation() {
-    return explanation;
-  }
-
-  public Unit unit() {
-    return unit;
-  }
-
-  public boolean moreIsBetter() {
-    return moreIsBetter;
-  }
-
-  @Nullable Aspect aspect() {
-    return aspect;
-  }
-
-  boolean isAttempted() {
-    return attempted;
-  }
-
-  boolean isUnmeasurable() {
-    return attempted && rounds.isEmpty();
-  }
-
-  boolean isRanked() {
-    return ranked;
+  /** Returns a title for people, to whom "memory" in a table is the engine of that name. */
+  static String label(String title) {
+    return title.replaceAll("[Mm]emory(?!:)", "RAM");
   }
 
   /** Returns the names of the targets that have values, in the order of their first. */
@@ -154,11 +145,6 @@ public final class Metric {
         : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
   }
 
-  /** Returns the value of a round; of the last one, if it had fewer. */
-  double round(String target, int index) {
-    return values(target).get(Math.min(index, values(target).size() - 1));
-  }
-
   double lowest(String target) {
     return Collections.min(values(target));
   }
@@ -173,18 +159,9 @@ public final class Metric {
     return targets().stream().sorted(moreIsBetter ? rising.reversed() : rising).toList();
   }
 
-  /** Whether the rounds of two targets overlap, so that the order of their medians says little. */
-  boolean overlap(String one, String other) {
-    return lowest(one) <= highest(other) && lowest(other) <= highest(one);
-  }
-
   /** Returns the median of a target as text with its unit and note; a dash if it has none. */
   public String text(String target) {
     String note = note(target).isEmpty() ? "" : " (" + note(target) + ")";
     return values(target).isEmpty() ? "–" : unit.format(median(target)) + note;
-  }
-
-  List<String> cells(List<String> targets) {
-    return targets.stream().map(this::text).toList();
   }
 }

@@ -1,7 +1,13 @@
 package io.mooring.bench.report;
 
 import io.mooring.bench.target.Machine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param targets what was measured
  * @param sections one for each workload; empty if there are growth curves
  * @param growth one for each workload if an option had several values, else empty
- * @param recommendation null unless engines were compared, and for growth curves
+ * @param verdict null unless engines were compared, and for growth curves
  * @param warnings what makes all results less certain
  */
 public record Report(
@@ -27,7 +33,7 @@ public record Report(
     List<TargetFacts> targets,
     List<Section> sections,
     List<Growth> growth,
-    @Nullable Recommendation recommendation,
+    @Nullable Verdict verdict,
     List<String> warnings) {
 
   /**
@@ -42,6 +48,66 @@ public record Report(
   /** Whether any load has figures. */
   public boolean hasResults() {
     return !sections.isEmpty() || !growth.isEmpty();
+  }
+
+  /**
+   * Writes the page with its JSON beside it.
+   *
+   * @param chosen the file of the page; null for one that is named after the time
+   * @param markdown a further file for the page as Markdown, or null
+   * @return the file of the page
+   */
+  public Path write(@Nullable Path chosen, @Nullable Path markdown) throws IOException {
+    String stamp = finished.replaceAll("[^0-9]", "");
+    Path page = chosen == null ? Path.of("mooring-bench-" + stamp + ".html") : chosen;
+    String name = String.valueOf(page.getFileName());
+    write(page, HtmlReport.of(this));
+    write(page.resolveSibling(name.replaceFirst("\\.html?$", "") + ".json"), JsonReport.of(this));
+    if (markdown != null) {
+      write(markdown, MarkdownReport.of(this));
+    }
+    return page;
+  }
+
+  /** Writes a file whole or not at all. */
+  private static void write(Path file, String text) throws IOException {
+    try {
+      Files.writeString(file, text);
+    } catch (IOException e) {
+      // For example on a full disk. A device such as /dev/full stays.
+      if (Files.isRegularFile(file)) {
+        Files.delete(file);
+      }
+      throw new IOException("cannot write " + file + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the warnings of the run and of all its loads, which every form shows first. */
+  List<String> allWarnings() {
+    List<String> all = new ArrayList<>(warnings);
+    for (Section section : sections) {
+      String load = sections.size() > 1 ? section.name() + ": " : "";
+      section.warnings().forEach(warning -> all.add(load + warning));
+    }
+    growth.forEach(curves -> all.addAll(curves.warnings()));
+    return all.stream().distinct().toList();
+  }
+
+  /** Returns a row of targets, and below it a row for each metric that has values. */
+  List<List<String>> table(
+      String title, List<Metric> metrics, BiFunction<Metric, String, String> cell) {
+    List<String> names = targetsIn(metrics);
+    List<List<String>> rows = new ArrayList<>(List.of(row(title, names.stream())));
+    for (Metric metric : metrics) {
+      if (!metric.targets().isEmpty()) {
+        rows.add(row(metric.label(), names.stream().map(name -> cell.apply(metric, name))));
+      }
+    }
+    return rows;
+  }
+
+  static List<String> row(String title, Stream<String> cells) {
+    return Stream.concat(Stream.of(title), cells).toList();
   }
 
   /** Returns the targets that have values in any of the metrics, always in the same order. */

@@ -1,10 +1,11 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -57,45 +58,67 @@ public record Section(
 
   /** Returns a section with further warnings. */
   public Section withWarnings(Collection<String> more) {
-    List<String> all = Stream.concat(warnings.stream(), more.stream()).toList();
+    List<String> all = Stream.concat(warnings.stream(), more.stream()).distinct().toList();
     return new Section(name, description, metrics, details, latencies, curves, all);
   }
 
-  /** Returns a section whose warnings have passed a filter. */
-  public Section concealed(UnaryOperator<String> filter) {
-    List<String> all = warnings.stream().map(filter).toList();
-    return new Section(name, description, metrics, details, latencies, curves, all);
+  /** Forgets all rounds so far. */
+  public void clear() {
+    Stream.concat(metrics.stream(), details.stream()).forEach(Metric::clear);
+    latencies.counts.clear();
   }
 
-  /** Leaves out what could not be measured, and names it in a warning. */
-  public Section withoutUnmeasurable() {
+  /**
+   * Returns a copy that further rounds do not change. It leaves out the metrics that have no
+   * values, and names in a warning those that cannot be measured here.
+   *
+   * @param conceal removes from a warning what the report must not show
+   */
+  public Section snapshot(UnaryOperator<String> conceal) {
+    List<String> allWarnings = new ArrayList<>(warnings.stream().map(conceal).toList());
     List<String> titles =
         Stream.of(metrics, details, curves.timelines)
             .flatMap(List::stream)
-            .filter(Metric::isUnmeasurable)
-            .map(Metric::title)
+            .filter(metric -> metric.attempted && metric.targets().isEmpty())
+            .map(Metric::label)
             .distinct()
             .toList();
-    String warning = "Not measurable on this system: " + String.join("; ", titles) + ".";
-    return copy(metric -> !metric.isUnmeasurable())
-        .withWarnings(titles.isEmpty() ? List.of() : List.of(warning));
-  }
-
-  /** Returns a copy that further rounds do not change, without the metrics that have no values. */
-  public Section snapshot() {
-    return copy(Metric::isAttempted);
-  }
-
-  private Section copy(Predicate<Metric> kept) {
-    UnaryOperator<List<Metric>> copy =
-        all -> all.stream().filter(kept).map(it -> it.withTitle(it.title())).toList();
+    if (!titles.isEmpty()) {
+      allWarnings.add("Not measurable on this system: " + String.join("; ", titles) + ".");
+    }
+    Curves drawn =
+        new Curves(new LinkedHashMap<>(curves.warmUp), copy(curves.timelines), curves.stepMs);
     return new Section(
-        name,
-        description,
-        copy.apply(metrics),
-        copy.apply(details),
-        latencies.copy(),
-        new Curves(new LinkedHashMap<>(curves.warmUp), copy.apply(curves.timelines), curves.stepMs),
-        warnings);
+        name, description, copy(metrics), copy(details), latencies.copy(), drawn, allWarnings);
+  }
+
+  private static List<Metric> copy(List<Metric> all) {
+    return all.stream()
+        .filter(it -> !it.targets().isEmpty())
+        .map(it -> it.withTitle(it.title))
+        .toList();
+  }
+
+  /** Puts the first metric into a sentence. Only the {@link Verdict} gives advice. */
+  String headline() {
+    if (metrics.isEmpty()) {
+      return "No target could be measured.";
+    }
+    Metric lead = metrics.get(0);
+    List<String> ranking = lead.ranking();
+    String best = ranking.get(0);
+    String first = "%s: %s has %s".formatted(lead.label(), best, lead.text(best));
+    List<String> others = ranking.stream().skip(1).map(it -> compared(lead, best, it)).toList();
+    return others.isEmpty() ? first + "." : first + ", " + Text.join(others, "and") + ".";
+  }
+
+  private static String compared(Metric lead, String best, String other) {
+    Ratio ratio = Ratio.between(lead, best, other);
+    String text =
+        lead.moreIsBetter && lead.median(other) > 0
+            ? Text.format("%.1f × %s", ratio.value(), other)
+            : other + " has " + lead.text(other);
+    boolean unclear = lead.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;
+    return unclear ? text + " (" + Answer.NO_DIFFERENCE + ")" : text;
   }
 }

@@ -2,14 +2,11 @@ package io.mooring.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/** The report for a terminal: the main figures, and at the end what to do. */
+/** The report for a terminal: the warnings, the verdict, and then the main figures. */
 public final class TextReport {
 
-  private static final int COLUMN_WIDTH = 13;
-
-  private final StringBuilder out = new StringBuilder();
+  private final StringBuilder out = new StringBuilder("\n");
   private final Report report;
 
   private TextReport(Report report) {
@@ -22,61 +19,49 @@ public final class TextReport {
   }
 
   private String text() {
-    report.sections().forEach(this::section);
-    for (Growth growth : report.growth()) {
-      line("\n" + growth.title() + "\n");
-      growth.curves().forEach(this::table);
-      warnings(growth.warnings());
-    }
-    warnings(report.warnings());
-    @Nullable Recommendation verdict = report.recommendation();
+    paragraph(report.allWarnings().stream().map(warning -> "! " + warning).toList());
+    Verdict verdict = report.verdict();
     if (verdict != null) {
-      line("");
-      table("Verdict", verdict.scores());
-      line(verdict.method() + "\n");
-      line(verdict.headline() + " " + verdict.reasons());
-      line(Recommendation.HOW_TO_SWITCH + "\n");
-      line(verdict.setting().indent(4));
+      table(verdict.table(), "-");
+      Advice advice = verdict.advice();
+      paragraph(
+          List.of(advice.text(), advice.steps(), "", advice.setting().indent(4).stripTrailing()));
+    }
+    for (Section section : report.sections()) {
+      paragraph(List.of(section.headline()));
+      List<Metric> rows = new ArrayList<>(section.metrics());
+      rows.add(section.latencies().samples());
+      figures(section.name(), rows);
+    }
+    for (Growth growth : report.growth()) {
+      paragraph(List.of(growth.title()));
+      growth.curves().forEach((title, steps) -> figures(Metric.label(title), steps));
     }
     return out.toString();
   }
 
-  private void section(Section section) {
-    line("\n" + Headline.of(section) + "\n");
-    List<Metric> rows = new ArrayList<>(section.metrics());
-    if (!section.latencies().isEmpty()) {
-      rows.add(section.latencies().samples());
-    }
-    table(section.name(), rows);
-    warnings(section.warnings());
+  private void figures(String title, List<Metric> metrics) {
+    table(report.table("%-34.34s".formatted(title), metrics, Metric::text), "");
   }
 
-  private void table(String title, List<Metric> metrics) {
-    List<String> targets = report.targetsIn(metrics);
-    out.append("%-36.36s".formatted(title));
-    targets.forEach(target -> cell(metrics, target, target));
-    line("");
-    for (Metric metric : metrics) {
-      out.append("  %-34s".formatted(metric.title()));
-      for (String target : targets) {
-        cell(metrics, target, metric.values(target).isEmpty() ? "" : metric.text(target));
+  /** Aligns the columns behind the first as a flag of {@link String#format} says. */
+  private void table(List<List<String>> rows, String alignment) {
+    List<String> lines = new ArrayList<>();
+    for (List<String> row : rows) {
+      StringBuilder line = new StringBuilder();
+      for (int i = 0; i < row.size(); i++) {
+        int column = i;
+        int width = rows.stream().mapToInt(it -> it.get(column).length()).max().orElseThrow();
+        line.append(("  %" + (i == 0 ? "-" : alignment) + (width + 1) + "s").formatted(row.get(i)));
       }
-      line("");
+      lines.add(line.toString().stripTrailing());
     }
-    line("");
+    paragraph(lines);
   }
 
-  private void cell(List<Metric> metrics, String target, String text) {
-    int widest = metrics.stream().mapToInt(it -> it.text(target).length()).max().orElse(0);
-    int width = Math.max(COLUMN_WIDTH, Math.max(widest, target.length()) + 2);
-    out.append(" ".repeat(Math.max(1, width - text.length()))).append(text);
-  }
-
-  private void warnings(List<String> warnings) {
-    warnings.forEach(warning -> line("! " + warning));
-  }
-
-  private void line(String text) {
-    out.append(text).append('\n');
+  private void paragraph(List<String> lines) {
+    if (!lines.isEmpty()) {
+      out.append(String.join("\n", lines)).append("\n\n");
+    }
   }
 }

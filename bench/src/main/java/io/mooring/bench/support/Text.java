@@ -1,8 +1,9 @@
 package io.mooring.bench.support;
 
+import java.util.List;
 import java.util.Locale;
 
-/** Formats numbers alike on every machine. */
+/** Formats text for reports, alike on every machine. */
 public final class Text {
 
   private Text() {}
@@ -10,5 +11,13 @@ public final class Text {
   @SuppressWarnings("AnnotateFormatMethod") // the annotation is no dependency of this module
   public static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
+  }
+
+  /** Joins words as in "a, b and c". */
+  public static String join(List<String> words, String conjunction) {
+    int last = words.size() - 1;
+    return last <= 0
+        ? String.join("", words)
+        : String.join(", ", words.subList(0, last)) + " " + conjunction + " " + words.get(last);
   }
 }

@@ -1,6 +1,8 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.os.FileOps;
 import io.mooring.api.os.OperatingSystem;
+import io.mooring.api.os.ProcFs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +20,9 @@ import java.util.stream.Stream;
  * @param logBytes the Raft log, which is the same for all engines and is cut from time to time
  */
 public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
+
+  private static final int SECTOR_BYTES = 512;
+  private static final int WRITTEN_SECTORS = 6;
 
   // The names in the folder of a member: Mooring's, and etcd's.
   private static final String ENGINE = "engine-[0-9]+|snap";
@@ -46,6 +51,28 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
   DiskUse withLogAsStore(long dataBytes) {
     double storeBytes = Math.max(engineBytes + logBytes, 3.0 * dataBytes);
     return Double.isNaN(logBytes) ? this : new DiskUse(totalBytes, storeBytes, 0);
+  }
+
+  /**
+   * Returns all bytes that the disk under a directory has written, also for other programs; NaN if
+   * it is unknown. The count of a process in {@code /proc/PID/io} is far too high: when a file is
+   * cached in large pieces, a log record of 300 bytes that is synced counts as a megabyte.
+   */
+  public static double writtenBytes(Path directory) {
+    if (!ProcFs.AVAILABLE) {
+      return Double.NaN;
+    }
+    try {
+      long device = FileOps.device(directory).orElse(0);
+      long major = device >>> 8 & 0xFFF;
+      long minor = device & 0xFF | device >>> 12 & 0xFFF00;
+      Path statistics = Path.of("/sys/dev/block/" + major + ":" + minor + "/stat");
+      String[] fields =
+          Files.readString(statistics, StandardCharsets.US_ASCII).strip().split(" +", -1);
+      return Long.parseLong(fields[WRITTEN_SECTORS]) * SECTOR_BYTES;
+    } catch (IOException e) {
+      return Double.NaN;
+    }
   }
 
   private static List<Path> find(List<Path> dataDirectories, String name) throws IOException {

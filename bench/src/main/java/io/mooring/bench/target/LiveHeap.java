@@ -3,6 +3,7 @@ package io.mooring.bench.target;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,19 +17,26 @@ public final class LiveHeap {
   /**
    * Returns the bytes of all objects that are left after a full collection.
    *
-   * @throws IOException if there is no {@code jcmd}, as in a JRE, or it fails
+   * @param warnings gets the cause if there is no {@code jcmd}, as in a JRE; the result is then NaN
    */
-  public static long bytes(long pid) throws IOException {
+  public static double bytes(long pid, Set<String> warnings) {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    Process process =
-        new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.class_histogram")
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher total = TOTAL.matcher(output);
-    if (!total.find()) {
-      throw new IOException("jcmd: " + String.join(" ", output.lines().limit(2).toList()));
+    String output;
+    try {
+      Process process =
+          new ProcessBuilder(jcmd.toString(), Long.toString(pid), "GC.class_histogram")
+              .redirectErrorStream(true)
+              .start();
+      output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      output = String.valueOf(e.getMessage());
     }
-    return Long.parseLong(total.group(1));
+    Matcher total = TOTAL.matcher(output);
+    if (total.find()) {
+      return Double.parseDouble(total.group(1));
+    }
+    warnings.add(
+        "The heap was not measured: " + String.join(" ", output.lines().limit(2).toList()));
+    return Double.NaN;
   }
 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,11 @@ public final class LocalServers implements Target {
 
   private static final int STOP_SECONDS = 10;
   private static final int UDP_ATTEMPTS = 20;
+  private static final int PORT_RETRIES = 8;
+
+  /** As Mooring says it, and as the system does. */
+  private static final Pattern PORT_TAKEN =
+      Pattern.compile("(?i)cannot listen|address already in use");
 
   private final String name;
   private final List<String> program;
@@ -37,6 +43,8 @@ public final class LocalServers implements Target {
   private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member
   private final List<LocalServers> variants = new ArrayList<>();
   private @Nullable Production production;
+  private List<List<String>> flags = List.of();
+  private int portRetries;
   private boolean closed;
 
   private record Member(List<String> command, Endpoint client, Path data, Path log) {}
@@ -76,6 +84,7 @@ public final class LocalServers implements Target {
 
   /** Starts members on free ports, each with its further flags. */
   public synchronized void start(List<List<String>> flagsByMember) throws IOException {
+    flags = flagsByMember;
     int count = flagsByMember.size();
     checkOpen();
     Files.createDirectories(directory);
@@ -92,25 +101,41 @@ public final class LocalServers implements Target {
     startAll();
   }
 
+  /**
+   * Starts members again if one has ended because its port was taken, and returns whether it did. A
+   * port is free for any connection of this machine until its member listens.
+   *
+   * @param isEmpty whether the cluster has no data yet, so that it can move to other ports
+   */
+  public synchronized boolean retryTakenPort(boolean isEmpty) throws IOException {
+    if (!PORT_TAKEN.matcher(String.valueOf(failure())).find() || ++portRetries > PORT_RETRIES) {
+      return false;
+    }
+    if (isEmpty) {
+      wipe();
+      members.clear();
+      start(flags);
+      return true;
+    }
+    for (Map.Entry<Integer, Process> started : processes.entrySet()) {
+      if (!started.getValue().isAlive()) {
+        startMember(started.getKey());
+      }
+    }
+    return true;
+  }
+
   /** The name of a target may have the settings of its engine, which no member's name can. */
   private String memberName(int index) {
     return name.replaceFirst(":.*", "") + (index + 1);
   }
 
   /**
-   * Starts another cluster of the same program, whose members each have their further flags. It is
-   * closed with these servers at the latest.
+   * Returns another cluster of the same program, which does not run yet. It is closed with these
+   * servers at the latest.
    *
    * @param suffix for its name and its directory
    */
-  public synchronized LocalServers startCluster(String suffix, List<List<String>> flagsByMember)
-      throws IOException {
-    LocalServers variant = variant(suffix);
-    variant.start(flagsByMember);
-    return variant;
-  }
-
-  /** Returns such a cluster before its start. */
   public synchronized LocalServers variant(String suffix) throws IOException {
     checkOpen();
     LocalServers variant =
@@ -212,9 +237,13 @@ public final class LocalServers implements Target {
   /** Ends all members, deletes their data, and starts them as a new cluster. */
   public synchronized void startEmpty() throws IOException {
     checkOpen();
+    wipe();
+    startAll();
+  }
+
+  private void wipe() {
     killAll();
     members.forEach(member -> deleteAll(member.data));
-    startAll();
   }
 
   /** Starts all members, of which none may run. */

@@ -43,15 +43,19 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
 
   /** Returns the CPU time of the compilers of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
-    return pids.stream()
-        .flatMap(pid -> threads(pid).values().stream())
-        .mapToLong(OfThread::compilerMs)
-        .sum();
+    return ThreadTimes.of(pids).sum(OfThread::compilerMs);
   }
 
-  /** What one thread has used so far. Its CPU time is either that of a compiler, or work. */
-  record OfThread(String name, long compilerMs, long workMs, long wakeUps) {
-    static final OfThread UNUSED = new OfThread("", 0, 0, 0);
+  /**
+   * What one thread has used. Its CPU time is either that of a compiler, or work.
+   *
+   * @param name as Linux has it, in at most 15 characters
+   */
+  public record OfThread(long pid, String name, long compilerMs, long workMs, long wakeUps) {
+    OfThread minus(OfThread other) {
+      return new OfThread(
+          pid, name, compilerMs - other.compilerMs, workMs - other.workMs, wakeUps - other.wakeUps);
+    }
   }
 
   /** Reads the threads of a process, by their ids. */
@@ -66,7 +70,7 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
         long ms = cpuMs(stat);
         long compilerMs = name.endsWith(COMPILER) ? ms : 0;
         long wakeUps = number(status, "voluntary_ctxt_switches:");
-        all.put(Long.valueOf(id), new OfThread(name, compilerMs, ms - compilerMs, wakeUps));
+        all.put(Long.valueOf(id), new OfThread(pid, name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
         // What has ended uses nothing.
       }

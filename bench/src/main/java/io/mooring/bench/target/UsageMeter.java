@@ -1,5 +1,6 @@
 package io.mooring.bench.target;
 
+import io.mooring.bench.target.ProcessUsage.OfThread;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -9,7 +10,7 @@ import java.util.Map;
 public final class UsageMeter {
 
   private Map<Long, Double> cpuMs = Map.of();
-  private Map<Long, ProcessUsage.OfThread> threads = Map.of();
+  private ThreadTimes threads = new ThreadTimes(Map.of());
   private long readNs;
 
   /**
@@ -31,7 +32,7 @@ public final class UsageMeter {
   /** Returns the use since the last reading; of a process that is new, since its start. */
   public Reading read(List<Long> pids) {
     Map<Long, Double> cpuNowMs = new HashMap<>();
-    Map<Long, ProcessUsage.OfThread> threadsNow = new HashMap<>();
+    ThreadTimes threadsNow = ThreadTimes.of(pids);
     List<Double> usedMs = new ArrayList<>();
     double privateKib = ProcessUsage.NO_USE;
     for (long pid : pids) {
@@ -39,15 +40,9 @@ public final class UsageMeter {
       cpuNowMs.put(pid, usage.cpuMs());
       usedMs.add(Math.max(0, usage.cpuMs() - cpuMs.getOrDefault(pid, 0.0)));
       privateKib += usage.privateKib();
-      threadsNow.putAll(ProcessUsage.threads(pid));
     }
-    double compilerMs = ProcessUsage.NO_USE;
-    double wakeUps = ProcessUsage.NO_USE;
-    for (Map.Entry<Long, ProcessUsage.OfThread> thread : threadsNow.entrySet()) {
-      var before = threads.getOrDefault(thread.getKey(), ProcessUsage.OfThread.UNUSED);
-      compilerMs += thread.getValue().compilerMs() - before.compilerMs();
-      wakeUps += thread.getValue().wakeUps() - before.wakeUps();
-    }
+    double compilerMs = ProcessUsage.NO_USE + threadsNow.since(threads).sum(OfThread::compilerMs);
+    double wakeUps = ProcessUsage.NO_USE + threadsNow.since(threads).sum(OfThread::wakeUps);
     long nowNs = System.nanoTime();
     Reading reading = new Reading((nowNs - readNs) / 1e9, usedMs, compilerMs, wakeUps, privateKib);
     cpuMs = cpuNowMs;

@@ -2,11 +2,13 @@ package io.mooring.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.bench.report.Advice.Candidate;
 import io.mooring.bench.target.Machine;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +19,7 @@ class ReportTest {
 
   private static final Metric RATE =
       new Metric("Throughput", "", Unit.PER_SECOND, true)
-          .weighedAs(Aspect.SPEED)
+          .answering(Need.SPEED)
           .add("lmdb", 61_180)
           .add("lmdb", 60_000)
           .add("lmdb", 64_000)
@@ -47,7 +49,7 @@ class ReportTest {
     return report(null);
   }
 
-  private static Report report(@Nullable Recommendation verdict) {
+  private static Report report(@Nullable Verdict verdict) {
     return new Report(
         "2026-12-18 18:30 UTC",
         true,
@@ -65,8 +67,8 @@ class ReportTest {
 
   @Test
   void aHeadlineHasTheFirstMetricAlone() {
-    assertThat(Headline.of(section(RATE, MEMORY)))
-        .isEqualTo("Throughput: lmdb has 61,200/s, 2.0 × rocksdb.");
+    assertThat(section(RATE, MEMORY).headline())
+        .isEqualTo("Throughput: lmdb has 61,200/s, 2.1 × rocksdb.");
   }
 
   @Test
@@ -76,29 +78,29 @@ class ReportTest {
             .add("a", 2_000_000)
             .add("b", 1_000_000)
             .add("c", 4_000_000);
-    assertThat(Headline.of(section(restart)))
+    assertThat(section(restart).headline())
         .isEqualTo("Restart: b has 1 s, a has 2 s and c has 4 s.");
   }
 
   @Test
   void aMedianOfZeroIsNoTie() {
     Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 300).add("b", 0);
-    assertThat(Headline.of(section(rate))).endsWith(": a has 300/s, b has 0/s.");
+    assertThat(section(rate).headline()).endsWith(": a has 300/s, b has 0/s.");
     rate.add("b", 0).add("b", 300);
-    assertThat(Headline.of(section(rate))).endsWith("(their rounds overlap).");
+    assertThat(section(rate).headline()).endsWith("(no difference shown).");
   }
 
   @Test
-  void saysWhenTheRoundsOverlap() {
+  void saysWhenNoDifferenceIsShown() {
     Metric close =
         new Metric("Throughput", "", Unit.PER_SECOND, true)
             .add("a", 100)
             .add("a", 120)
             .add("b", 105)
             .add("b", 110);
-    assertThat(Headline.of(section(close))).contains("a has 110/s", "(their rounds overlap)");
+    assertThat(section(close).headline()).contains("a has 110/s", "(no difference shown)");
     close.add("a", 300).add("a", 300);
-    assertThat(Headline.of(section(close))).endsWith("(their rounds overlap).");
+    assertThat(section(close).headline()).endsWith("(no difference shown).");
   }
 
   @Test
@@ -129,26 +131,69 @@ class ReportTest {
     assertThat(HtmlReport.of(report())).contains("--share:90.0%\">180<");
   }
 
-  @Test
-  void everyFormHasTheSetting() throws IOException {
-    List<Recommendation.Candidate> engines =
+  private static Report withVerdict(String current, Set<Doubt> doubts) {
+    List<Candidate> engines =
         Stream.of("lmdb", "rocksdb")
-            .map(name -> new Recommendation.Candidate(name, name, Map.of(), false))
+            .map(name -> new Candidate(name, name, Map.of(), name.equals(current)))
             .toList();
-    Report report = report(Recommendation.of(List.of(section(RATE)), engines, 0));
-    assertThat(TextReport.of(report).strip())
-        .contains("restart one")
-        .endsWith("storage-engine: lmdb");
-    assertThat(MarkdownReport.of(report)).contains("```yaml\nstorage-engine: lmdb\n```");
-    assertThat(HtmlReport.of(report))
-        .contains("<h1>Take the engine lmdb.", "<pre>storage-engine: lmdb");
-    assertThat(JsonReport.of(report)).contains("\"verdict\":{\"target\":\"lmdb\"");
+    return report(Verdict.of(List.of(section(RATE)), engines, Set.of(), doubts, 0));
+  }
+
+  private static List<String> forms(Report report) throws IOException {
+    String page = HtmlReport.of(report);
+    return List.of(
+        TextReport.of(report),
+        MarkdownReport.of(report),
+        page.substring(page.indexOf("<body>"), page.indexOf("</main>")).replace("&nbsp;", " "));
+  }
+
+  @Test
+  void everyFormHasWarningsAnswersAdviceAndFiguresInThatOrder() throws IOException {
+    for (String form : forms(withVerdict("rocksdb", Set.of()))) {
+      assertThat(form)
+          .containsSubsequence(
+              "the machine was busy",
+              "Fastest",
+              "2.06 ×, lmdb over rocksdb",
+              "Keep the engine rocksdb, unless you need more speed (lmdb, 2.06 ×).",
+              "storage-engine: rocksdb",
+              "Throughput")
+          .doesNotContain("To switch", "Memory");
+    }
+  }
+
+  @Test
+  void aBadRunHasTheSettingOfTheBaselineAndNoAdvice() throws IOException {
+    Report report = withVerdict("rocksdb", Set.of(Doubt.BUSY_MACHINE));
+    assertThat(HtmlReport.of(report)).contains("<h1>No advice from this run");
+    assertThat(forms(report))
+        .allSatisfy(
+            form ->
+                assertThat(form)
+                    .contains("No advice from this run", "unreliable", "storage-engine: rocksdb")
+                    .doesNotContain("Keep", "Take", "To switch"));
+  }
+
+  @Test
+  void theVerdictHasItsFieldsInJson() {
+    JsonObject verdict =
+        new JsonObject(JsonReport.of(withVerdict("lmdb", Set.of()))).getJsonObject("verdict");
+    assertThat(verdict.fieldNames())
+        .contains("target", "engine", "decided", "reasons", "scores", "setting");
+    JsonObject percent = JsonObject.of("lmdb", 100, "rocksdb", 49);
+    assertThat(verdict.getJsonObject("scores"))
+        .isEqualTo(JsonObject.of("speed", percent, "all together", percent));
+    JsonObject speed = verdict.getJsonArray("answers").getJsonObject(0);
+    assertThat(speed.getBoolean("shown")).isTrue();
+    assertThat(speed.getJsonObject("leads").getJsonObject("rocksdb").getDouble("low"))
+        .isBetween(1.5, 2.0);
   }
 
   @Test
   void aSnapshotKeepsItsRoundsAndHasNoEmptyMetric() {
     Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 1);
-    Section snapshot = section(new Metric("Later", "", Unit.COUNT, true), rate).snapshot();
+    Section snapshot =
+        section(new Metric("Later", "", Unit.COUNT, true), rate).snapshot(text -> text);
     rate.add("a", 2);
     assertThat(snapshot.metrics()).hasSize(1);
     assertThat(snapshot.metrics().get(0).values("a")).containsExactly(1.0);
@@ -158,7 +203,8 @@ class ReportTest {
   void aFigureHasTheNoteOfMostRounds() {
     Metric time = Metric.time("Its time", "");
     Stream.of("log", "apply", "apply").forEach(name -> time.add("a", 6.4).note("a", name));
-    assertThat(section(time).snapshot().metrics().get(0).text("a")).isEqualTo("6.40 µs (apply)");
+    assertThat(section(time).snapshot(text -> text).metrics().get(0).text("a"))
+        .isEqualTo("6.40 µs (apply)");
   }
 
   @Test
@@ -181,16 +227,16 @@ class ReportTest {
   void whatCannotBeMeasuredIsNamedAndDecidesNothing() {
     Metric unknown =
         new Metric("Memory", "", Unit.BYTES, false)
-            .weighedAs(Aspect.MEMORY)
+            .answering(Need.MEMORY)
             .add("lmdb", Double.NaN)
             .add("rocksdb", Double.NaN);
 
-    Section shown = section(unknown, RATE).snapshot().withoutUnmeasurable();
+    Section shown = section(unknown, RATE).snapshot(text -> text);
 
-    assertThat(shown.metrics()).map(Metric::title).containsExactly("Throughput");
-    assertThat(shown.warnings()).contains("Not measurable on this system: Memory.");
-    assertThat(Headline.of(shown)).isEqualTo(Headline.of(section(RATE)));
-    assertThat(Headline.of(section(unknown).withoutUnmeasurable()))
+    assertThat(shown.metrics()).map(metric -> metric.title).containsExactly("Throughput");
+    assertThat(shown.warnings()).contains("Not measurable on this system: RAM.");
+    assertThat(shown.headline()).isEqualTo(section(RATE).headline());
+    assertThat(section(unknown).snapshot(text -> text).headline())
         .isEqualTo("No target could be measured.");
   }
 }

@@ -8,23 +8,27 @@ import org.junit.jupiter.api.Test;
 
 class ThreadTimesTest {
 
-  private static OfThread worker(String name, long ms) {
-    return new OfThread(name, 0, ms, 0);
+  private static OfThread worker(long pid, String name, long ms) {
+    return new OfThread(pid, name, 0, ms, 0);
   }
 
   @Test
   void findsTheBusiestThreadOfAnyMemberButNoCompiler() {
     ThreadTimes before =
-        new ThreadTimes(Map.of(1L, Map.of(10L, worker("raft", 9_000), 11L, worker("apply", 50))));
-    Map<Long, OfThread> leader =
-        Map.of(
-            10L, worker("raft", 9_100),
-            11L, worker("apply", 450),
-            12L, worker("new", 300),
-            13L, new OfThread("C2 CompilerThre", 5_000, 0, 0));
-    ThreadTimes after = new ThreadTimes(Map.of(1L, leader, 2L, Map.of(20L, worker("log", 200))));
+        new ThreadTimes(Map.of(10L, worker(1, "raft", 9_000), 11L, worker(1, "apply", 50)));
+    ThreadTimes after =
+        new ThreadTimes(
+            Map.of(
+                10L, worker(1, "raft", 9_100),
+                11L, worker(1, "apply", 450),
+                12L, worker(1, "new", 300),
+                13L, new OfThread(1, "C2 CompilerThre", 5_000, 0, 0),
+                20L, worker(2, "log", 200)));
 
-    assertThat(after.busiestSince(before)).isEqualTo(new ThreadTimes.Busiest("apply", 400, 0.5));
-    assertThat(after.busiestSince(after).cpuMs()).isNaN();
+    ThreadTimes used = after.since(before);
+
+    assertThat(used.busiest()).hasValue(worker(1, "apply", 400));
+    assertThat(used.share(worker(1, "apply", 400))).isEqualTo(0.5);
+    assertThat(after.since(after).busiest()).isEmpty();
   }
 }

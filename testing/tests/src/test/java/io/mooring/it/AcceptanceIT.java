@@ -114,7 +114,12 @@ class AcceptanceIT {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
           .contains("lmdb", "memory")
-          .containsPattern("(?is)take the engine (\\w+)\\..*storage-engine: \\1")
+          .containsSubsequence(
+              "! One round",
+              "Fastest",
+              "Lowest latency",
+              "No advice from this run: it has only one round",
+              "storage-engine: lmdb")
           .doesNotContain("failed");
     }
     assertThat(directory.resolve("report.html")).isNotEmptyFile();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.Tools;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,13 +117,14 @@ class BenchIT {
         assertThat(bench.awaitEnd()).as(bench.output()).isZero();
         assertThat(bench.output())
             .containsPattern("    mooring bench get=[0-9]+,put=[0-9]+\n")
-            .contains("Metrics cannot tell", "storage-engine: rocksdb")
+            .contains("Metrics cannot tell", "No advice from this run", "storage-engine: rocksdb")
+            .containsPattern("Least RAM .*\n +Least disk ")
             .containsPattern("Engine's files +[1-9].* [1-9]")
             .containsPattern("Busiest thread +[1-9]")
             .containsPattern("Its time for each request +[0-9.,]+ [µm]s \\(\\S.*\\)")
             .containsPattern("Ceiling, estimated +[1-9]")
             .containsPattern("Latency samples +[1-9]")
-            .doesNotContain("failed", "secret", "says nothing of");
+            .doesNotContain("failed", "secret", "To switch");
       }
     }
     for (String file : List.of("a.html", "a.json", "a.md")) {
@@ -166,6 +169,33 @@ class BenchIT {
           .containsPattern("! server failed: .*Connection refused")
           .containsPattern("! --like: .*Connection refused")
           .containsPattern("Throughput +[1-9]");
+    }
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void triesOtherPortsWhenOneIsTaken(@TempDir Path own) throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      // A member in the role of etcd, whose first start finds its port taken.
+      Path starts = own.resolve("starts");
+      Path member = own.resolve("member");
+      Files.writeString(
+          member,
+          """
+          #!/bin/sh
+          [ -e '%1$s' ] || set -- "$@" --listen-client-urls http://127.0.0.1:%2$s
+          echo start >> '%1$s'
+          exec '%3$s' "$@"
+          """
+              .formatted(
+                  starts, taken.getLocalPort(), String.join("' '", ServerProcess.javaCommand())));
+      assertThat(member.toFile().setExecutable(true)).isTrue();
+      try (ServerProcess bench = bench("size", "--keys=100", "--against=etcd=" + member)) {
+        bench.awaitOutput("etcd starts");
+        assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+        assertThat(bench.output()).containsPattern("memory +etcd\n").doesNotContain("failed");
+      }
+      assertThat(Files.readAllLines(starts)).hasSize(2);
     }
     assertThat(data).isEmptyDirectory();
   }
@@ -262,7 +292,7 @@ class BenchIT {
       assertThat(bench.output())
           .containsPattern("CPU time, late +[1-9]")
           .containsPattern("Wake-ups, early +[1-9]")
-          .containsPattern("Memory, late +[1-9]")
+          .containsPattern("RAM, late +[1-9]")
           .containsPattern("Registration, warm members +[1-9]")
           .containsPattern("Missed events +0\n")
           .containsPattern("Vanished instances +0\n")

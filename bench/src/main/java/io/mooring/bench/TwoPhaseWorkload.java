@@ -1,0 +1,102 @@
+package io.mooring.bench;
+
+import io.mooring.bench.report.Doubt;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * A load whose turn has two phases: a fixed rate that is the same for all targets, which gives
+ * latencies that can be compared, and then full load, which gives the throughput.
+ *
+ * <p>Turns are short, so that the targets of a round meet the same noise, and many rounds narrow
+ * the intervals. Each target settles at the end of its turn, and {@link Cost} charges it for that.
+ */
+abstract class TwoPhaseWorkload extends RoundsWorkload {
+
+  /** For the rehearsals and rounds of one target; three targets end within five minutes. */
+  private static final int USUAL_SECONDS = 56;
+
+  private static final int WARM_UP_SECONDS = 16;
+  private static final int SETTLING_SECONDS = 2;
+  private static final int FEWEST_ROUNDS = 3;
+  private static final int MOST_REHEARSALS = 4;
+
+  @Option(names = "--seconds", description = "of each of the two phases of a turn [1s]")
+  int seconds = 1;
+
+  @Option(names = "--rounds", description = "turns of each target [what fits a minute; at least 3]")
+  private @Nullable Integer rounds;
+
+  final Metric throughput;
+  final Cost cost;
+
+  /**
+   * Creates the load.
+   *
+   * @param unit what the throughput counts, such as {@code request}
+   */
+  TwoPhaseWorkload(Setup setup, Metric throughput, String unit) {
+    super(setup, Scope.ANY_SERVER);
+    this.throughput = throughput.answering(Need.SPEED);
+    this.cost = new Cost(unit, setup.run());
+    uses(store, cluster, compaction, warmUp);
+    warmUp.prefer(WARM_UP_SECONDS);
+    warmUp.judgeAlsoBy(throughput, cost.compilerMsPerSecond);
+  }
+
+  @Override
+  void check() {
+    fitRounds(USUAL_SECONDS, 2.0 * seconds + SETTLING_SECONDS);
+  }
+
+  private void fitRounds(double leftSeconds, double turnSeconds) {
+    turns.prefer(
+        rounds != null ? rounds : Math.max(FEWEST_ROUNDS, (int) (leftSeconds / turnSeconds)));
+  }
+
+  @Override
+  final double expectedSeconds() {
+    return warmUp.mostSeconds() + turns.rounds() * (2.0 * seconds + SETTLING_SECONDS);
+  }
+
+  /**
+   * Rehearses rounds until the compilers rest. A warm-up has only full load, so a JVM compiles
+   * again when it first meets the other phase and the end of a turn.
+   */
+  @Override
+  final void measure(List<Subject> subjects) throws IOException {
+    Subject.awaitRest(subjects);
+    int rehearsals = Math.min(MOST_REHEARSALS, warmUp.mostSeconds() / (4 * seconds));
+    double leftSeconds = USUAL_SECONDS;
+    boolean compiling = true;
+    for (int i = 0; i < rehearsals && compiling; i++) {
+      progress.step("a round that does not count");
+      long startNs = System.nanoTime();
+      Turns.once(subjects, subject -> turn(subject, subjects));
+      double turnSeconds = (System.nanoTime() - startNs) / 1e9 / subjects.size();
+      compiling =
+          subjects.stream()
+              .anyMatch(it -> warmUp.compiles(it.name(), WarmUp.IDLE_COMPILER_MS_PER_SECOND));
+      leftSeconds -= turnSeconds;
+      fitRounds(leftSeconds, turnSeconds);
+      warmUp.rehearsed();
+      report().clear();
+      cost.clear();
+    }
+    super.measure(subjects);
+  }
+
+  @Override
+  final Map<Doubt, String> doubts() {
+    Map<Doubt, String> doubts = cost.doubts(turns.rounds());
+    if (warmUp.stillRising().stream().anyMatch(Targets::isEngine)) {
+      doubts.put(Doubt.WARMING_UP, warmUp.warnings().get(0));
+    }
+    return doubts;
+  }
+}

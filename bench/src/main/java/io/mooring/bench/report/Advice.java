@@ -1,0 +1,128 @@
+package io.mooring.bench.report;
+
+import io.mooring.bench.support.Text;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * What follows from the answers of a run.
+ *
+ * @param choice the engine whose setting is shown; the baseline unless the run has decided
+ * @param decided whether the run has chosen an engine
+ */
+public record Advice(Candidate choice, boolean decided, String text) {
+
+  /** An engine must carry so many times the user's rate. */
+  private static final int HEADROOM = 2;
+
+  /**
+   * A target that is an engine.
+   *
+   * @param settings its values of {@code --engine-option}, by their names
+   * @param isCurrent whether the user's members have it, as far as the benchmark knows
+   */
+  public record Candidate(
+      String name, String engine, Map<String, String> settings, boolean isCurrent) {}
+
+  /** Advises nothing, since the run was bad. */
+  static Advice none(Candidate baseline, Set<Doubt> doubts) {
+    List<String> causes = doubts.stream().sorted().map(doubt -> doubt.cause).toList();
+    return new Advice(
+        baseline, false, "No advice from this run: " + Text.join(causes, "and") + ".");
+  }
+
+  /**
+   * Advises after a good run.
+   *
+   * @param measured the candidates that could hold the store
+   * @param heapMib what the engine {@code memory} needs for the data
+   */
+  static Advice of(
+      List<Answer> answers, List<Candidate> measured, Candidate baseline, long heapMib) {
+    List<Metric> rates =
+        answers.stream().map(Answer::metric).filter(metric -> metric.demand > 0).toList();
+    List<Candidate> able =
+        measured.stream().filter(it -> rates.stream().allMatch(rate -> carries(it, rate))).toList();
+    String demand =
+        rates.isEmpty() ? "" : "carry twice your " + Unit.PER_SECOND.format(rates.get(0).demand);
+    Advice advice;
+    if (!rates.isEmpty() && !able.isEmpty()) {
+      advice = cheapest(answers, able, baseline, demand);
+    } else if (measured.contains(baseline)) {
+      advice = new Advice(baseline, false, whenToLeave(answers, baseline));
+    } else {
+      advice = cheapest(answers, measured, baseline, "hold this store");
+    }
+    String tooSlow = able.isEmpty() ? "No engine is shown to " + demand + " on this machine. " : "";
+    boolean onHeap = advice.choice.engine.equals("memory") || advice.text.contains("(memory");
+    String heap = onHeap ? " The engine memory needs -Xmx" + heapMib + "m for this data." : "";
+    return new Advice(advice.choice, advice.decided, tooSlow + advice.text + heap);
+  }
+
+  private static boolean carries(Candidate candidate, Metric rate) {
+    List<Double> rounds = rate.values(candidate.name);
+    List<Double> needed = Collections.nCopies(rounds.size(), HEADROOM * rate.demand);
+    return Ratio.of(rounds, needed, Need.SPEED).isShown();
+  }
+
+  /** RAM costs more than disk, so disk only decides where RAM shows no difference. */
+  private static Advice cheapest(
+      List<Answer> answers, List<Candidate> able, Candidate baseline, String ability) {
+    List<Candidate> left = able;
+    for (Answer size : answers.stream().filter(it -> it.need().isSize()).toList()) {
+      List<Candidate> rivals = left;
+      left =
+          rivals.stream()
+              .filter(it -> rivals.stream().noneMatch(rival -> size.prefers(rival.name, it.name)))
+              .toList();
+    }
+    Candidate choice = left.contains(baseline) ? baseline : left.get(0);
+    String reason =
+        able.size() == 1
+            ? ": no other is shown to %s."
+            : ": of those that %s, none is shown to be cheaper in RAM, or else in disk.";
+    return new Advice(choice, true, choose(choice) + reason.formatted(ability));
+  }
+
+  private static String whenToLeave(List<Answer> answers, Candidate baseline) {
+    List<String> reasons = new ArrayList<>();
+    for (Answer answer : answers) {
+      if (answer.prefers(answer.best(), baseline.name)) {
+        String lead = answer.leadOver(baseline.name).text();
+        String wish = Verdict.withLoad(answer.need().wish, answer, answers);
+        reasons.add("%s (%s, %s)".formatted(wish, answer.best(), lead));
+      }
+    }
+    return reasons.isEmpty()
+        ? choose(baseline) + ": this run shows no reason for another."
+        : choose(baseline) + ", unless you need " + Text.join(reasons, "or") + ".";
+  }
+
+  private static String choose(Candidate choice) {
+    return (choice.isCurrent ? "Keep" : "Take") + " the engine " + choice.name;
+  }
+
+  /** Returns what stands before the {@link #setting}: steps only if there is a switch. */
+  String steps() {
+    return decided && !choice.isCurrent
+        ? "To switch, put this into the configuration file of each member, and restart one at a"
+            + " time. Each converts its store; wait until its /readyz passes."
+        : "The setting of " + (decided ? "that engine:" : "the baseline:");
+  }
+
+  /** Returns the lines for the configuration file of a member. */
+  String setting() {
+    StringBuilder yaml = new StringBuilder("storage-engine: " + choice.engine + "\n");
+    if (!choice.settings.isEmpty()) {
+      yaml.append("engine-option:\n");
+      new TreeMap<>(choice.settings)
+          .forEach(
+              (name, value) -> yaml.append("  %s.%s: %s\n".formatted(choice.engine, name, value)));
+    }
+    return yaml.toString();
+  }
+}

@@ -1,0 +1,80 @@
+package io.mooring.bench.report;
+
+import io.mooring.bench.report.Advice.Candidate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Which engine wins at what, by how much, how sure that is, and what follows from it. */
+public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
+
+  static final String METHOD =
+      "A lead is how many times as good an engine is as the next, over paired rounds. Its interval"
+          + " has a confidence of 97.5 %.";
+
+  /**
+   * Compares the candidates. Returns null if no need has a figure for all that are left.
+   *
+   * @param lost the names of targets that have failed
+   * @param heapMib what the engine {@code memory} needs for the data
+   */
+  public static @Nullable Verdict of(
+      List<Section> sections,
+      List<Candidate> candidates,
+      Set<String> lost,
+      Set<Doubt> doubts,
+      long heapMib) {
+    List<Candidate> left = candidates.stream().filter(it -> !lost.contains(it.name())).toList();
+    List<Answer> answers = Answer.all(sections, left.stream().map(Candidate::name).toList());
+    if (candidates.size() < 2 || left.isEmpty() || answers.isEmpty()) {
+      return null;
+    }
+    Candidate baseline =
+        candidates.stream().filter(Candidate::isCurrent).findFirst().orElse(candidates.get(0));
+    Advice advice =
+        doubts.isEmpty()
+            ? Advice.of(answers, left, baseline, heapMib)
+            : Advice.none(baseline, doubts);
+    return new Verdict(answers, Set.copyOf(doubts), advice);
+  }
+
+  /** Names the winners, or says why the run is bad. */
+  String headline() {
+    List<String> winners =
+        answers.stream()
+            .filter(Answer::hasWinner)
+            .map(it -> withLoad(it.need().title, it, answers) + ": " + it.best() + ".")
+            .toList();
+    if (!doubts.isEmpty() || answers.get(0).ranking().size() == 1) {
+      return advice.text();
+    }
+    return winners.isEmpty() ? "No engine is shown to be the best." : String.join(" ", winners);
+  }
+
+  /** Returns the answers as rows below a heading; nothing if only one engine is left. */
+  List<List<String>> table() {
+    if (answers.get(0).ranking().size() == 1) {
+      return List.of();
+    }
+    List<List<String>> rows = new ArrayList<>();
+    rows.add(List.of(doubts.isEmpty() ? "Need" : "Need (unreliable)", "Best", "Lead", "Interval"));
+    for (Answer answer : answers) {
+      String next = answer.ranking().get(1);
+      Ratio lead = answer.leadOver(next);
+      rows.add(
+          List.of(
+              withLoad(answer.need().title, answer, answers),
+              lead.isShown() ? answer.best() : Answer.NO_DIFFERENCE,
+              "%s, %s over %s".formatted(lead.text(), answer.best(), next),
+              lead.interval()));
+    }
+    return rows;
+  }
+
+  /** Adds the load to a text, if several loads answer the same need. */
+  static String withLoad(String text, Answer answer, List<Answer> all) {
+    boolean several = all.stream().filter(it -> it.need() == answer.need()).count() > 1;
+    return several ? text + " under " + answer.load() : text;
+  }
+}

@@ -1,0 +1,191 @@
+package io.mooring.bench.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.mooring.bench.report.Advice.Candidate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VerdictTest {
+
+  private static final double MIB = 1 << 20;
+  private static final int ROUNDS = 12;
+  private static final String ZSTD = "rocksdb:compression=zstd";
+  private static final List<Candidate> ENGINES =
+      List.of(
+          new Candidate("lmdb", "lmdb", Map.of(), true),
+          new Candidate("memory", "memory", Map.of(), false),
+          new Candidate(ZSTD, "rocksdb", Map.of("compression", "zstd"), false));
+
+  /** Gives each of the engines its value in all rounds. */
+  private static Metric steady(Metric metric, Need need, double unit, double... values) {
+    for (int i = 0; i < ROUNDS * values.length; i++) {
+      metric.add(ENGINES.get(i % values.length).name(), unit * values[i % values.length]);
+    }
+    return metric.answering(need);
+  }
+
+  private static Metric speed(double... perSecond) {
+    return steady(Metric.rate("Throughput", ""), Need.SPEED, 1, perSecond);
+  }
+
+  private static Metric size(Need need, double... mib) {
+    return steady(Metric.bytes("Size", ""), need, MIB, mib);
+  }
+
+  private static Section put(Metric... metrics) {
+    return Section.of("put", "", List.of(metrics));
+  }
+
+  private static Section usual(double demand) {
+    return put(
+        speed(40_000, 60_000, 30_000).demanded(demand),
+        size(Need.MEMORY, 430, 730, 460),
+        size(Need.DISK, 510, 750, 170));
+  }
+
+  private static Verdict verdict(Set<String> lost, Set<Doubt> doubts, Section... sections) {
+    return Objects.requireNonNull(Verdict.of(List.of(sections), ENGINES, lost, doubts, 640));
+  }
+
+  private static Verdict verdict(Section... sections) {
+    return verdict(Set.of(), Set.of(), sections);
+  }
+
+  @Test
+  void answersEachNeedAndSaysWhenToLeaveTheDefault() {
+    Verdict verdict = verdict(usual(0));
+    assertThat(verdict.headline()).isEqualTo("Fastest: memory. Least disk: " + ZSTD + ".");
+    assertThat(verdict.table().subList(1, 3))
+        .containsExactly(
+            List.of("Fastest", "memory", "1.50 ×, memory over lmdb", "1.43 to 1.58"),
+            List.of(
+                "Least RAM", "no difference shown", "1.07 ×, lmdb over " + ZSTD, "0.82 to 1.39"));
+    assertThat(verdict.advice().text())
+        .isEqualTo(
+            "Keep the engine lmdb, unless you need more speed (memory, 1.50 ×) or less disk"
+                + " (rocksdb:compression=zstd, 3.00 ×). The engine memory needs -Xmx640m for this"
+                + " data.");
+    assertThat(verdict.advice().steps()).doesNotContain("switch");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "5000, rocksdb:compression=zstd, true, true",
+    "14900, lmdb, true, false", // the cheaper one is not shown to reach 29,800
+    "25000, memory, true, true",
+    "40000, lmdb, false, false"
+  })
+  void namesTheCheapestEngineThatCarriesTwiceTheRate(
+      int rate, String engine, boolean decided, boolean isSwitch) {
+    Advice advice = verdict(usual(rate)).advice();
+    assertThat(advice.choice().name()).isEqualTo(engine);
+    assertThat(advice.decided()).isEqualTo(decided);
+    assertThat(advice.steps().startsWith("To switch")).isEqualTo(isSwitch);
+    assertThat(advice.text()).contains("twice your " + Unit.PER_SECOND.format(rate));
+  }
+
+  @Test
+  void theSettingHasTheOptionsOfTheEngine() {
+    assertThat(verdict(usual(5_000)).advice().setting())
+        .isEqualTo("storage-engine: rocksdb\nengine-option:\n  rocksdb.compression: zstd\n");
+  }
+
+  @Test
+  void theDiskOfASmallStoreIsNoReasonToSwitch() {
+    Verdict verdict = verdict(put(speed(90, 90, 90).demanded(1), size(Need.DISK, 40, 60, 10)));
+    assertThat(verdict.headline()).startsWith("Least disk: rocksdb");
+    assertThat(verdict.advice().text()).startsWith("Keep the engine lmdb");
+  }
+
+  @Test
+  void aSurvivorIsAdvisedOnlyIfTheOthersWereAtFault() {
+    Set<String> lost = Set.of("lmdb", "memory");
+    assertThat(verdict(lost, Set.of(), usual(0)).headline())
+        .isEqualTo("Take the engine " + ZSTD + ": no other is shown to hold this store.");
+    Advice none = verdict(lost, Set.of(Doubt.LOST_CANDIDATE), usual(5_000)).advice();
+    assertThat(none.text())
+        .isEqualTo("No advice from this run: a candidate could not be measured.");
+    assertThat(none.setting()).isEqualTo("storage-engine: lmdb\n");
+    assertThat(none.decided()).isFalse();
+  }
+
+  @Test
+  void eachLoadHasItsOwnFastestEngine() {
+    Section get = Section.of("get", "", List.of(speed(90, 50, 50), size(Need.DISK, 1, 1, 1)));
+    assertThat(verdict(usual(0), get).headline())
+        .isEqualTo("Fastest under put: memory. Fastest under get: lmdb.");
+  }
+
+  @Test
+  void onlyEnginesAndOnlyFiguresThatAllHaveCount() {
+    assertThat(verdict(put(speed(100, 150, 90).add("etcd", 900))).headline())
+        .isEqualTo("Fastest: memory.");
+    assertThat(Verdict.of(List.of(put(speed(1, 2))), ENGINES, Set.of(), Set.of(), 0)).isNull();
+  }
+
+  @Test
+  void oneRoundShowsNoDifferenceInSpeed() {
+    Ratio ratio = Ratio.of(List.of(900.0), List.of(100.0), Need.SPEED);
+    assertThat(ratio.isShown()).isFalse();
+    assertThat(ratio.interval()).isEqualTo("unknown");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 25.45", "4, 4.177", "8, 2.841", "12, 2.593", "16, 2.490"})
+  void theIntervalIsThatOfStudent(int rounds, double quantile) {
+    // The logarithms are 1 and -1 in turn, so their standard error is 1 / sqrt(rounds - 1).
+    List<Double> values =
+        IntStream.range(0, rounds).mapToObj(i -> Math.exp(i % 2 * 2 - 1)).toList();
+    Ratio ratio = Ratio.of(values, values.stream().map(any -> 1.0).toList(), null);
+    assertThat(Math.log(ratio.high()) * Math.sqrt(rounds - 1)).isCloseTo(quantile, within(0.01));
+  }
+
+  /**
+   * Simulates a run of two copies of an engine. The deviations are those of logarithms. The machine
+   * deviates by 0.15 from round to round, so that with the 0.1 of a turn, rounds differ by 18 %.
+   */
+  private static List<Answer> twins(Random random, double speedOfSecond) {
+    List<Metric> metrics = new ArrayList<>();
+    for (Need need : Need.values()) {
+      double ofProcess = List.of(0.02, 0.08, 0.08, 0.06).get(need.ordinal());
+      double ofTurn = List.of(0.1, 0.6, 0.01, 0.0).get(need.ordinal());
+      double first = ofProcess * random.nextGaussian();
+      double second = ofProcess * random.nextGaussian();
+      second += need == Need.SPEED ? Math.log(speedOfSecond) : 0;
+      Metric metric = new Metric("", "", Unit.COUNT, need == Need.SPEED).answering(need);
+      for (int round = 0; round < (need == Need.DISK ? 1 : ROUNDS); round++) {
+        double machine = 10 + 0.15 * random.nextGaussian();
+        metric.add("a", Math.exp(machine + first + ofTurn * random.nextGaussian()));
+        metric.add("b", Math.exp(machine + second + ofTurn * random.nextGaussian()));
+      }
+      metrics.add(metric);
+    }
+    return Answer.all(List.of(Section.of("put", "", metrics)), List.of("a", "b"));
+  }
+
+  @Test
+  void anEngineAgainstItselfHasNoWinnerInNineRunsOfTen() {
+    Random random = new Random(1);
+    assertThat(IntStream.range(0, 1_000).mapToObj(run -> twins(random, 1)))
+        .filteredOn(answers -> answers.stream().anyMatch(Answer::hasWinner))
+        .hasSizeLessThanOrEqualTo(100);
+  }
+
+  @Test
+  void oneThatIsSlowedByAFifthIsFoundInNineRunsOfTen() {
+    Random random = new Random(1);
+    assertThat(IntStream.range(0, 1_000).mapToObj(run -> twins(random, 0.8).get(0)))
+        .filteredOn(speed -> speed.hasWinner() && speed.best().equals("a"))
+        .hasSizeGreaterThanOrEqualTo(900);
+  }
+}
