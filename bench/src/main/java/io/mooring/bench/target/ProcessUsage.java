@@ -43,14 +43,20 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
 
   /** Returns the CPU time of the compilers of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
-    return pids.stream()
-        .flatMap(pid -> threads(pid).values().stream())
-        .mapToLong(OfThread::compilerMs)
-        .sum();
+    return ThreadTimes.of(pids).sum(OfThread::compilerMs);
   }
 
-  /** What one thread has used so far. Its CPU time is either that of a compiler, or work. */
-  record OfThread(long compilerMs, long workMs, long wakeUps) {}
+  /**
+   * What one thread has used. Its CPU time is either that of a compiler, or work.
+   *
+   * @param name as Linux has it, in at most 15 characters
+   */
+  public record OfThread(long pid, String name, long compilerMs, long workMs, long wakeUps) {
+    OfThread minus(OfThread other) {
+      return new OfThread(
+          pid, name, compilerMs - other.compilerMs, workMs - other.workMs, wakeUps - other.wakeUps);
+    }
+  }
 
   /** Reads the threads of a process, by their ids. */
   static Map<Long, OfThread> threads(long pid) {
@@ -59,10 +65,12 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
       String thread = pid + "/task/" + id;
       try {
         List<String> status = lines(thread + "/status");
-        boolean compiles = status.stream().limit(1).anyMatch(name -> name.endsWith(COMPILER));
-        long ms = cpuMs(ProcFs.read(thread + "/stat"));
+        String stat = ProcFs.read(thread + "/stat");
+        String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
+        long ms = cpuMs(stat);
+        long compilerMs = name.endsWith(COMPILER) ? ms : 0;
         long wakeUps = number(status, "voluntary_ctxt_switches:");
-        all.put(Long.valueOf(id), new OfThread(compiles ? ms : 0, compiles ? 0 : ms, wakeUps));
+        all.put(Long.valueOf(id), new OfThread(pid, name, compilerMs, ms - compilerMs, wakeUps));
       } catch (IOException ended) {
         // What has ended uses nothing.
       }

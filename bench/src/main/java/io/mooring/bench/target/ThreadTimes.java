@@ -1,47 +1,48 @@
 package io.mooring.bench.target;
 
+import io.mooring.bench.target.ProcessUsage.OfThread;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.OptionalDouble;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
- * The CPU time of each thread of some processes at one moment, without the compilers of a JVM.
+ * What each thread of some processes has used.
  *
- * @param cpuMs by the ids of the process and of the thread
+ * @param threads by their ids, which are unique on the machine
  */
-public record ThreadTimes(Map<Long, Map<Long, Long>> cpuMs) {
+public record ThreadTimes(Map<Long, OfThread> threads) {
 
-  /** Reads the times now. */
+  /** Reads the use since the start. */
   public static ThreadTimes of(List<Long> pids) {
-    Map<Long, Map<Long, Long>> cpuMs = new HashMap<>();
-    for (long pid : pids) {
-      Map<Long, Long> threads = cpuMs.computeIfAbsent(pid, absent -> new HashMap<>());
-      ProcessUsage.threads(pid).forEach((id, thread) -> threads.put(id, thread.workMs()));
-    }
-    return new ThreadTimes(cpuMs);
+    Map<Long, OfThread> threads = new HashMap<>();
+    pids.forEach(pid -> threads.putAll(ProcessUsage.threads(pid)));
+    return new ThreadTimes(threads);
   }
 
-  /**
-   * Finds the thread that has worked most since an earlier reading, and returns its share of the
-   * time of its process, from 0 to 1. It will be the first to fill a core, so its process can use
-   * the inverse number of cores. Empty if no thread has worked.
-   */
-  public OptionalDouble busiestShareSince(ThreadTimes earlier) {
-    OptionalDouble share = OptionalDouble.empty();
-    long mostMs = 0;
-    for (Map.Entry<Long, Map<Long, Long>> process : cpuMs.entrySet()) {
-      Map<Long, Long> before = earlier.cpuMs.getOrDefault(process.getKey(), Map.of());
-      LongSummaryStatistics usedMs =
-          process.getValue().entrySet().stream()
-              .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
-              .summaryStatistics();
-      if (usedMs.getMax() > mostMs) {
-        mostMs = usedMs.getMax();
-        share = OptionalDouble.of((double) mostMs / usedMs.getSum());
-      }
-    }
-    return share;
+  /** Returns the use since an earlier reading, also when threads have come and gone. */
+  public ThreadTimes since(ThreadTimes earlier) {
+    Map<Long, OfThread> used = new HashMap<>(threads);
+    earlier.threads.forEach(
+        (id, before) -> used.computeIfPresent(id, (any, now) -> now.minus(before)));
+    return new ThreadTimes(used);
+  }
+
+  public long sum(ToLongFunction<OfThread> counter) {
+    return threads.values().stream().mapToLong(counter).sum();
+  }
+
+  /** Returns the thread that will be the first to fill a core. Compilers do not count. */
+  public Optional<OfThread> busiest() {
+    return threads.values().stream()
+        .filter(thread -> thread.workMs() > 0)
+        .max(Comparator.comparingLong(OfThread::workMs));
+  }
+
+  /** Returns a thread's share of the work of its process, from 0 to 1. */
+  public double share(OfThread thread) {
+    return (double) thread.workMs() / sum(it -> it.pid() == thread.pid() ? it.workMs() : 0);
   }
 }

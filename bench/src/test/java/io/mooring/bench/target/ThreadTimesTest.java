@@ -2,19 +2,33 @@ package io.mooring.bench.target;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.bench.target.ProcessUsage.OfThread;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ThreadTimesTest {
 
+  private static OfThread worker(long pid, String name, long ms) {
+    return new OfThread(pid, name, 0, ms, 0);
+  }
+
   @Test
-  void theShareIsThatOfTheBusiestThreadInItsOwnProcess() {
+  void findsTheBusiestThreadOfAnyMemberButNoCompiler() {
     ThreadTimes before =
-        new ThreadTimes(Map.of(1L, Map.of(10L, 9_000L, 11L, 0L), 2L, Map.of(20L, 0L)));
+        new ThreadTimes(Map.of(10L, worker(1, "raft", 9_000), 11L, worker(1, "apply", 50)));
     ThreadTimes after =
         new ThreadTimes(
-            Map.of(1L, Map.of(10L, 9_100L, 11L, 400L, 12L, 300L), 2L, Map.of(20L, 200L)));
-    assertThat(after.busiestShareSince(before)).hasValue(0.5);
-    assertThat(after.busiestShareSince(after)).isEmpty();
+            Map.of(
+                10L, worker(1, "raft", 9_100),
+                11L, worker(1, "apply", 450),
+                12L, worker(1, "new", 300),
+                13L, new OfThread(1, "C2 CompilerThre", 5_000, 0, 0),
+                20L, worker(2, "log", 200)));
+
+    ThreadTimes used = after.since(before);
+
+    assertThat(used.busiest()).hasValue(worker(1, "apply", 400));
+    assertThat(used.share(worker(1, "apply", 400))).isEqualTo(0.5);
+    assertThat(after.since(after).busiest()).isEmpty();
   }
 }
