@@ -132,8 +132,11 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
   private void add(Row described) {
     Row row = engine.slabs().add(described, codec.encodeNew(described));
     row.replaced = overlay.put(row.key, row);
-    engine.metadata().update(described);
-    lastMetadata = null;
+    // A store that is being loaded stands beside the live one, whose caches have the memory.
+    if (base.state().appliedIndex() > 0) {
+      engine.metadata().update(described);
+      lastMetadata = null;
+    }
     lastLookupKey = row.key;
     lastLookup = row;
     tail.add(row);
@@ -249,10 +252,19 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
 
   @Override
   public @Nullable Version get(byte[] key, long requestedRevision, boolean withPayload) {
-    Row newest = withPayload ? null : metadataOf(key);
-    return newest != null && newest.main <= readable(requestedRevision)
-        ? newest.toVersion(false)
-        : super.get(key, requestedRevision, withPayload);
+    Row newest = metadataOf(key);
+    if (newest == null || newest.main > readable(requestedRevision)) {
+      return super.get(key, requestedRevision, withPayload);
+    }
+    if (!withPayload) {
+      return newest.toVersion(false);
+    }
+    Version read = super.get(key, requestedRevision, true);
+    if (read == null || newest.compareRevision(read.modRevision(), read.modSub()) != 0) {
+      String revision = newest.main + "." + newest.sub;
+      throw engine.reportFault(codec.damaged("at revision " + revision + " is missing", null));
+    }
+    return read;
   }
 
   @Override

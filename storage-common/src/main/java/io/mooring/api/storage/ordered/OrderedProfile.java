@@ -13,7 +13,9 @@ import io.mooring.api.storage.EngineOption;
  * @param transactionBytes the same limit in bytes
  * @param transactionNs target duration of a store transaction; the writer adapts its size to it
  * @param lingerNs how long a single commit waits for further commits before it is written
- * @param heapCacheBytes limit of the heap caches of newest versions
+ * @param heapCacheBytes nominal size of the caches on the heap; see {@link #CACHE_BYTES}. Without
+ *     that option, the cache of metadata may grow to this size if all caches stay within 1/32 of
+ *     the heap
  * @param slabBytes size of the buffers that hold rows which are not merged yet
  * @param partKeys smallest number of keys in a part of the key space whose keys are counted
  */
@@ -39,8 +41,9 @@ public record OrderedProfile(
   private static final long MIB = 1 << 20;
 
   /**
-   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. A
-   * quarter of it is the limit of the cache of rows, and another that of the filter of keys.
+   * The option {@code cache-bytes}, for a provider that lets users set {@link #heapCacheBytes}. The
+   * caches fill half of it: a quarter for rows, and an eighth each for the filter of keys and for
+   * the metadata of written keys.
    */
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(

@@ -1,8 +1,10 @@
 package io.mooring.api.storage.ordered;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Revision;
@@ -99,6 +101,29 @@ class MetadataCacheTest {
     }
   }
 
+  /** The put would otherwise create the key anew, and the member would differ from the others. */
+  @Test
+  void aVersionThatTheStoreHasLostIsDamage() {
+    HeapStore store = new HeapStore(new HeapStore.Disk(), false);
+    try (OrderedEngine engine =
+        OrderedEngine.openWithoutThread("heap", config(1 << 30), HeapHarness.eager(), store)) {
+      engine.begin().commit(1, 1, 1, -1);
+      WriteBatch batch = engine.begin();
+      batch.put(new Revision(2, 0), KEY, 2, 1, 0, new byte[1]);
+      batch.commit(2, 1, 2, -1);
+      engine.sync();
+      try (StoreTxn txn = store.begin()) {
+        txn.delete(Space.LATEST, KEY);
+        txn.commit(2);
+      }
+
+      assertThatThrownBy(() -> engine.begin().latest(KEY, true))
+          .isInstanceOfSatisfying(
+              EngineException.class,
+              fault -> assertThat(fault.kind()).isEqualTo(EngineException.Kind.CORRUPT));
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {32, 256, 1_024, 2_048, 4_096, 65_536})
   void allCachesFitIntoWhatAMemberSetsAside(long heapMib) {
@@ -115,13 +140,6 @@ class MetadataCacheTest {
   }
 
   private static EngineConfig config(long heapBytes) {
-    return EngineConfig.of(
-        Path.of("metadata"),
-        cause -> {
-          throw cause;
-        },
-        new PinRegistry(),
-        0,
-        heapBytes);
+    return EngineConfig.of(Path.of("metadata"), fault -> {}, new PinRegistry(), 0, heapBytes);
   }
 }
