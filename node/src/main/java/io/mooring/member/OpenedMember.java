@@ -109,7 +109,7 @@ final class OpenedMember {
     clock = host.hooks().clock();
     SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     storage =
-        MemberStorage.open(
+        StorageStart.open(
             config,
             host,
             given -> TokenDiscovery.resolve(dns.resolve(given), host.closing()),

@@ -209,8 +209,8 @@ final class Repair {
       long beganNs = System.nanoTime();
       Loop work = loops.transfer();
       EngineGenerations engines = directory.engines();
-      FileStore logFiles = MemberStorage.logFiles(directory, config, host);
-      LogConfig logConfig = MemberStorage.logConfig(directory, host);
+      FileStore logFiles = StorageStart.logFiles(directory, config, host);
+      LogConfig logConfig = StorageStart.logConfig(directory, host);
       engines.settle(SegmentLog.beginning(logFiles, logConfig));
       if (mark.damage().kind() == Damage.Kind.OUTVOTED) {
         LOG.warn("repair: the outvoted store is kept in {}", directory.repairs().keep(mark));

@@ -1,0 +1,319 @@
+package io.mooring.member;
+
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.transfer.TransferSource;
+import io.mooring.base.FileStore;
+import io.mooring.base.StartException;
+import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
+import io.mooring.log.LogConfig;
+import io.mooring.log.LogException;
+import io.mooring.log.RealFileStore;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.AutoBootstrap;
+import io.mooring.member.bootstrap.Bootstrap;
+import io.mooring.member.bootstrap.ClusterProbe;
+import io.mooring.member.bootstrap.CopyCheck;
+import io.mooring.member.bootstrap.EtcdDirectory;
+import io.mooring.member.bootstrap.ForcedCluster;
+import io.mooring.member.bootstrap.RestoreCheck;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DirectoryFile;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.Syncs;
+import io.mooring.member.listeners.InternalListeners;
+import io.mooring.member.listeners.StartProbes;
+import io.mooring.raft.InitialEntries;
+import io.mooring.raft.Recovery;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens the data directory, the engine and the log, and makes a {@link MemberStorage} of them. They
+ * are opened together, since each must fit the others: the engine must not be ahead of the log, for
+ * example. It closes what it has opened if a step fails.
+ */
+final class StorageStart {
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
+
+  private final NodeConfig config;
+  private final Host host;
+  private final ConfiguredEngine configured;
+  private final DataDirectory directory;
+  private final EngineEvents engineEvents;
+  private final StartVerification verification;
+  private final PinRegistry pins = new PinRegistry();
+
+  // What a failure must close.
+  private @Nullable MvccEngine openEngine;
+  private @Nullable SegmentLog openLog;
+
+  /** An engine and a log that fit each other. */
+  private record Store(MvccEngine engine, SegmentLog log) {}
+
+  /** Opens the data directory, which holds a store of the engine {@code held}. */
+  private StorageStart(
+      NodeConfig config,
+      Host host,
+      ConfiguredEngine configured,
+      ConfiguredEngine held,
+      Identity identity,
+      FatalHandler fatal) {
+    this.config = config;
+    this.host = host;
+    this.configured = configured;
+    this.engineEvents = new EngineEvents(fatal);
+    this.directory =
+        DataDirectory.open(
+            config.dataDir(),
+            held.format(identity),
+            config.disk().walDir(),
+            Syncs.of(config.disk().syncs()));
+    this.verification = new StartVerification(directory.root(), host.closing());
+  }
+
+  /**
+   * Opens directory, engine and log, and checks that they belong together. If the settings name
+   * another engine than the directory holds, the store is converted.
+   *
+   * @param discovery finds the other members at a first start, if the settings ask for it
+   * @param probe asks other members at a first start
+   * @param automatic takes the place of both with initial-cluster-state auto
+   * @param listenForProbes listens on the metrics URLs, during a conversion
+   * @param files the thread that prepares segments of the log
+   * @param fatal called when the engine fails in the background; it also records damage
+   * @throws StartException names the file or setting that cannot be used; nothing is left open
+   */
+  static MemberStorage open(
+      NodeConfig given,
+      Host host,
+      UnaryOperator<NodeConfig> discovery,
+      ClusterProbe probe,
+      AutoBootstrap automatic,
+      Function<StartProbes, InternalListeners> listenForProbes,
+      Loop files,
+      FirstFault fatal) {
+    FormatFile stored = MemberFolder.format(given.dataDir());
+    EtcdDirectory.check(given, stored == null);
+    Engines engines = Engines.find();
+    MemberMemory memory = MemberMemory.of(given, host.resources(), engines.configure(given));
+    ConfiguredEngine configured = memory.engine();
+    boolean converts = stored != null && !stored.engine().equals(configured.provider().name());
+    ConfiguredEngine held =
+        stored != null && converts
+            ? MemberMemory.of(
+                    given, host.resources(), engines.configureFormer(stored.engine(), given))
+                .engine()
+            : configured;
+
+    // Only a first start takes the identity from the settings; later the directory has it.
+    Identity owner = stored == null ? null : stored.identity();
+    NodeConfig config = owner == null ? discovery.apply(given) : given;
+    Bootstrap bootstrap;
+    if (owner != null) {
+      bootstrap = Bootstrap.known(owner);
+    } else {
+      bootstrap = config.cluster().auto() ? automatic.begin() : Bootstrap.of(config, probe);
+    }
+
+    StorageStart start =
+        new StorageStart(config, host, configured, held, bootstrap.identity(), fatal);
+    fatal.recordIn(start.directory);
+    InternalListeners probes = null;
+    try {
+      Store store;
+      if (converts) {
+        EngineConversion conversion =
+            new EngineConversion(held.provider().name(), configured, host);
+        probes = listenForProbes.apply(new StartProbes("storage", conversion::progress));
+        store = start.openConverted(held, conversion, files);
+      } else {
+        store = start.openUnchanged(listenForProbes, files);
+      }
+      RestoreCheck.check(config, store.log, store.engine);
+      DirectoryRecords directories = new DirectoryRecords(start.directory, files);
+      boolean forced = start.establishCluster(store, bootstrap, owner, directories.file());
+      if (owner != null && hasCommittedNothing(store)) {
+        bootstrap =
+            config.cluster().auto()
+                ? automatic.resume(owner)
+                : Bootstrap.rejoin(discovery.apply(config), probe, owner);
+      }
+      start.recordStart(directories, forced);
+      return new MemberStorage(
+          host,
+          memory,
+          bootstrap,
+          start.directory,
+          directories,
+          store.log,
+          store.engine,
+          start.engineEvents,
+          start.pins,
+          start.verification);
+    } catch (IOException | LogException | EngineException e) {
+      fatal.record(e);
+      start.close();
+      throw new StartException("data-dir: " + start.directory.root() + ": " + e.getMessage());
+    } catch (AutoBootstrap.RemovedException e) {
+      throw start.closeAsRemoved(e);
+    } catch (RuntimeException | LinkageError e) {
+      fatal.record(e);
+      start.close();
+      throw e;
+    } finally {
+      if (probes != null) {
+        Futures.await(probes.close(), "closing the listeners for probes");
+      }
+    }
+  }
+
+  private Store openUnchanged(Function<StartProbes, InternalListeners> listenForProbes, Loop files)
+      throws IOException {
+    FileStore logFiles = settleFiles();
+    long storeBytes = directory.engines().liveBytes();
+    MvccEngine engine =
+        verification.open(configured, engineConfig(storeBytes), storeBytes, listenForProbes);
+    openEngine = engine;
+    return new Store(engine, openLog(logFiles, engine.state(), files));
+  }
+
+  private Store openConverted(ConfiguredEngine held, EngineConversion conversion, Loop files)
+      throws IOException {
+    FileStore logFiles = settleFiles();
+    EngineConfig engineConfig = engineConfig(directory.engines().liveBytes());
+    // A store that is too large to be loaded is converted from its files.
+    TransferSource source =
+        held.provider() instanceof TransferSource.Provider saved
+            ? saved.oversizedStore(engineConfig)
+            : null;
+    if (source == null) {
+      openEngine = verification.openVerified(held, engineConfig); // damage must not be copied
+      source = EngineConversion.sourceOf(openEngine);
+    }
+    SegmentLog log = openLog(logFiles, source.state(), files);
+    openEngine = null; // the conversion closes it
+    MvccEngine converted = conversion.run(directory, source, engineEvents, pins);
+    openEngine = converted;
+    return new Store(converted, log);
+  }
+
+  /** Decides which engine directory is the live one, and returns the files of the log. */
+  private FileStore settleFiles() throws IOException {
+    if (directory.format().mark() != null) {
+      throw DataDirectory.refuse(directory.root(), "another process has just marked it as damaged");
+    }
+    LogConfig logConfig = logConfig(directory, host);
+    FileStore logFiles = logFiles(directory, config, host);
+    SegmentLog.checkOwner(logFiles, logConfig);
+    directory.engines().settle(SegmentLog.beginning(logFiles, logConfig));
+    return logFiles;
+  }
+
+  private EngineConfig engineConfig(long storeBytes) throws IOException {
+    long heapBytes = host.resources().heapBytes();
+    return EngineConfig.of(directory.engines().live(), engineEvents, pins, storeBytes, heapBytes);
+  }
+
+  private SegmentLog openLog(FileStore logFiles, EngineState state, Loop files) throws IOException {
+    LogConfig logConfig = logConfig(directory, host);
+    SegmentLog log =
+        directory.fresh() && !SegmentLog.exists(logFiles)
+            ? SegmentLog.create(logFiles, logConfig, files)
+            : SegmentLog.open(logFiles, logConfig, files, state.appliedIndex());
+    openLog = log;
+    Recovery.check(log, state);
+    return log;
+  }
+
+  static LogConfig logConfig(DataDirectory directory, Host host) {
+    Identity owner = directory.format().identity();
+    return LogConfig.of(owner.clusterId(), owner.memberId(), new SecureRandom()::nextLong)
+        .withSegmentBytes(host.logSegmentBytes());
+  }
+
+  static FileStore logFiles(DataDirectory directory, NodeConfig config, Host host)
+      throws IOException {
+    return host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
+  }
+
+  /**
+   * Writes the first entries of a new cluster, or checks that the data may rejoin its cluster.
+   *
+   * @param owner null at a first start
+   * @return whether this start has forced a new cluster
+   */
+  private boolean establishCluster(
+      Store store, Bootstrap bootstrap, @Nullable Identity owner, DirectoryFile file)
+      throws IOException {
+    boolean forced = false;
+    if (bootstrap.founding() != null) {
+      InitialEntries.first(store.log, bootstrap.founding());
+    } else if (owner != null) {
+      forced =
+          ForcedCluster.atStart(config, directory, file.previousStart(), store.log, store.engine);
+      CopyCheck.check(config, owner.memberId(), file, store.log, store.engine);
+    }
+    return forced;
+  }
+
+  private static boolean hasCommittedNothing(Store store) {
+    return store.engine.state().appliedIndex() == 0 && store.log.commitIndex() == 0;
+  }
+
+  private void recordStart(DirectoryRecords directories, boolean forced) throws IOException {
+    if (!config.disk().syncs()) {
+      LOG.warn(
+          "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
+              + " never use it for data that matters");
+    }
+    if (!config.rules().movedFrom().isEmpty()) {
+      LOG.warn(
+          "moved-from is needed for one start only; remove it from the settings, since no copy of a"
+              + " member with that name is refused while it is set");
+    }
+    directory.seal();
+    directory.warnIfShared();
+    directories.started(CopyCheck.location(config), config.rules().forceNewCluster(), forced);
+  }
+
+  /** Returns the error of the start. A member without entries also discards its identity. */
+  private RuntimeException closeAsRemoved(AutoBootstrap.RemovedException removed) {
+    boolean empty = openLog != null && openLog.last().index() == 0;
+    close();
+    if (!empty) {
+      return removed;
+    }
+    DataDirectory.discardMember(directory.root());
+    return new StartException(Exclusion.dropped(directory.format().identity().memberId()));
+  }
+
+  private void close() {
+    CloseSequence closing = new CloseSequence();
+    SegmentLog log = openLog;
+    if (log != null) {
+      closing.then("closing the log", () -> log.close(false));
+    }
+    if (openEngine != null) {
+      closing.then("closing the engine", openEngine::close);
+    }
+    closing.then(
+        "releasing the data directory", () -> MemberStorage.release(verification, directory));
+  }
+}
