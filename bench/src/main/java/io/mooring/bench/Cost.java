@@ -4,6 +4,7 @@ import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Need;
+import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.DiskUse;
 import io.mooring.bench.target.Machine;
 import io.mooring.bench.target.ProcessUsage;
@@ -69,9 +70,11 @@ final class Cost {
       Metric.bytes("Memory of its own", "the part that no cached file takes")
           .answering(Need.MEMORY);
   private final Metric busiestThread =
-      Metric.percent(
+      new Metric(
               "Busiest thread",
-              "its share of a member's CPU time: with 25 %, more than four cores do not help")
+              "its share of a member's CPU time: with 25 %, more than four cores do not help",
+              Unit.PERCENT,
+              false)
           .unranked();
   private final Metric busiestTime;
   private final Metric ceiling;

@@ -156,7 +156,7 @@ final class MixBench extends TwoPhaseWorkload {
     latencies.add(target, samples);
     addDetails(target, recorder);
     double planned = fixedRate() * seconds;
-    if (recorder.unsentCalls() > MOST_UNSENT * planned) {
+    if (counting && recorder.unsentCalls() > MOST_UNSENT * planned) {
       warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(fixedRate()) + ".");
     }
     if (planned < FEWEST_SAMPLES) {

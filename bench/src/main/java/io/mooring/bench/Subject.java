@@ -20,7 +20,9 @@ import io.mooring.bench.target.RunningServer;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -292,21 +294,24 @@ final class Subject implements AutoCloseable {
   }
 
   private void awaitReady(long seconds, boolean isEmpty) throws IOException {
-    Waits.until(() -> allServe(isEmpty), POLL_MS, seconds, name() + " does not serve");
+    Set<Endpoint> serving = new HashSet<>(); // not asked again, since a login is costly
+    Waits.until(() -> allServe(serving, isEmpty), POLL_MS, seconds, name() + " does not serve");
   }
 
-  private boolean allServe(boolean isEmpty) throws IOException {
+  private boolean allServe(Set<Endpoint> serving, boolean isEmpty) throws IOException {
     try {
       checkAlive();
     } catch (IOException ended) {
       if (!servers().retryTakenPort(isEmpty)) {
         throw ended;
       }
+      serving.clear();
     }
     for (Endpoint member : target.endpoints()) {
-      if (!serves(member)) {
+      if (!serving.contains(member) && !serves(member)) {
         return false;
       }
+      serving.add(member);
     }
     return true;
   }

@@ -32,6 +32,9 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   @Option(names = "--rounds", description = "turns of each target [what fits a minute; at least 3]")
   private @Nullable Integer rounds;
 
+  /** Whether the rehearsals are over. */
+  boolean counting;
+
   final Metric throughput;
   final Cost cost;
 
@@ -70,6 +73,7 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
    */
   @Override
   final void measure(List<Subject> subjects) throws IOException {
+    Turns.once(subjects, Subject::compactAll); // the history of the warm-up is no turn's work
     Subject.awaitRest(subjects);
     int rehearsals = Math.min(MOST_REHEARSALS, warmUp.mostSeconds() / (4 * seconds));
     double leftSeconds = USUAL_SECONDS;
@@ -88,6 +92,7 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
       report().clear();
       cost.clear();
     }
+    counting = true;
     super.measure(subjects);
   }
 
