@@ -12,8 +12,11 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.storage.tck.Seeds;
 import io.mooring.api.storage.tck.TckStore;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -64,10 +67,21 @@ class MetadataCacheTest {
 
   private static void assertDescribes(Row cached, Row newest) {
     assertThat(newest.tombstone() || newest.deadBefore).isFalse();
-    assertThat(cached.toVersion(false))
-        .usingRecursiveComparison()
-        .isEqualTo(newest.toVersion(false));
-    assertThat(Links.after(cached, 0)).usingRecursiveComparison().isEqualTo(Links.after(newest, 0));
+    assertThat(whatAWriteTakesFrom(cached)).isEqualTo(whatAWriteTakesFrom(newest));
+  }
+
+  private static List<Object> whatAWriteTakesFrom(Row row) {
+    Links next = Links.after(row, 0);
+    return List.of(
+        ByteBuffer.wrap(row.key),
+        row.createRevision,
+        row.version,
+        row.leaseId,
+        next.previousMain,
+        next.previousSub,
+        next.previousBytes,
+        next.level,
+        LongBuffer.wrap(next.ancestors));
   }
 
   @Test
