@@ -217,7 +217,7 @@
             </goals>
             <configuration>
               <excludedGroups>${test.excluded},alone</excludedGroups>
-              <!-- AcceptanceIT and EventLoopsIT come first, so that no fork waits for a long one. -->
+              <!-- AcceptanceIT, EventLoopsIT and SoakIT come early, so that no fork waits for a long one. -->
               <runOrder>alphabetical</runOrder>
             </configuration>
           </execution>

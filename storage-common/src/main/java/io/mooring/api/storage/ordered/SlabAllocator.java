@@ -5,6 +5,7 @@ import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
@@ -174,8 +175,10 @@ final class SlabAllocator {
 
   /** Overwrites a free slab, so that tests notice readers which still use it. */
   private static boolean poisoned(Slab slab) {
-    for (int at = 0; at < slab.bytes.capacity(); at++) {
-      slab.bytes.put(at, (byte) 0xdb);
+    byte[] poison = new byte[4 << 10];
+    Arrays.fill(poison, (byte) 0xdb);
+    for (int at = 0, end = slab.bytes.capacity(); at < end; at += poison.length) {
+      slab.bytes.put(at, poison, 0, Math.min(poison.length, end - at));
     }
     return true;
   }

@@ -1,4 +1,4 @@
-package io.mooring.it.tools;
+package io.mooring.it.capacity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The short forms of the loads that run a registry with the production guide's settings. */
-@Tag("alone")
 class SoakIT {
 
   @TempDir Path directory;
@@ -40,6 +39,7 @@ class SoakIT {
 
   @Test
   @Tag("long")
+  @Tag("alone")
   void theRateBySpaceIsComparedWithThatByAge() {
     assertThat(bench("history", "--rounds=1", "--seconds=2"))
         .containsPattern("Instances replaced +[1-9].* [1-9]")
@@ -48,6 +48,7 @@ class SoakIT {
 
   @Test
   @Tag("long")
+  @Tag("alone")
   void theSizesOfAMemberAreMeasured() {
     assertThat(bench("sizing", "--seconds=2"))
         .containsPattern("Catalogue +[1-9]")
