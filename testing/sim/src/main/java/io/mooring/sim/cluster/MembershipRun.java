@@ -424,6 +424,9 @@ public final class MembershipRun {
             .filter(server -> ofFounders ? founders.containsKey(server.name) : random.nextBoolean())
             .toList();
     world.fault(ofFounders ? "all founders lost" : "disks lost");
+    if (ofFounders) { // a copy would tell them of the cluster, and hide a member that fails to
+      removeCopies();
+    }
     if (!victims.isEmpty() && !keepsMajorityWithout(victims)) {
       runbook.recoverLater();
     }
