@@ -105,11 +105,6 @@ public final class RunningMember implements AutoCloseable {
         .compose(led -> led ? registry.settled(caller).map(true) : Future.succeededFuture(false));
   }
 
-  /** Returns whether the member's engine keeps all its data on the heap. */
-  public boolean keepsStoreOnHeap() {
-    return core.apply().view().engine().base().heapResident();
-  }
-
   /** Returns whether the member is deleting very many keys. */
   public boolean deletesInBackground() {
     return core.apply().meter().largeDeleteRunning();

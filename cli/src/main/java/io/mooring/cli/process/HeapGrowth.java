@@ -61,25 +61,18 @@ final class HeapGrowth {
     this.notBeforeNs = clockNs.getAsLong();
   }
 
-  /**
-   * Watches the heap of this process until its end, if its collector needs that.
-   *
-   * @param storeOnHeap whether to limit the {@link YoungGeneration}, too
-   */
-  static void limit(boolean storeOnHeap, BooleanSupplier deleting, FatalHandler fatal) {
+  /** Watches the heap of this process until its end, if its collector needs that. */
+  static void limit(BooleanSupplier deleting, FatalHandler fatal) {
     if (Runtime.version().feature() >= FIRST_JAVA_RELEASE) {
       // The thread also looks for the pool: loading the management classes would delay a start.
       Loop loop = new ThreadLoop("heap-growth", fatal);
-      loop.execute(() -> watch(loop, storeOnHeap, deleting));
+      loop.execute(() -> watch(loop, deleting));
     }
   }
 
-  private static void watch(Loop loop, boolean storeOnHeap, BooleanSupplier deleting) {
+  private static void watch(Loop loop, BooleanSupplier deleting) {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("PS Old Gen")) {
-        if (storeOnHeap) {
-          YoungGeneration.limit();
-        }
         HeapGrowth growth =
             new HeapGrowth(() -> pool.getUsage().getUsed(), deleting, System::gc, loop::nowNs);
         new Periodic(loop, CHECK_INTERVAL_NS, growth::check).start();

@@ -103,8 +103,8 @@ public final class MemberProcess {
     if (!log.isInfoEnabled() || !config.logs().outputs().contains("stderr")) {
       terminal.println(ready);
     }
-    RunningMember member = Check.present(node, "no member after its start");
-    HeapGrowth.limit(member.keepsStoreOnHeap(), member::deletesInBackground, this::fatal);
+    HeapGrowth.limit(
+        Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
   }
 
   /**
