@@ -32,12 +32,9 @@ final class Progress {
   void step(String text) {
     beforeStep.run();
     step = text;
-    if (ended) {
-      return;
-    }
     if (terminal) {
       now("");
-    } else {
+    } else if (!ended) {
       out.println(elapsed() + step);
     }
   }

@@ -4,8 +4,8 @@ package io.mooring.bench.report;
 public enum Need {
   SPEED("Fastest", "more speed", 1.05),
   LATENCY("Lowest latency", "lower latency", 1.25),
-  MEMORY("Least RAM", "less RAM", 1.3),
-  DISK("Least disk", "less disk", 1.25);
+  MEMORY("Least RAM", "less RAM", 1.2),
+  DISK("Least disk", "less disk", 1.2);
 
   final String title;
   final String wish;

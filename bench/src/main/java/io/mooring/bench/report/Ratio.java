@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * The geometric mean of the ratios of paired rounds, with its confidence interval. What slows the
  * machine for a whole round cancels out in that round's ratio.
  *
- * <p>The confidence is 97.5 %, so that the four intervals of a run all hold in nine runs of ten.
- * The interval is that of Student's t for the logarithms, widened by the margin of a {@link Need}.
+ * <p>The interval is that of Student's t for the logarithms at 95 %, widened by the margin of a
+ * {@link Need}. Only two of the four needs are noisy, so all intervals hold in nine runs of ten.
  */
 public record Ratio(double value, double low, double high) {
 
   /** The quantiles of t for two to six rounds. */
-  private static final double[] FEW_ROUNDS = {25.45, 6.21, 4.18, 3.50, 3.16};
+  private static final double[] FEW_ROUNDS = {12.71, 4.30, 3.18, 2.78, 2.57};
 
   /** Returns how many times as good one target is as another. */
   static Ratio between(Metric metric, String one, String other) {
@@ -51,7 +51,7 @@ public record Ratio(double value, double low, double high) {
   private static double quantile(int degrees) {
     return degrees <= FEW_ROUNDS.length
         ? FEW_ROUNDS[degrees - 1]
-        : 2.241 + (3.375 + (4.893 + 5.43 / degrees) / degrees) / degrees;
+        : 1.96 + (2.372 + (2.823 + 2.556 / degrees) / degrees) / degrees;
   }
 
   /** Whether the whole interval is above 1. */

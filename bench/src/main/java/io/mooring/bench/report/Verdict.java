@@ -11,7 +11,7 @@ public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
 
   static final String METHOD =
       "A lead is how many times as good an engine is as the next, over paired rounds. Its interval"
-          + " has a confidence of 97.5 %.";
+          + " has a confidence of 95 %.";
 
   /**
    * Compares the candidates. Returns null if no need has a figure for all that are left.

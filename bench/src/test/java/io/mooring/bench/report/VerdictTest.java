@@ -69,7 +69,7 @@ class VerdictTest {
         .containsExactly(
             List.of("Fastest", "memory", "1.50 ×, memory over lmdb", "1.43 to 1.58"),
             List.of(
-                "Least RAM", "no difference shown", "1.07 ×, lmdb over " + ZSTD, "0.82 to 1.39"));
+                "Least RAM", "no difference shown", "1.07 ×, lmdb over " + ZSTD, "0.89 to 1.28"));
     assertThat(verdict.advice().text())
         .isEqualTo(
             "Keep the engine lmdb, unless you need more speed (memory, 1.50 ×) or less disk"
@@ -141,7 +141,7 @@ class VerdictTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 25.45", "4, 4.177", "8, 2.841", "12, 2.593", "16, 2.490"})
+  @CsvSource({"2, 12.706", "4, 3.182", "8, 2.365", "12, 2.201", "16, 2.131"})
   void theIntervalIsThatOfStudent(int rounds, double quantile) {
     // The logarithms are 1 and -1 in turn, so their standard error is 1 / sqrt(rounds - 1).
     List<Double> values =
@@ -152,13 +152,13 @@ class VerdictTest {
 
   /**
    * Simulates a run of two copies of an engine. The deviations are those of logarithms. The machine
-   * deviates by 0.15 from round to round, so that with the 0.1 of a turn, rounds differ by 18 %.
+   * deviates by 0.15 from round to round, and a turn by 0.13, as on two noisy cores.
    */
   private static List<Answer> twins(Random random, double speedOfSecond) {
     List<Metric> metrics = new ArrayList<>();
     for (Need need : Need.values()) {
-      double ofProcess = List.of(0.02, 0.08, 0.08, 0.06).get(need.ordinal());
-      double ofTurn = List.of(0.1, 0.6, 0.01, 0.0).get(need.ordinal());
+      double ofProcess = List.of(0.02, 0.08, 0.04, 0.04).get(need.ordinal());
+      double ofTurn = List.of(0.13, 0.6, 0.01, 0.0).get(need.ordinal());
       double first = ofProcess * random.nextGaussian();
       double second = ofProcess * random.nextGaussian();
       second += need == Need.SPEED ? Math.log(speedOfSecond) : 0;
