@@ -2,6 +2,7 @@ package io.mooring.it.capacity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.config.FlagCatalogue;
 import io.mooring.it.ServerProcess;
@@ -115,7 +116,12 @@ class ShippedSettingsIT {
         RawClient client = Stores.connect(member)) {
       assertThat(Stores.count(client)).isEqualTo(keys);
       assertThat(Stores.fill(client, keys, VALUE_BYTES)).isZero();
-      Stores.deleteAndCompact(client, keys);
+      long revision = Stores.deleteBelow(client, keys).value().getHeader().getRevision();
+      RawClient.Reply<?> compaction = Stores.compact(client, revision);
+      if (!compaction.ok()) { // the preset compacts by space, and may have been first
+        assertThat(settings).containsEntry("preset", "registry");
+        assertThat(compaction.status().getDescription()).isEqualTo(EtcdError.COMPACTED.text());
+      }
       Stores.awaitWrites(client);
     }
   }

@@ -29,7 +29,6 @@ import org.awaitility.core.ConditionFactory;
 final class Stores {
 
   static final String NO_SPACE = "etcdserver: mvcc: database space exceeded";
-  private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
   static final int TXN_KEYS = 100;
   static final int TIMEOUT_MS = 120_000;
 
@@ -115,16 +114,14 @@ final class Stores {
         "etcdserverpb.KV/DeleteRange", range, DeleteRangeResponse.getDefaultInstance());
   }
 
-  /** A member that compacts by space may drop the deleted keys first, which serves as well. */
   static void deleteAndCompact(RawClient client, int end) {
-    long revision = deleteBelow(client, end).value().getHeader().getRevision();
+    compact(client, deleteBelow(client, end).value().getHeader().getRevision()).value();
+  }
+
+  static RawClient.Reply<CompactionResponse> compact(RawClient client, long revision) {
     CompactionRequest compact =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
-    RawClient.Reply<CompactionResponse> reply =
-        client.call("etcdserverpb.KV/Compact", compact, CompactionResponse.getDefaultInstance());
-    if (!reply.ok()) {
-      assertThat(reply.status().getDescription()).isEqualTo(COMPACTED);
-    }
+    return client.call("etcdserverpb.KV/Compact", compact, CompactionResponse.getDefaultInstance());
   }
 
   static void awaitWrites(RawClient client) {
