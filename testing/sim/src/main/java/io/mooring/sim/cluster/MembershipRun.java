@@ -424,7 +424,8 @@ public final class MembershipRun {
             .filter(server -> ofFounders ? founders.containsKey(server.name) : random.nextBoolean())
             .toList();
     world.fault(ofFounders ? "all founders lost" : "disks lost");
-    if (ofFounders) { // a copy would tell them of the cluster, and hide a member that fails to
+    if (ofFounders) {
+      // Only the survivors must tell the emptied founders of the cluster. A copy would do it, too.
       removeCopies();
     }
     if (!victims.isEmpty() && !keepsMajorityWithout(victims)) {
