@@ -751,6 +751,7 @@
       <properties>
         <test.excluded>none</test.excluded>
         <test.forks>1</test.forks>
+        <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
         <test.jvm.short />
         <test.volume />
         <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
