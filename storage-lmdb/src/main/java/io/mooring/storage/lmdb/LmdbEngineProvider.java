@@ -28,7 +28,7 @@ public final class LmdbEngineProvider implements EngineProvider {
 
   /**
    * LMDB compresses nothing, and its file never shrinks. An inline copy of a registry's record
-   * would double the file for good, and a page holds too few of them to make a list much faster.
+   * would double the file for good. The price is a second lookup for each key of a list.
    */
   private static final int LARGE_PAYLOAD_BYTES = 512;
 
