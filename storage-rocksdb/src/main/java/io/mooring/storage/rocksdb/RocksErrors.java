@@ -75,8 +75,8 @@ final class RocksErrors {
    */
   EngineException noSpaceInBackground() {
     String message =
-        "RocksDB in %s: a background job has found no space; free space on the device and start"
-            + " again";
+        "RocksDB in %s: a background job has failed: No space left on device; free space on the"
+            + " device and start again";
     return new EngineException(Kind.FULL, message.formatted(directory), null);
   }
 

@@ -601,7 +601,10 @@ class RocksStoreTest {
       }
     }
 
-    assertThat(failureOfBackgroundCompaction().kind()).isEqualTo(Kind.FULL);
+    EngineException failure = failureOfBackgroundCompaction();
+    assertThat(failure.kind()).isEqualTo(Kind.FULL);
+    // The page on troubleshooting and the benchmark know a full disk by these words.
+    assertThat(failure).hasMessageContaining("No space left on device");
   }
 
   @Test
