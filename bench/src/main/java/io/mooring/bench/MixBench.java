@@ -130,7 +130,7 @@ final class MixBench extends TwoPhaseWorkload {
     try (KeyWatchers unused = watch(subject)) {
       fixedLoad(subject);
       subject.compactAll();
-      Cost.FullLoad full = () -> run(subject, 0).succeededCalls();
+      Cost.FullLoad full = () -> run(subject, 0, seconds).succeededCalls();
       throughput.add(target, cost.rate(subject, all, seconds, mix().writes(), full));
     }
     if (subject.followLeader()) {
@@ -148,14 +148,16 @@ final class MixBench extends TwoPhaseWorkload {
 
   private void fixedLoad(Subject subject) throws IOException {
     String target = subject.name();
-    Recorder recorder = run(subject, fixedRate());
+    // Where half of the usual second has enough samples, the other half goes to further rounds.
+    double length = seconds == 1 && fixedRate() / 2 >= FEWEST_SAMPLES ? 0.5 : seconds;
+    Recorder recorder = run(subject, fixedRate(), length);
     Histogram samples = recorder.allLatencies();
     median.add(target, (double) samples.getValueAtPercentile(50));
     slowest.add(target, (double) samples.getValueAtPercentile(99));
     tail.add(target, (double) samples.getValueAtPercentile(99.9));
     latencies.add(target, samples);
     addDetails(target, recorder);
-    double planned = fixedRate() * seconds;
+    double planned = fixedRate() * length;
     if (counting && recorder.unsentCalls() > MOST_UNSENT * planned) {
       warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(fixedRate()) + ".");
     }
@@ -166,8 +168,8 @@ final class MixBench extends TwoPhaseWorkload {
     }
   }
 
-  private Recorder run(Subject subject, double perSecond) throws IOException {
-    Recorder recorder = subject.run(mix(), perSecond, seconds, new Timeline(progress));
+  private Recorder run(Subject subject, double perSecond, double length) throws IOException {
+    Recorder recorder = subject.run(mix(), perSecond, length, new Timeline(progress));
     warnings.addAll(subject.failures(recorder));
     return recorder;
   }

@@ -177,12 +177,13 @@ final class Subject implements AutoCloseable {
   }
 
   /** Runs one phase, as {@link Load#run} does, with compaction. */
-  Recorder run(Mix mix, double perSecond, int seconds, Load.Progress watcher) throws IOException {
+  Recorder run(Mix mix, double perSecond, double seconds, Load.Progress watcher)
+      throws IOException {
     return load.run(mix, perSecond, seconds, compacting(seconds, watcher));
   }
 
   /** Returns a watcher for a phase, which also compacts the target. */
-  Load.Progress compacting(int seconds, Load.Progress watcher) {
+  Load.Progress compacting(double seconds, Load.Progress watcher) {
     return compaction.during(seconds, recipients, watcher);
   }
 

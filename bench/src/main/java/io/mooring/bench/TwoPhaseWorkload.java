@@ -19,14 +19,14 @@ import picocli.CommandLine.Option;
 abstract class TwoPhaseWorkload extends RoundsWorkload {
 
   /** For the rehearsals and rounds of one target; three targets end within five minutes. */
-  private static final int USUAL_SECONDS = 56;
+  private static final int USUAL_SECONDS = 59;
 
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
   private static final int FEWEST_ROUNDS = 3;
   private static final int MOST_REHEARSALS = 4;
 
-  @Option(names = "--seconds", description = "of each of the two phases of a turn [1s]")
+  @Option(names = "--seconds", description = "of each of the two phases of a turn [1s or less]")
   int seconds = 1;
 
   @Option(names = "--rounds", description = "turns of each target [what fits a minute; at least 3]")

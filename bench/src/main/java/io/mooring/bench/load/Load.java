@@ -68,7 +68,7 @@ public final class Load implements AutoCloseable {
       opened.add(worker.connect(connector, endpoints, connections, first, count));
       load.workers.add(worker);
     }
-    await(Waits.all(opened), WAIT_SECONDS);
+    Waits.await(Waits.all(opened), WAIT_SECONDS);
     return load;
   }
 
@@ -200,10 +200,6 @@ public final class Load implements AutoCloseable {
     }
   }
 
-  static void await(CompletableFuture<?> future, int seconds) throws IOException {
-    Waits.await(future, seconds);
-  }
-
   @Override
   public void close() {
     workers.forEach(Worker::close);
@@ -223,7 +219,8 @@ public final class Load implements AutoCloseable {
               return call(connection, path, request);
             });
     try {
-      await(calls.start(path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS, loop), LOADING_SECONDS);
+      int atOnce = path.equals(TXN) ? LOADING_TXNS : LOADING_CALLS;
+      Waits.await(calls.start(atOnce, loop), LOADING_SECONDS);
     } finally {
       loop.execute(connection::close);
     }

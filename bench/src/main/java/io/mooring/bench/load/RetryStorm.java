@@ -4,6 +4,7 @@ import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.client.Replies;
+import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -104,7 +105,7 @@ public final class RetryStorm {
     for (int i = 0; i < connector.threads(); i++) {
       storms.add(new RetryStorm(connector, members, space, shares, retriesRefused, i));
       for (Link link : storms.get(i).links) {
-        Load.await(link.connect(), 60);
+        Waits.await(link.connect(), 60);
       }
     }
     var all =
