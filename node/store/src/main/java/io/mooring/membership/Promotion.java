@@ -73,8 +73,9 @@ public final class Promotion {
     loop.execute(
         () -> {
           LOG.info("this member is a learner, and asks to vote once it keeps up with the leader");
-          caughtUpNs = loop.nowNs();
-          keepsUpSinceNs = caughtUpNs;
+          keepsUpSinceNs = loop.nowNs();
+          // It may be far behind, so the time before its first successful read counts as a lag.
+          caughtUpNs = keepsUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
           read();
         });
     return voting.future();
