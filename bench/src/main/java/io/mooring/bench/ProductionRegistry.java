@@ -116,7 +116,7 @@ final class ProductionRegistry implements AutoCloseable {
   void restart(int member) throws IOException {
     cluster.servers().stop(member);
     cluster.servers().startMember(member);
-    cluster.awaitReady(PATIENCE_SECONDS);
+    cluster.awaitReady(PATIENCE_SECONDS, /* isEmpty= */ false);
   }
 
   @Override

@@ -4,9 +4,7 @@ import io.mooring.api.os.CurrentProcess;
 import io.mooring.bench.support.Text;
 import java.io.PrintStream;
 
-/**
- * Tells the user what happens now: one line that changes on a terminal, a line a step elsewhere.
- */
+/** Tells the user what happens: on a terminal in one changing line, elsewhere in a line a step. */
 final class Progress {
 
   private static final int WIDTH = 78;
@@ -57,8 +55,12 @@ final class Progress {
     }
   }
 
+  long elapsedSeconds() {
+    return (System.nanoTime() - startNs) / 1_000_000_000;
+  }
+
   private String elapsed() {
-    long seconds = (System.nanoTime() - startNs) / 1_000_000_000;
+    long seconds = elapsedSeconds();
     return Text.format("%2d:%02d  ", seconds / 60, seconds % 60);
   }
 

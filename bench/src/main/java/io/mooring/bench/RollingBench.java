@@ -84,7 +84,7 @@ final class RollingBench extends RoundsWorkload {
     for (int member = 0; member < members.count(); member++) {
       subject.servers().stop(member);
       subject.servers().startMember(member);
-      subject.awaitReady(LONGEST_SECONDS);
+      subject.awaitReady(LONGEST_SECONDS, /* isEmpty= */ false);
       subject.load().spread();
       Waits.pause(1_000L * PAUSE_SECONDS);
     }

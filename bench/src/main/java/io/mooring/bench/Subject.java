@@ -279,7 +279,7 @@ final class Subject implements AutoCloseable {
 
   /** Waits until all members serve again after some were stopped, and connects the clients anew. */
   void awaitReturn() throws IOException {
-    awaitReady(WRITE_SECONDS); // a member may have much to replay or receive
+    awaitReady(WRITE_SECONDS, /* isEmpty= */ false); // it may have much to replay or receive
     reconnect(recipients());
   }
 
@@ -290,11 +290,7 @@ final class Subject implements AutoCloseable {
   }
 
   /** Waits until all members serve. */
-  void awaitReady(long seconds) throws IOException {
-    awaitReady(seconds, /* isEmpty= */ false);
-  }
-
-  private void awaitReady(long seconds, boolean isEmpty) throws IOException {
+  void awaitReady(long seconds, boolean isEmpty) throws IOException {
     Set<Endpoint> serving = new HashSet<>(); // not asked again, since a login is costly
     Waits.until(() -> allServe(serving, isEmpty), POLL_MS, seconds, name() + " does not serve");
   }

@@ -18,8 +18,10 @@ import picocli.CommandLine.Option;
  */
 abstract class TwoPhaseWorkload extends RoundsWorkload {
 
-  /** For the rehearsals and rounds of one target; three targets end within five minutes. */
+  // For one target: its rehearsals and rounds, and all. Three targets end within five minutes.
   private static final int USUAL_SECONDS = 59;
+  private static final int LEAST_SECONDS = 48;
+  private static final int SECONDS_WITH_START = 97;
 
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
@@ -76,7 +78,8 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     Turns.once(subjects, Subject::compactAll); // the history of the warm-up is no turn's work
     Subject.awaitRest(subjects);
     int rehearsals = Math.min(MOST_REHEARSALS, warmUp.mostSeconds() / (4 * seconds));
-    double leftSeconds = USUAL_SECONDS;
+    double leftSeconds = SECONDS_WITH_START - (double) progress.elapsedSeconds() / subjects.size();
+    leftSeconds = Math.max(LEAST_SECONDS, Math.min(USUAL_SECONDS, leftSeconds));
     boolean compiling = true;
     for (int i = 0; i < rehearsals && compiling; i++) {
       progress.step("a round that does not count");
