@@ -18,10 +18,10 @@ import picocli.CommandLine.Option;
  */
 abstract class TwoPhaseWorkload extends RoundsWorkload {
 
-  // For one target: its rehearsals and rounds, and all. Three targets end within five minutes.
+  // The rehearsals and rounds of one target get the usual time, or less after a slow start.
   private static final int USUAL_SECONDS = 59;
   private static final int LEAST_SECONDS = 48;
-  private static final int SECONDS_WITH_START = 97;
+  private static final int SECONDS_WITH_START = 97; // three targets end within five minutes
 
   private static final int WARM_UP_SECONDS = 16;
   private static final int SETTLING_SECONDS = 2;
