@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmResponse;
+import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
@@ -74,6 +79,21 @@ class FailedCallIT {
     startAndCheck().close();
   }
 
+  /** The alarm NOSPACE is stored, so the next start refuses puts until the member clears it. */
+  @Test
+  void afterAStopUnderTheAlarmForSpace() throws Exception {
+    use("lmdb");
+    faults.failWrites("log/prepared-*", WriteFault.ENOSPC, 1);
+    try (ServerProcess member = startAndCheck()) {
+      awaitAlarms(List.of(AlarmType.NOSPACE));
+      member.sigterm();
+      member.awaitEnd(PATIENCE.toSeconds());
+    }
+    faults.heal();
+    fail(Moment.PUTS, () -> faults.failSync("log/*.seg"));
+    startAndCheck().close();
+  }
+
   @Test
   void inLmdb() throws Exception {
     use("lmdb");
@@ -118,15 +138,22 @@ class FailedCallIT {
       plan.run();
     }
     try (ServerProcess member = startAndCheck()) {
+      if (moment != Moment.START) {
+        awaitAlarms(List.of()); // an earlier fault may have left NOSPACE
+      }
       long before = acknowledged.get();
-      List<Future<?>> load = new ArrayList<>(List.of(clients.submit(this::write)));
+      Future<Status> writer = clients.submit(this::write);
+      List<Future<?>> load = new ArrayList<>(List.of(writer));
       for (int i = 0; i < READERS; i++) {
         load.add(clients.submit(this::read));
       }
       if (moment == Moment.START) {
         await().atMost(PATIENCE).until(() -> faults.hits() > 0);
       } else {
-        await().atMost(PATIENCE).until(() -> acknowledged.get() > before + PUTS_BEFORE_THE_FAULT);
+        await()
+            .atMost(PATIENCE)
+            .until(() -> writer.isDone() || acknowledged.get() > before + PUTS_BEFORE_THE_FAULT);
+        assertThat(writer).as("the puts before the fault%n%s", member.output()).isNotDone();
         plan.run();
       }
       if (moment != Moment.PUTS) {
@@ -162,14 +189,30 @@ class FailedCallIT {
     return member;
   }
 
-  private void write() {
+  private void awaitAlarms(List<AlarmType> expected) {
+    try (RawClient client = new RawClient(port)) {
+      await().atMost(PATIENCE).untilAsserted(() -> assertThat(alarms(client)).isEqualTo(expected));
+    }
+  }
+
+  private static List<AlarmType> alarms(RawClient client) {
+    AlarmRequest get = AlarmRequest.getDefaultInstance();
+    AlarmResponse raised =
+        client
+            .call("etcdserverpb.Maintenance/Alarm", get, AlarmResponse.getDefaultInstance())
+            .value();
+    return raised.getAlarmsList().stream().map(AlarmMember::getAlarm).toList();
+  }
+
+  /** Puts until a put fails, and returns its status. */
+  private Status write() {
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
     try (RawClient client = new RawClient(port)) {
       while (true) {
         RawClient.Reply<PutResponse> reply =
             client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance());
         if (!reply.ok()) {
-          return;
+          return reply.status();
         }
         acknowledged.set(reply.value().getHeader().getRevision());
       }
