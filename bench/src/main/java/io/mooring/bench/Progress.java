@@ -41,8 +41,7 @@ final class Progress {
   void now(String figure) {
     if (terminal && !ended) {
       String line = elapsed() + step + (figure.isEmpty() ? "" : ": " + figure);
-      String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
-      out.print("\r" + cut + " ".repeat(WIDTH - cut.length()));
+      out.print("\r" + (line + " ".repeat(WIDTH)).substring(0, WIDTH));
       out.flush();
     }
   }

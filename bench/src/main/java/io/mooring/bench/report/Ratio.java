@@ -64,6 +64,7 @@ public record Ratio(double value, double low, double high) {
   }
 
   String interval() {
-    return Double.isInfinite(high) ? "unknown" : Text.format("%.2f to %.2f", low, high);
+    String above = isShown() && low < 1.005 ? ">" : ""; // a rounded 1.00 would deny the winner
+    return Double.isInfinite(high) ? "unknown" : Text.format("%s%.2f to %.2f", above, low, high);
   }
 }

@@ -134,6 +134,13 @@ class VerdictTest {
   }
 
   @Test
+  void aWinnersIntervalDoesNotSeemToIncludeOne() {
+    assertThat(new Ratio(1.2, 1.0001, 1.44).interval()).isEqualTo(">1.00 to 1.44");
+    assertThat(new Ratio(1.2, 0.9999, 1.44).interval()).isEqualTo("1.00 to 1.44");
+    assertThat(new Ratio(1.2, 1.005, 1.44).interval()).isEqualTo("1.01 to 1.44");
+  }
+
+  @Test
   void oneRoundShowsNoDifferenceInSpeed() {
     Ratio ratio = Ratio.of(List.of(900.0), List.of(100.0), Need.SPEED);
     assertThat(ratio.isShown()).isFalse();
