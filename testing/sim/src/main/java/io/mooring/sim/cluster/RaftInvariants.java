@@ -218,9 +218,6 @@ final class RaftInvariants {
 
   /** Checks that all members have the same entry at an index and term (R5). */
   private void stands(Entry entry) {
-    if (entry.kind() == Entry.Kind.EMPTY) {
-      beginningOfTerm.put(entry.term(), entry.index());
-    }
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
     Integer known = written.putIfAbsent(EntryId.of(entry), hash);
     that(known == null || known == hash, () -> "R5 two entries as " + EntryId.of(entry));
@@ -250,9 +247,12 @@ final class RaftInvariants {
       that(now.appliedIndex() <= now.commitIndex(), () -> "R9 " + member + " applied too much");
       that(now.commitIndex() <= now.lastIndex(), () -> "R9 " + member + " commits what it lacks");
       boolean led = old.leaderId() == member.id && old.term() == now.term();
-      that(
-          led || now.leaderId() != member.id || now.lastIndex() > old.lastIndex(),
-          () -> "R12 " + member + " begins term " + now.term() + " without an entry");
+      if (!led && now.leaderId() == member.id) {
+        that(
+            now.lastIndex() > old.lastIndex(),
+            () -> "R12 " + member + " begins term " + now.term() + " without an entry");
+        beginningOfTerm.put(now.term(), old.lastIndex() + 1);
+      }
       if (led && now.commitIndex() > old.commitIndex()) {
         commits(life, now);
       }
@@ -267,10 +267,8 @@ final class RaftInvariants {
    */
   private void commits(Incarnation life, RaftStatus status) {
     Long beginning = beginningOfTerm.get(status.term());
-    // A member that is alone sends no entries, so only the reference sees the first of its term.
-    boolean committedInTerm = world.reference.last().term() == status.term();
     that(
-        committedInTerm || (beginning != null && status.commitIndex() >= beginning),
+        beginning != null && status.commitIndex() >= beginning,
         () -> "R10 " + life.member + " commits only older terms: " + status);
     quorum(
         life,

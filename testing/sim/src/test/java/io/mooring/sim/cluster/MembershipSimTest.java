@@ -49,4 +49,11 @@ class MembershipSimTest {
     }
     assertThat(counts.keySet()).containsAll(DEMANDED);
   }
+
+  /** In this run a sole voter commits its term's first entry before it sends or applies it. */
+  @Test
+  @Covers("R10")
+  void aSoleVoterMayCommitRightAfterItsRestart() throws IOException {
+    assertThat(MembershipRun.of(930_173)).containsKey("leader");
+  }
 }
