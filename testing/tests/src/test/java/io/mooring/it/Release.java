@@ -32,7 +32,13 @@ public enum Release {
   LEADER_HASH("728e54ad"),
 
   /** The first that marks and repairs damage, and the last whose RocksDB writes a log. */
-  REPAIRS("a7cd60e4");
+  REPAIRS("a7cd60e4"),
+
+  /** The first whose log names its owner, and whose RocksDB writes no log of its own. */
+  LOG_OWNER("05921620");
+
+  /** The only release that the gate has. A test that needs another has the tag "releases". */
+  public static final Release NEWEST = LOG_OWNER;
 
   private final String commit;
 
