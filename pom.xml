@@ -118,7 +118,7 @@
     <!-- JVMs for the tests of a module. A small one takes one, since .mvn/maven.config builds others beside it. -->
     <test.forks>2</test.forks>
     <!-- CONTRIBUTING.md has the tags. -->
-    <test.excluded>long</test.excluded>
+    <test.excluded>gate</test.excluded>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>

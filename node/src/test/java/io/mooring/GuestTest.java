@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * A member in a JVM of its own, without the flags of the server, which sees all that the member
  * does to it.
  */
-@Tag("long")
+@Tag("gate")
 class GuestTest {
 
   @TempDir Path directory;

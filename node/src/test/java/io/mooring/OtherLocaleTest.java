@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member inside a program whose locale has other digits, or another capital of the letter i. */
-@Tag("long")
+@Tag("gate")
 class OtherLocaleTest {
 
   private static final String ASCII = "\\p{ASCII}+";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands drain, undrain and weight, for a user who logs in with a certificate. */
-@Tag("long")
+@Tag("gate")
 class CertificateDrainTest {
 
   private static Path files;

@@ -32,7 +32,7 @@ class AbandonedWritesTest {
 
   @Test
   @Covers("P7")
-  @Tag("long")
+  @Tag("gate")
   void areNotAppliedWhenTheQuorumReturns() throws IOException {
     try (TestCluster cluster = TestCluster.quick(directory)) {
       cluster.found("a", "b");

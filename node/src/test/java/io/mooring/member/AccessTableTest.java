@@ -245,7 +245,7 @@ public class AccessTableTest {
 
   /** The calls follow each other, so a put between two rows separates their lines. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void eachChangingCallOfAUserLeavesOneLineInTheAuditLog() throws IOException {
     Map<String, MethodDescriptor> rpcs = rpcs();
     Path log = directory.resolve("audit.log");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real members with {@code --initial-cluster-state auto}. */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before each test
 class AutoClusterTest {
 

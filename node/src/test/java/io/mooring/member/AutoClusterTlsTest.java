@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A newcomer gets all data, so a cluster with users must know who it is. */
-@Tag("long")
+@Tag("gate")
 class AutoClusterTlsTest {
 
   @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The catalogue in whole members: with each engine, on followers, and without a quorum. */
-@Tag("long")
+@Tag("gate")
 class CatalogueClusterTest {
 
   @TempDir Path directory;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real members with {@code --initial-cluster-state join}, and {@code mooring init}. */
-@Tag("long")
+@Tag("gate")
 @Covers("R31")
 @SuppressWarnings("NullAway.Init") // set by prepare
 class ClusterInitTest {

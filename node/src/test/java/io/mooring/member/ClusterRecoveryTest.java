@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A recovery acts once, whatever stays in the settings. */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before each test
 class ClusterRecoveryTest {
 

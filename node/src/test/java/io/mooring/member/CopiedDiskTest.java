@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A copy of a member's data directory: on another machine, or later on its own. */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before each test
 class CopiedDiskTest {
 

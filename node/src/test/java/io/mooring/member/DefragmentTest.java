@@ -229,7 +229,7 @@ class DefragmentTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers("O12")
   void theClusterServesWhileItsLeaderDefragments() {
     cluster.found("a", "b", "c");

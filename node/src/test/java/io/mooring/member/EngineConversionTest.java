@@ -59,7 +59,7 @@ class EngineConversionTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers("F24")
   void aMemberKeepsAllItHasInEachOfTheSixDirections() {
     StoreContent before = null;
@@ -95,7 +95,7 @@ class EngineConversionTest {
   /** So it is with {@code memory} after a kill, until its first checkpoint. */
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb"})
-  @Tag("long")
+  @Tag("gate")
   void aStoreThatIsOnlyInTheLogIsConverted(String engine) {
     StoreContent before = fill("memory", 1);
     assertThat(data.resolve("member/engine-1").toFile().listFiles())
@@ -151,7 +151,7 @@ class EngineConversionTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aStoreThatFitsTheDiskOnlyWhenCompressedIsConverted() {
     StoreContent before = fill("lmdb", 40);
     File copy = data.resolve("member/engine-2").toFile();

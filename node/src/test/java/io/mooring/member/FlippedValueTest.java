@@ -59,7 +59,7 @@ class FlippedValueTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void noRepairTakesIt() throws Exception {
     Machine b = machines.add("b");
     b.flags.put("storage-engine", "lmdb");

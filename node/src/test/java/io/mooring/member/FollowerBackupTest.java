@@ -31,7 +31,7 @@ class FollowerBackupTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aBackupWaitsForAcknowledgedWritesAndIsStillMadeIfTheyDoNotCome(@TempDir Path directory)
       throws Exception {
     Path file = directory.resolve("backup.db");

@@ -41,7 +41,7 @@ public class HashKvTest {
 
   @ParameterizedTest
   @MethodSource("engines")
-  @Tag("long")
+  @Tag("gate")
   void fixedHistoriesHaveTheHashesOfEtcd(String engine) throws IOException {
     List<String> ours = new ArrayList<>();
     for (int seed = 1; seed <= SEEDS; seed++) {

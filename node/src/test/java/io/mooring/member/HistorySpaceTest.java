@@ -116,7 +116,7 @@ class HistorySpaceTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theHeapOfAFollowerCounts() {
     cluster.flags().put("preset", "registry");
     String members = cluster.initialCluster("a", "b", "c");
@@ -135,7 +135,7 @@ class HistorySpaceTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theMapOfLmdbCounts() {
     cluster.flags().putAll(Map.of("preset", "registry", "storage-engine", "lmdb"));
     cluster.flags().put("engine-option", "lmdb.map-bytes=1GiB");

@@ -40,7 +40,7 @@ class LargeRevisionTest {
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
   @Covers({"P12", "P15"})
-  @Tag("long")
+  @Tag("gate")
   void watchersOfOneStreamGetALargeDeleteWholeOrInFragments(
       String engine, @TempDir Path directory) {
     try (TestNode node = TestNode.start(directory.resolve(engine), engine);

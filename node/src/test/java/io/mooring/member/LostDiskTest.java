@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members that return without their data, and with the flags of their first start. */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before each test
 class LostDiskTest {
 

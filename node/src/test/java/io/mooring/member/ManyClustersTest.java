@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clusters one after another in one JVM; {@code -Dclusters=500} runs more of them. */
-@Tag("long")
+@Tag("gate")
 class ManyClustersTest {
 
   private static final int CLUSTERS = Integer.getInteger("clusters", 20);

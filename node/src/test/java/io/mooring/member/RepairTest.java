@@ -87,7 +87,7 @@ class RepairTest {
   /** Of the running members only the damaged one has the last write, so no other can lead. */
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
-  @Tag("long")
+  @Tag("gate")
   void aRepairNeedsNoLeaderAndKeepsTheLog(String engine) throws Exception {
     a.flags.put("storage-engine", engine);
     found(a, b, c);
@@ -110,7 +110,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aRepairWorksOverTlsWithoutTheFoundersAndBeforeAConversion() throws Exception {
     prepare("https");
     machines.flag("peer-auto-tls", "true");
@@ -127,7 +127,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aStoreGoesOnlyToTheAddressThatTheClusterLists() throws Exception {
     found(a, b, c);
     a.damageStore();
@@ -152,7 +152,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aRemovedMemberIsNotRepaired() throws Exception {
     found(a, b, c);
     long id = a.id();
@@ -167,7 +167,7 @@ class RepairTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("long")
+  @Tag("gate")
   void aMemberWithADamagedLogReplacesItselfOnceTheOthersHaveALeader(boolean walDir)
       throws Exception {
     machines.flag("initial-cluster-state", "auto");
@@ -195,7 +195,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anOutvotedLeaderStopsAloneAndItsStoreIsKept() throws Exception {
     found(a, b, c);
     diverge(a);
@@ -223,7 +223,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void twoVerifiedVotersThatDisagreeRaiseTheAlarm() throws Exception {
     found(a, b);
     diverge(a);
@@ -235,7 +235,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aDisputeOutlastsRestartsAndRaisesTheAlarmOnceTheThirdVoterIsMarked() throws Exception {
     found(a, b, c);
     diverge(a);
@@ -268,7 +268,7 @@ class RepairTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aDisputeEndsWhenTheSilentVoterReturns() throws Exception {
     found(a, b, c);
     diverge(a);

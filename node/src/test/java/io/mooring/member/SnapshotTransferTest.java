@@ -117,7 +117,7 @@ class SnapshotTransferTest {
     "rocksdb,memory"
   })
   @Covers({"R24", "S15", "F11"})
-  @Tag("long")
+  @Tag("gate")
   void everyEngineLoadsTheSnapshotsOfEveryOther(String from, String to) throws IOException {
     SnapshotMember one = member(1, from);
     SnapshotMember two = member(2, to);
@@ -201,7 +201,7 @@ class SnapshotTransferTest {
   @ParameterizedTest
   @CsvSource({"lmdb", "rocksdb", "memory"})
   @Covers("R24")
-  @Tag("long")
+  @Tag("gate")
   void aSnapshotIsResumedAfterBrokenConnections(String engine) throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, engine);
@@ -266,7 +266,7 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("B92")
-  @Tag("long")
+  @Tag("gate")
   void aMemberReceivesOneSnapshotAtATime() throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");
@@ -299,7 +299,7 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("R28")
-  @Tag("long")
+  @Tag("gate")
   void aSlowDiskOfTheReceiverSlowsTheSender() throws Exception {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");

@@ -97,7 +97,7 @@ class TlsClusterTest {
 
   @Test
   @Covers({"X9", "X10"})
-  @Tag("long")
+  @Tag("gate")
   void certificatesAndAuthoritiesChangeWhileAClientWrites() throws Exception {
     TestAuthority oldClients = new TestAuthority(directory, "old clients");
     TestAuthority oldPeers = new TestAuthority(directory, "old peers");

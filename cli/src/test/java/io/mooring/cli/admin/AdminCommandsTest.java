@@ -68,7 +68,7 @@ class AdminCommandsTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aClusterGrowsAndLosesAMemberByNames() {
     startFirst("--strict-reconfig-check=true");
     grow("b");

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts and commands on copies of a data directory, and on one that has moved. */
-@Tag("long")
+@Tag("gate")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs symbolic links and inodes")
 class CopiedDirectoryTest {
 

@@ -40,7 +40,7 @@ class InitCommandTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void initReadsTheSettingsOfAMemberAndFoundsOnce(@TempDir Path directory) throws Exception {
     String url = "http://127.0.0.1:" + Tools.freePort();
     String settings = "initial-cluster: a=%s\ninitial-cluster-token: own\n".formatted(url);

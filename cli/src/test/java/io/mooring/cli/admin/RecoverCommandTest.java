@@ -28,7 +28,7 @@ class RecoverCommandTest {
 
   @ParameterizedTest
   @MethodSource("engines")
-  @Tag("long")
+  @Tag("gate")
   void showsASurvivorAndRecoversItOnlyWhenItIsNamed(String engine) {
     try (TestNode node = TestNode.start(directory, engine, "--name=a")) {
       terminal.output("put key value", endpoint(node));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring status} while a cluster loses members. */
-@Tag("long")
+@Tag("gate")
 class StatusCommandTest {
 
   @TempDir Path directory;

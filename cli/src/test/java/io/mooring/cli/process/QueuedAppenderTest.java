@@ -74,7 +74,7 @@ class QueuedAppenderTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aStartGoesOnWhileTheOutputHangs() {
     queued.start();
     var unused = resumed.completeOnTimeout(null, 1, TimeUnit.MINUTES);

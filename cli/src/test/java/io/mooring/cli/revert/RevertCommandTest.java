@@ -198,7 +198,7 @@ class RevertCommandTest {
    * survives. Without the other client, one more run gives exactly the earlier state.
    */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void itAgreesWithAModelWhileAnotherClientWrites() {
     Random random = new Random(Seed.of("mooring.seed"));
     for (int round = 0; round < 20; round++) {

@@ -307,7 +307,7 @@ class BackupRestoreTest {
 
   /** The member that lacked space is not in the new cluster, so it could never end its alarm. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void onlyAlarmsAboutDamageComeAlong() throws Exception {
     AlarmMember space = AlarmMember.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE).build();
     AlarmMember damage =

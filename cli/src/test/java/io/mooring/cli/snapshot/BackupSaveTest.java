@@ -152,7 +152,7 @@ class BackupSaveTest {
 
   /** Each of them writes a whole file, and the last one gets the name. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void twoCommandsMaySaveToTheSameFile() throws Exception {
     CompletableFuture<Void> first = save(Duration.ofMinutes(2));
     Snapshot slow = snapshots.poll(20, TimeUnit.SECONDS);

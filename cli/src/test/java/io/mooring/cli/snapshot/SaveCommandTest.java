@@ -132,7 +132,7 @@ class SaveCommandTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aBackupThatABalancerFetchesFromALaggingMemberDisplacesNone(@TempDir Path elsewhere)
       throws IOException {
     cluster.start("a");
@@ -179,7 +179,7 @@ class SaveCommandTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void withoutALeaderABackupIsMadeButDisplacesNone() throws IOException {
     cluster.found("a", "b");
     save(1, 1);

@@ -157,7 +157,7 @@ class CertificateRulesTest {
 
   @ParameterizedTest
   @MethodSource({"leaves", "cas"})
-  @Tag("long")
+  @Tag("gate")
   void verdicts(Row row) throws Exception {
     REGULAR.write(directory, "regular");
     row.certificate.write(directory, "tried");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.TestReporter;
  * A stranger's certificate is parsed before anything about it is known. So {@link Der} and the
  * parsers over it must take nothing but DER, and refuse all else with their one exception.
  */
-@Tag("long")
+@Tag("gate")
 class DerFuzzTest {
 
   private static final int ROUNDS = Volume.of(200, 2_000);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  *
  * <pre>go run verdicts.go &lt; /tmp/chains &gt; go-verdicts.tsv</pre>
  */
-@Tag("long")
+@Tag("gate")
 class GoVerdictsTest {
 
   /** What Go accepts and Mooring refuses, as docs/reference/differences.md lists it. */

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.TestReporter;
  * and the JDK refuses must be a {@link JdkDifference}. Mooring may refuse more, but only with a
  * {@link CertificateException}. {@link Fuzzer} says how to try other seeds.
  */
-@Tag("long")
+@Tag("gate")
 class JdkVerdictsTest {
 
   private static final int ROUNDS = Volume.of(300, 2_000);

@@ -224,7 +224,7 @@ class BadPeersTest {
 
   @Test
   @Covers("B95")
-  @Tag("long")
+  @Tag("gate")
   void aStreamWithoutAGreetingTimesOut() throws IOException {
     cluster.close();
     cluster = new PeerCluster(PeerCluster.QUICK);

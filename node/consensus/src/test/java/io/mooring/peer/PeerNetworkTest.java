@@ -352,7 +352,7 @@ class PeerNetworkTest {
 
   /** Otherwise every crash of a machine and every partition would leave one more open stream. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theStreamOfAVanishedMemberIsClosed() {
     useQuickTimeouts();
     Peer one = cluster.member(1);

@@ -53,7 +53,7 @@ class SnapshotStreamTest {
 
   /** After a power cut of the leader, the next leader must be able to send a snapshot. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theSnapshotOfAVanishedSenderIsAbandoned() {
     useQuickTimeouts();
     StuckSink sink = receive(0);
@@ -105,7 +105,7 @@ class SnapshotStreamTest {
 
   /** The receiver answers pings, so only the lack of progress shows that its disk is stuck. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theSenderGivesUpAfterATimeWithoutProgress() {
     useQuickTimeouts();
     StuckSink sink = receive(0);
@@ -143,7 +143,7 @@ class SnapshotStreamTest {
 
   /** A member whose disk is full refuses each time; every attempt costs both ends and log lines. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void repeatedRefusalsAreReportedAfterGrowingDelays() {
     receive(Integer.MAX_VALUE);
     connect(one, two.url());
@@ -191,7 +191,7 @@ class SnapshotStreamTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theSenderGivesUpWhenItCannotResume() {
     useQuickTimeouts();
     StuckSink sink = receive(0);

@@ -198,7 +198,7 @@ class CatalogueIndexTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anInstanceTakesAtMost500BytesAndTheEstimateIsNoLower() {
     new Keys().register("warm", "h:1").view();
     long before = usedHeap();

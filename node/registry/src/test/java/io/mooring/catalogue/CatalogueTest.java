@@ -220,7 +220,7 @@ class CatalogueTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void itBecomesCompleteAgainWhenThereIsMemory() throws Exception {
     start(64 << 10);
     for (int i = 0; i < 500; i++) {

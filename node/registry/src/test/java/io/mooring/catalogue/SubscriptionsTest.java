@@ -87,7 +87,7 @@ class SubscriptionsTest implements CatalogueCursor.Follower {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aSleepingWatcherSkipsTheChangesOfOthersAndStaysInTheHistory() {
     Subscription pay = watch("pay");
     Subscription quiet = watch("quiet");

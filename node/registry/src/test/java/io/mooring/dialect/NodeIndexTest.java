@@ -120,7 +120,7 @@ class NodeIndexTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anIndexThatLagsBeyondTheHistorySaysSo() {
     NodeIndex index = index();
     for (int i = 0; i <= Limits.CATALOGUE_CHANGES; i++) {

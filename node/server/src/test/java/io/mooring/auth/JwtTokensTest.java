@@ -120,7 +120,7 @@ class JwtTokensTest {
         "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "HS256",
         "HS384", "HS512", "EdDSA"
       })
-  @Tag("long")
+  @Tag("gate")
   void everyAlgorithmOfEtcdSignsAndChecks(String algorithm) throws Exception {
     Path privateKey = files.privateKey(algorithm);
     JwtTokens tokens = tokens(algorithm, null, privateKey);
@@ -144,7 +144,7 @@ class JwtTokensTest {
 
   @ParameterizedTest(name = "{1} of {0}")
   @CsvFileSource(resources = "issued-tokens.tsv", delimiter = '\t')
-  @Tag("long")
+  @Tag("gate")
   void tokensOfEarlierReleasesAndOfEtcdStayValid(
       String issuer, String algorithm, String key, String token) throws Exception {
     Path file = directory.resolve(issuer + ".key");
@@ -220,7 +220,7 @@ class JwtTokensTest {
 
   @Test
   @Covers({"X13", "B58"})
-  @Tag("long")
+  @Tag("gate")
   void onlyTheConfiguredAlgorithmCounts() throws Exception {
     JwtTokens tokens = hmac();
     String good = sign("HS256", claims());
@@ -305,7 +305,7 @@ class JwtTokensTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void keysMayHaveEveryFormThatEtcdReads() throws Exception {
     for (Path form : files.privateForms()) {
       String algorithm = form.getFileName().toString().split("-")[0];
@@ -319,7 +319,7 @@ class JwtTokensTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void keysThatDoNotFitAreRefusedWithTheRule() throws Exception {
     Path rsa = files.privateKey("RS256");
     Path text = Files.writeString(directory.resolve("text"), "no key\n");

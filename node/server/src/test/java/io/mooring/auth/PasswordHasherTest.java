@@ -99,7 +99,7 @@ class PasswordHasherTest {
   /** The shortest of several CPU times, which is hardly disturbed by other work of the machine. */
   @Test
   @Covers("B53")
-  @Tag("long")
+  @Tag("gate")
   void unknownUsersTakeAsLongAsOthers() {
     PasswordHasher slow = new PasswordHasher(pool, 9);
     String hash = await(slow.hash(loop, NO_DEADLINE, "alice", "secret"));

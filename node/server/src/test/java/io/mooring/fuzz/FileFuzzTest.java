@@ -158,7 +158,7 @@ class FileFuzzTest {
 
   @Test
   @Covers("X22")
-  @Tag("long")
+  @Tag("gate")
   void keysForTokens(TestReporter reporter) throws Exception {
     KeyFiles keys = new KeyFiles(directory);
     List<byte[]> privateKeys = read(keys.privateForms());

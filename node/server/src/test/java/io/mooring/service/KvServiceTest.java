@@ -133,7 +133,7 @@ class KvServiceTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void rangesOfEverySize() {
     for (int i = 0; i < 3000; i++) {
       put(String.format(Locale.ROOT, "k%05d", i), "v" + i);

@@ -361,7 +361,7 @@ class LockServiceTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theEndOfAHolderWakesOneCall() {
     int calls = 200;
     ByteString held = get(client.lock("a", client.grant())).getKey();

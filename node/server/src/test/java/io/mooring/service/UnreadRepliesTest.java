@@ -95,7 +95,7 @@ class UnreadRepliesTest {
 
   /** A reply occupies memory only for a while if its client takes nothing, or only its begin. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers("O22")
   void anUnreadReplyIsResetInTime(@TempDir Path directory) throws Exception {
     int keys = 30;

@@ -252,7 +252,7 @@ class WatchServiceTest {
 
   @Test
   @Covers("O1")
-  @Tag("long")
+  @Tag("gate")
   void allStreamsTogetherHaveALimit() {
     long total = memory.capacityBytes() / 2;
     WatchService service =

@@ -155,7 +155,7 @@ class CatalogueApiTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theJavaClientObeysADrain() {
     String target = "{'service':'own','id':'10.0.0.7:9000'";
     try (MooringClient client =

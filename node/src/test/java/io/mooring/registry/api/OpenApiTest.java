@@ -90,7 +90,7 @@ class OpenApiTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theAnswersOfAMemberFitTheirSchemas(@TempDir Path directory) throws IOException {
     forbidUndescribedFields(document);
     try (TestNode node = TestNode.start(directory, "memory", "--catalogue-prefixes=go-zero=/rpc")) {

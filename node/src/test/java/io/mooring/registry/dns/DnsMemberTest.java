@@ -75,7 +75,7 @@ class DnsMemberTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aLabelKeepsItsOwnerOverARestartUntilAFlagNamesAnother(@TempDir Path data) {
     try (MooringMember member = start(data)) {
       ask(member, "other", Type.A); // from now on DNS sees each change, however short-lived

@@ -75,7 +75,7 @@ class DisputeStatesTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void fiveMembers() {
     enumerate(new ArrayList<>(), 5, false, this::runWithEachEvent);
     assertThat(List.of(alarms, agreements)).allMatch(count -> count > 1_000);

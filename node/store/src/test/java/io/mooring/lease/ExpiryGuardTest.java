@@ -272,7 +272,7 @@ class ExpiryGuardTest {
 
   @Test
   @Covers({"L11", "L12"})
-  @Tag("long")
+  @Tag("gate")
   void aSteadyWorkloadNeitherHidesAnOutageNorProlongsItsHold() {
     start("5");
     runJobs(0, 120, NONE);

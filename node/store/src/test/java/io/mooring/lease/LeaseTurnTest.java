@@ -42,7 +42,7 @@ class LeaseTurnTest {
 
   @ParameterizedTest
   @ValueSource(longs = {60, 600}) // the longer ones have checkpoints
-  @Tag("long")
+  @Tag("gate")
   void noTaskLooksAtManyLeases(long ttlSeconds) {
     LeaseTiming timing = LeaseTiming.of(SECOND);
     LeaseWorld world = new LeaseWorld(1, directory);

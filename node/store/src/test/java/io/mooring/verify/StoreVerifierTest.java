@@ -146,7 +146,7 @@ class StoreVerifierTest {
   @ParameterizedTest
   @CsvSource({"memory,", "lmdb, inline", "lmdb, separate", "rocksdb, inline", "rocksdb, separate"})
   @Covers("S23")
-  @Tag("long")
+  @Tag("gate")
   void aSoundStorePassesBesideWritesAndCompactions(String name, @Nullable String layout)
       throws IOException {
     engine.close();

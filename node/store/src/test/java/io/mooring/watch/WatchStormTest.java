@@ -87,7 +87,7 @@ class WatchStormTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aWatcherFarBehindYieldsToWritersAndStillCatchesUp() {
     int aloneMs = catchUpMs(0);
     assertThat(catchUpMs(1)).isLessThan(2 * aloneMs);
@@ -145,7 +145,7 @@ class WatchStormTest {
   /** Some clients create all their watchers on one stream, most of them for different keys. */
   @Test
   @Timeout(60) // takes seconds; an algorithm with quadratic cost would take much longer
-  @Tag("long")
+  @Tag("gate")
   void aHundredThousandWatchersOfOneStream() {
     HubWorld world = world();
     world.compacts = false;

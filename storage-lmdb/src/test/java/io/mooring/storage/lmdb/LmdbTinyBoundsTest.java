@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /**
  * The conformance kit with limits so small that merging, waiting and slicing happen all the time.
  */
-@Tag("long")
+@Tag("gate")
 class LmdbTinyBoundsTest extends MvccEngineTck {
 
   private final LmdbHarness harness = new LmdbHarness(LmdbHarness::tiny);

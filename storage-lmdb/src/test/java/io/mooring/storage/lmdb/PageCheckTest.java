@@ -34,7 +34,7 @@ class PageCheckTest {
 
   /** Each bit of the structure is either refused, or leaves every row where LMDB finds it. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the file is as large as the map")
   void noFlippedBitOfTheStructureReachesNativeCode() throws IOException {
     try (LmdbStore store = LmdbStore.open(directory)) {

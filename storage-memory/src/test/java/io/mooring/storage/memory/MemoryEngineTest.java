@@ -71,7 +71,7 @@ class MemoryEngineTest implements EngineListener {
 
   /** The default quota of a server depends on this number. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void heapUseIsEstimatedWithinAFifth() throws IOException, InterruptedException {
     Path report = directory.resolve("report");
     Process measurement =
@@ -122,7 +122,7 @@ class MemoryEngineTest implements EngineListener {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void compactionReleasesTheEstimatedHeap() {
     MvccEngine engine =
         new MemoryEngineProvider().open(EngineConfig.of(directory, this, new PinRegistry()));

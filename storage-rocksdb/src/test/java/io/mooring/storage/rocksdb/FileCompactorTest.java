@@ -34,7 +34,7 @@ import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDBException;
 
 /** The engine has no writer thread, and the test polls the compactor itself. */
-@Tag("long")
+@Tag("gate")
 class FileCompactorTest {
 
   private static final int KEYS = 2 * FileCompactor.MIN_TOMBSTONES;

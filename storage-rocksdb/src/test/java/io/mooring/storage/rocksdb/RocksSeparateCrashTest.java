@@ -8,7 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 
 /** Kills real processes that write separate values, and prune their history. */
-@Tag("long")
+@Tag("gate")
 class RocksSeparateCrashTest extends EngineCrashTck {
 
   @Override

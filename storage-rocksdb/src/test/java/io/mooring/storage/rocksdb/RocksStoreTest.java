@@ -90,7 +90,7 @@ class RocksStoreTest {
    * data.
    */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aViewHasEverythingThatWasCommittedBeforeItWasOpened() throws Exception {
     AtomicLong committed = new AtomicLong();
     AtomicBoolean done = new AtomicBoolean();
@@ -392,7 +392,7 @@ class RocksStoreTest {
   /** RocksDB itself opens only the first 16 files of a family. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("long")
+  @Tag("gate")
   void eachOfManyTableFilesIsMissedAtOpening(boolean cut) throws Exception {
     for (int i = 10; i < 34; i++) {
       put(Space.LATEST, "key" + i, "1");
@@ -590,7 +590,7 @@ class RocksStoreTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /dev/full")
   void aBackgroundCompactionWithoutSpaceIsAFullDisk() throws Exception {
     flushOverlappingFiles();
@@ -608,7 +608,7 @@ class RocksStoreTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aDamagedBlockInABackgroundCompactionIsAProof() throws Exception {
     flushOverlappingFiles();
     try (RandomAccessFile file = new RandomAccessFile(largestTable().toFile(), "rw")) {

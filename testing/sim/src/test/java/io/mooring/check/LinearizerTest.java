@@ -45,7 +45,7 @@ class LinearizerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("long")
+  @Tag("gate")
   void correctHistoriesOfAnyLengthPass(boolean list) {
     RandomHistories random = new RandomHistories(seed);
     for (int i = 0; i < 200; i++) {

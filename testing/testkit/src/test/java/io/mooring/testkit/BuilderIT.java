@@ -87,7 +87,7 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCertificateLogsItsUserIn() throws Exception {
     ClientCertificates app;
     try (MooringCluster cluster =
@@ -109,7 +109,7 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void allEnginesServeInOneClusterAndKeepTheirData() {
     try (MooringCluster cluster =
         MooringCluster.builder()
@@ -135,7 +135,7 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aChildProcessDoesTheSameAndEndsWithItsCluster() throws Exception {
     List<ProcessHandle> children;
     try (MooringCluster cluster =

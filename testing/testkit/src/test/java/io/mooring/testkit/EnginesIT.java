@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three members on each engine. {@code .ci/platforms} also runs this under Wine. */
-@Tag("long")
+@Tag("gate")
 class EnginesIT {
 
   @ParameterizedTest

@@ -93,7 +93,7 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void membersRestartOneByOneAfterAllWereKilled(MooringCluster cluster) {
     try (Jetcd client = new Jetcd(cluster.leader())) {
       client.put("kept", "yes");
@@ -108,7 +108,7 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aPausedLeaderAnswersNothingUntilItResumes(MooringCluster cluster) {
     ClusterMember first = cluster.leader();
     try (Jetcd stuck = new Jetcd(first)) {
@@ -132,7 +132,7 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCutOffLeaderServesStaleReadsUntilTheHeal(MooringCluster cluster) {
     ClusterMember first = cluster.leader();
 
@@ -198,7 +198,7 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void oneFullDiskStopsPutsOnAllMembers(MooringCluster cluster) {
     try (Jetcd client = new Jetcd(cluster.member(0))) {
       client.put("key", "1");

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The kit as a guest, in JVMs that have no flags and nothing else on their class path. */
-@Tag("long")
+@Tag("gate")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class IsolationIT {
 

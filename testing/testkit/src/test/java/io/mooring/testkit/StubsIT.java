@@ -44,7 +44,7 @@ class StubsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aResetClosesTheStubsOfItsOwnClusterEvenIfThatIsDown() {
     Registration elsewhere = register(mooring, "stock");
     try (MooringCluster cluster = MooringCluster.start();

@@ -69,7 +69,7 @@ class TidyTest {
 
   @Test
   @Covers("X18")
-  @Tag("long")
+  @Tag("gate")
   void classesKeepTheirGuarantees() {
     Pattern generatedOrTest = Pattern.compile("/io/mooring/api/(\\w+pb|health|testing)/");
     JavaClasses classes =

@@ -115,7 +115,7 @@ class NameResolverIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCallWithoutADeadlineDoesNotWaitForeverForMooring(MooringCluster cluster)
       throws IOException {
     close();
@@ -154,7 +154,7 @@ class NameResolverIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void callsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
     Registration a = register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
     RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it

@@ -34,7 +34,7 @@ import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
 
 /** A change that the application cannot take is reported, and does no harm. */
-@Tag("long")
+@Tag("gate")
 class ConfigRefusalIT extends StarterFixture {
 
   private static final String SECRET = "s3cret";

@@ -21,7 +21,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 
 /** The import uses the application's final settings, or the start fails with its cause. */
-@Tag("long")
+@Tag("gate")
 class ConfigStartIT extends StarterFixture {
 
   @TempDir Path files;

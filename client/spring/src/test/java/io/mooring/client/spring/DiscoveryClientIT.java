@@ -20,7 +20,7 @@ import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** What Spring Cloud's load balancer and gateway expect of a discovery client. */
-@Tag("long")
+@Tag("gate")
 class DiscoveryClientIT extends StarterFixture {
   @Test
   void aListenerOfHeartbeatsLearnsEveryChange() {

@@ -21,7 +21,7 @@ import org.springframework.cloud.loadbalancer.core.WeightedServiceInstanceListSu
 import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
 
 /** Spring's weighted balancer shares the traffic of Eureka's readers as the catalogue says. */
-@Tag("long")
+@Tag("gate")
 class EurekaWeightsIT {
 
   private static final String OF_EUREKA =

@@ -24,7 +24,7 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The application's health does not depend on Mooring, and its status follows its readiness. */
-@Tag("long")
+@Tag("gate")
 class HealthIT extends StarterFixture {
   private static final String LIST_SERVICES =
       "spring.cloud.discovery.client.health-indicator.use-services-query=true";

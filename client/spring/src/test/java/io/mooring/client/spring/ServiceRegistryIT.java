@@ -26,7 +26,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** The contracts of Spring Cloud's {@code ServiceRegistry} and of its automatic registration. */
-@Tag("long")
+@Tag("gate")
 class ServiceRegistryIT extends StarterFixture {
   @Test
   void theEndpointTakesTheInstanceOutOfServiceWhateverItsReadiness() {

@@ -72,7 +72,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theRegistrationFollowsItsPushedProperties() {
     String document = "/config/shop/application.yml";
     mooring.put(document, "mooring.registration.metadata: {team: red, old: x}").join();
@@ -100,7 +100,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aResetEndsAStubButNotTheApplicationsRegistration(MooringCluster cluster) {
     MooringServiceRegistry registry = run(shop()).getBean(MooringServiceRegistry.class);
     SpringInstance stub =
@@ -149,7 +149,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void withoutMooringTheStartFailsOrTheRegistrationComesLater(MooringCluster cluster) {
     cluster.member(0).pause();
     SpringApplicationBuilder strict = shop().properties("mooring.timeout=1s");
@@ -170,7 +170,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void tlsAndAUserComeFromProperties() {
     try (MooringCluster guarded =
         MooringCluster.builder().mutualTls().user("app", "secret").start()) {
@@ -191,7 +191,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aRefusedRegistrationNamesItsCause() {
     try (MooringCluster guarded =
         MooringCluster.builder().user("app", "secret", "/services/shop/").start()) {
@@ -214,7 +214,7 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void incompleteSettingsAreNamedAndEachPartCanBeTurnedOff() {
     assertThatThrownBy(() -> run(application("mooring.registration.port=80")))
         .hasStackTraceContaining("set spring.application.name");

@@ -74,7 +74,7 @@ class AddressResolverIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void requestsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
     Registration a = register(ServiceInstance.builder("pay", httpServer("a")));
     RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it

@@ -115,7 +115,7 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anOutageLongerThanTheTtlCostsNoNodeItsKeys() {
     try (MooringCluster store = MooringCluster.start();
         MooringClient client = connect(store);
@@ -156,7 +156,7 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aNodeFollowsAStoreWhoseRevisionHasGoneBack() throws IOException {
     try (MooringCluster store = MooringCluster.start();
         MooringClient client = connect(store);
@@ -245,7 +245,7 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCounterIsExactWhileTheLeaderDiesAndConnectionsDrop() {
     try (MooringCluster three = MooringCluster.start(3);
         MooringClient first = connect(three);

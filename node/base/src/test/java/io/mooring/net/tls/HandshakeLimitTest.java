@@ -98,7 +98,7 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
-  @Tag("long")
+  @Tag("gate")
   void anUnfinishedHandshakeEnds() throws Exception {
     listen(new HandshakeLimit(LIMIT, 0), 1);
     try (Socket client = new Socket("127.0.0.1", port)) {
@@ -110,7 +110,7 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
-  @Tag("long")
+  @Tag("gate")
   void aNewConnectionIsClosedIfTheOthersMayFinish() throws Exception {
     listen(new HandshakeLimit(LIMIT, Long.MAX_VALUE), TIMEOUT_MS);
     connect(LIMIT);

@@ -351,7 +351,7 @@ class TlsTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void keysAreReadInTheFormsOfOpenssl() throws Exception {
     PrivateKey rsa = generateKey("RSA", 2048);
     assertThat(key("RSA PRIVATE KEY", pem(rsa))).isEqualTo(rsa);

@@ -131,7 +131,7 @@ class ZoneTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aVeryLargeServiceIsSampledAnewAgainAndAgain() {
     dns.registerMany("pay", 10_001);
     Message first = dns.ask(PAY, A);

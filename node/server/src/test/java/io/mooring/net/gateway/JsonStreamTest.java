@@ -217,7 +217,7 @@ class JsonStreamTest {
 
   /** The service sees that the client does not read, and later goes on. Nothing is lost. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aSlowReaderSlowsTheServiceDown() throws Exception {
     HttpURLConnection connection =
         (HttpURLConnection)

@@ -274,7 +274,7 @@ class AbusiveClientsTest {
   /** A server that cannot keep up must not lose its connections, too. */
   @Test
   @Covers("O17")
-  @Tag("long")
+  @Tag("gate")
   void busyClientsWhoseCallsTimeOutStayConnected() throws Exception {
     int clients = 8;
     int calls = 2_000;

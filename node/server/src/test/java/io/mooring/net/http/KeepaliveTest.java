@@ -119,7 +119,7 @@ class KeepaliveTest {
   /** grpc-java pings every 10 s at the most, so this takes a while. */
   @ParameterizedTest
   @ValueSource(ints = {5, 60})
-  @Tag("long")
+  @Tag("gate")
   void clientsMayPingAsOftenAsTheSettingsAllow(int minSeconds) throws Exception {
     boolean allowed = minSeconds < 10;
     start(new ClientConnections.Settings(10, TimeUnit.SECONDS.toNanos(minSeconds), 0, 0));

@@ -78,7 +78,7 @@ class StreamRelayTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void openRequestsDoNotUseUpTheWindowOfTheConnection() throws Exception {
     Buffer tooLittleForAnUpdate = Buffer.buffer(new byte[30_000]);
     for (int i = 0; i < 700; i++) {

@@ -34,7 +34,7 @@ class SortedPartsTest {
   @TempDir Path directory;
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void allPartsTogetherEqualTheWholeRange() {
     long seed = Seed.of("seed");
     Random random = new Random(seed);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
  * The conformance kit over a store in memory. Rows are merged with their commit, and commits become
  * durable later.
  */
-@Tag("long")
+@Tag("gate")
 class OrderedEagerTest extends MvccEngineTck {
 
   private final HeapHarness harness = new HeapHarness(HeapHarness.eager(), true);

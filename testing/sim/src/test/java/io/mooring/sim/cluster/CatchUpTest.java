@@ -105,7 +105,7 @@ class CatchUpTest {
   /** Its log ends with entries that the others do not have. */
   @Test
   @Covers({"R5", "R25"})
-  @Tag("long")
+  @Tag("gate")
   void aFormerLeaderCatchesUpFromTheLogOnDisk() {
     Member away = leader();
     for (int i = 0; i < 40; i++) {
@@ -124,7 +124,7 @@ class CatchUpTest {
 
   @Test
   @Covers("R25")
-  @Tag("long")
+  @Tag("gate")
   void theLogGrowsBeyondItsLimitWhileAMemberReceivesASnapshot() {
     Member away = follower();
     write(leader());
@@ -138,7 +138,7 @@ class CatchUpTest {
 
   @Test
   @Covers("R25")
-  @Tag("long")
+  @Tag("gate")
   void theLogIsHeldForAMemberThatFallsSilentAfterItsSnapshot() {
     Member away = follower();
     write(leader());
@@ -178,7 +178,7 @@ class CatchUpTest {
   /** While it loads the snapshot, the others again write more than they keep in memory. */
   @Test
   @Covers("R25")
-  @Tag("long")
+  @Tag("gate")
   void aMemberThatWasAwayForTooLongGetsOneSnapshot() {
     Member away = follower();
     away.loadingNs = Settings.SECOND;

@@ -69,7 +69,7 @@ class ClusterSimTest {
 
   @Test
   @Covers({"C7", "C8"})
-  @Tag("long")
+  @Tag("gate")
   void membersAgreeWhenNothingGoesWrong() {
     Run.Result result =
         Run.of(
@@ -113,7 +113,7 @@ class ClusterSimTest {
    * Compares runs in this process with runs in another one, which has other hash seeds and threads.
    */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aSeedAlwaysGivesTheSameRun() throws Exception {
     long first = 101;
     int seeds = 3;

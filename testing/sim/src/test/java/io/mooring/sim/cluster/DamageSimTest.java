@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link DamageRun}. {@code -Ddamage.seed} and {@code .seeds} choose other seeds. */
-@Tag("long")
+@Tag("gate")
 class DamageSimTest {
 
   private static final long FIRST_SEED = Long.getLong("damage.seed", 1);

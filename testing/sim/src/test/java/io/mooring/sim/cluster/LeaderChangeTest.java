@@ -93,7 +93,7 @@ class LeaderChangeTest {
 
   @Test
   @Covers("R23")
-  @Tag("long")
+  @Tag("gate")
   void noWriteWaitsForATimeoutDuringTransfers() {
     for (int i = 0; i < 30; i++) {
       Member to = follower();
@@ -109,7 +109,7 @@ class LeaderChangeTest {
   /** The leader refuses writes for an election timeout, and tells the other members. */
   @Test
   @Covers("R23")
-  @Tag("long")
+  @Tag("gate")
   void noWriteWaitsForATimeoutWhenATransferFails() {
     Member old = leader();
     Member paused = follower();
@@ -139,7 +139,7 @@ class LeaderChangeTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Covers("P23")
-  @Tag("long")
+  @Tag("gate")
   void writesGoOnWithinThreeElectionTimeoutsAfterALeaderFallsSilent(boolean paused) {
     Member old = leader();
     if (paused) {

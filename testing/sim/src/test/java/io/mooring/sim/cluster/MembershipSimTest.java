@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@link MembershipRun}. {@code -Dmembership.seed} and {@code .seeds} choose other seeds. */
-@Tag("long")
+@Tag("gate")
 class MembershipSimTest {
 
   private static final long FIRST_SEED = Long.getLong("membership.seed", 1);

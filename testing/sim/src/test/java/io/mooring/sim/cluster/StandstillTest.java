@@ -149,7 +149,7 @@ class StandstillTest {
   /** The machine is busy for ten times the lease's TTL, as with a delete of millions of keys. */
   @Test
   @Covers({"O10", "P18"})
-  @Tag("long")
+  @Tag("gate")
   void renewalsAreAnsweredWhileTheLeadersMachineIsBusy() {
     begin(Settings.calm());
     Member leader = leaderNow();

@@ -35,7 +35,7 @@ class MutantTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aFailureSaysWhatHappenedAndHowToRepeatIt() throws Exception {
     String text = simulate(Mutant.LOCAL_READ, 10).text();
     assertThat(text)

@@ -142,7 +142,7 @@ class EventLoopsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void noneBlocksWhileMembersAreReplacedAndRepaired() throws IOException {
     String[] agent = calls.jvmOptions().toArray(String[]::new);
     List<Program> programs =
@@ -176,7 +176,7 @@ class EventLoopsIT {
 
   /** The program adds its log, and here TLS, host names, users and an audit log. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void noneBlocksInTheProgramWithTheSettingsOfProduction() throws Exception {
     Map<String, Integer> peerPorts = new TreeMap<>();
     ENGINES.forEach(engine -> peerPorts.put(engine, Tools.freePort()));
@@ -230,7 +230,7 @@ class EventLoopsIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aPlantedCallOfEachKindIsFound() throws IOException {
     List<String> command = ServerProcess.testClassCommand(PlantedCalls.class);
     command.addAll(command.indexOf("-cp"), calls.jvmOptions());

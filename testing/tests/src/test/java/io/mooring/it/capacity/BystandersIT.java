@@ -81,7 +81,7 @@ class BystandersIT {
     noBystanderLosesAnything(Offender.LEAKS_CONNECTIONS, Place.SAME_ADDRESS, "lmdb");
   }
 
-  @Tag("long")
+  @Tag("gate")
   @ParameterizedTest(name = "{0} {1} {2}")
   @MethodSource("table")
   void noBystanderLosesAnything(Offender offender, Place place, String engine) throws Exception {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a cluster keeps under overload. {@code mooring bench overload} measures its speed. */
-@Tag("long")
+@Tag("gate")
 class OverloadIT {
 
   private static final int STREAMS = 10_000;

@@ -38,7 +38,7 @@ class SoakIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Tag("alone")
   void theRateBySpaceIsComparedWithThatByAge() {
     assertThat(bench("history", "--rounds=1", "--seconds=2"))
@@ -47,7 +47,7 @@ class SoakIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Tag("alone")
   void theSizesOfAMemberAreMeasured() {
     assertThat(bench("sizing", "--seconds=2"))

@@ -206,7 +206,7 @@ class CandidateIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCandidateOutlastsAnOutage() throws InterruptedException {
     member.kill();
     try (MooringClient hasty = Clients.builder(member).timeout(Duration.ofMillis(500)).build();

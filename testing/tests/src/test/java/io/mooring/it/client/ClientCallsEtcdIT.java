@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
 /** The calls of {@link ClientCallsIT} against real etcd. */
-@Tag("long")
+@Tag("gate")
 class ClientCallsEtcdIT extends ClientCallsIT {
 
   private ServerProcess etcd;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What is cancelled before it has reached a member has no effect, and holds nothing. */
-@Tag("long")
+@Tag("gate")
 @Execution(ExecutionMode.SAME_THREAD)
 class ClientCancellationIT {
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What the client does when members die, hang or lose its answers. */
-@Tag("long")
+@Tag("gate")
 @Execution(ExecutionMode.SAME_THREAD)
 class ClientFailoverIT {
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What the log of an application says about its cluster and its own instance. */
-@Tag("long")
+@Tag("gate")
 class ClientLogIT {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client behind etcd's gRPC proxy, which numbers watches itself and answers in any order. */
-@Tag("long")
+@Tag("gate")
 class ClientProxyIT {
 
   @Test

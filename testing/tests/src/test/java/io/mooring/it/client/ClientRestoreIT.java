@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A store that goes back to a copy of its data directory, and so keeps its cluster id. */
-@Tag("long")
+@Tag("gate")
 class ClientRestoreIT {
 
   private final String url = ServerProcess.url(Tools.freePort());

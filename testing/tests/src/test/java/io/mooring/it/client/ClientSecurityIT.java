@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the client connects and proves itself. */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("try") // a member is only kept open
 class ClientSecurityIT {
 
@@ -82,7 +82,7 @@ class ClientSecurityIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aLockOutlastsTheFailureOfItsWatch() {
     try (MooringCluster cluster =
             MooringCluster.builder().user("root", "secret").user("app", "pw", "/app/").start();

@@ -149,7 +149,7 @@ class DrainIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void oneFollowerWithACatalogueAndTheRightToWriteTheControlKeyAreEnough() {
     try (MooringCluster three =
             MooringCluster.builder()

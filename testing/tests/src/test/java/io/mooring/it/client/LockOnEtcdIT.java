@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
 /** Locks, semaphores and elections on real etcd. */
-@Tag("long")
+@Tag("gate")
 class LockOnEtcdIT extends LockCases {
 
   @Override

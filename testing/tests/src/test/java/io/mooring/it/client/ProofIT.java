@@ -22,7 +22,7 @@ class ProofIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void allFaultsOnTheTestKit() throws Exception {
     try (Target target = Target.testKit(3)) {
       injectAllFaults(target);
@@ -30,7 +30,7 @@ class ProofIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void allFaultsOnEtcd(@TempDir Path directory) throws Exception {
     try (Target target = Target.etcd(directory, 3)) {
       injectAllFaults(target);

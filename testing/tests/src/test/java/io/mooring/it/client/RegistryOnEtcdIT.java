@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
 /** The registry on real etcd. */
-@Tag("long")
+@Tag("gate")
 class RegistryOnEtcdIT extends RegistryCases {
 
   @Override

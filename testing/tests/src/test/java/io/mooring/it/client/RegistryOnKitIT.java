@@ -47,7 +47,7 @@ class RegistryOnKitIT extends RegistryCases {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anOutageLongerThanTheLeaseChangesNoList() {
     List<List<ServiceInstance>> lists = new CopyOnWriteArrayList<>();
     try (MooringClient provider = target.client().sessionTtl(Duration.ofSeconds(5)).build()) {

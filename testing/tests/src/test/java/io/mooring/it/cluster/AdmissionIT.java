@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** No member lets through a delete that another one has no heap for. */
-@Tag("long")
+@Tag("gate")
 class AdmissionIT {
 
   /** Their delete takes 27 MiB, and a heap of 64 MiB allows a third of itself. */

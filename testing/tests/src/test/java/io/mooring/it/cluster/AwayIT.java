@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * -Daway.engines=lmdb,rocksdb,memory;lmdb;rocksdb;memory} writes more than members keep in memory.
  * {@link TransferIT} tests snapshots.
  */
-@Tag("long")
+@Tag("gate")
 class AwayIT {
 
   private static final int WRITES = Integer.getInteger("away.writes", 5_000);

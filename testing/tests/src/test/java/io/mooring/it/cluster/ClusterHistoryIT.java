@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>{@code -Dhistory.rounds=…} runs more rounds, and {@code -Dhistory.engines=lmdb,lmdb,lmdb}
  * selects other engines.
  */
-@Tag("long")
+@Tag("gate")
 class ClusterHistoryIT {
 
   private static final int ROUNDS = Integer.getInteger("history.rounds", 1);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs three members as processes, each on a different engine, and checks that they keep all data
  * when members are killed.
  */
-@Tag("long")
+@Tag("gate")
 class ClusterIT {
 
   private static final int MEMBERS = 3;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster changes from one storage engine to another under load, one member at a time. */
-@Tag("long")
+@Tag("gate")
 class EngineChangeIT {
 
   private static final int MEMBERS = 3;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All instances of a registry miss their renewals, and all but one come back. */
-@Tag("long")
+@Tag("gate")
 class ExpiryGuardIT {
 
   private static final int LEASES = 1_500;

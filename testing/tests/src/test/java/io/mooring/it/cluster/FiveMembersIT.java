@@ -13,7 +13,7 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Five members lose two, including the leader, and continue to work. Then the two return. */
-@Tag("long")
+@Tag("gate")
 class FiveMembersIT {
 
   private static final int MEMBERS = 5;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * lease, renews the lease, and watches the keys of its group. All of that survives the loss of the
  * member that leads the cluster.
  */
-@Tag("long")
+@Tag("gate")
 class GatewayIT {
 
   private static final String LEADER_KEY = base64("/service/db/leader");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * joins as a learner and uses a different engine. A checker validates the recorded history. {@code
  * -Dgrowth.members=5} grows the cluster to five.
  */
-@Tag("long")
+@Tag("gate")
 class GrowthIT {
 
   private static final int MEMBERS = Integer.getInteger("growth.members", 3);

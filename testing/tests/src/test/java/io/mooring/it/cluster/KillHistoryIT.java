@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>{@code -Dhistory.kills=…} sets the number of kills, and {@code -Dhistory.killSeconds=…} the
  * time during which leaders are killed.
  */
-@Tag("long")
+@Tag("gate")
 class KillHistoryIT {
 
   private static final int KILLS = Integer.getInteger("history.kills", 2);

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets the number of kills. The
  * times are only reported; {@code LeaderChangeTest} asserts them on a simulated clock.
  */
-@Tag("long")
+@Tag("gate")
 class LeaderLossIT {
 
   private static final int KILLS = Integer.getInteger("leaderloss.kills", 3);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The errors that clients get while there is no leader, or after a leader has failed. They have the
  * same texts as in etcd.
  */
-@Tag("long")
+@Tag("gate")
 class LeaderlessIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

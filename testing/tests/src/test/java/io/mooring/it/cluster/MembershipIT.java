@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Adds, promotes and removes members and moves the leadership, with the etcdctl commands that
  * operators use.
  */
-@Tag("long")
+@Tag("gate")
 class MembershipIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

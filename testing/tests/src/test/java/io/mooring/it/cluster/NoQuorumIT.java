@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The answers of a member without a quorum: which calls still succeed, and which fail with etcd's
  * texts.
  */
-@Tag("long")
+@Tag("gate")
 class NoQuorumIT {
 
   private static final long LEASE = 7;

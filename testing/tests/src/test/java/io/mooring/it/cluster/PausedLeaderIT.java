@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Pauses the leader and resumes it while clients wait for their answers. No reply may contain
  * outdated data. {@code -Dpauses.millis=200,500,…} sets other pauses.
  */
-@Tag("long")
+@Tag("gate")
 class PausedLeaderIT {
 
   private static final List<Duration> PAUSES =

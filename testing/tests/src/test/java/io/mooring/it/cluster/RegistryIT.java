@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dregistry.instances=20000 -Dregistry.watchers=2000 -Dregistry.engines=lmdb,rocksdb}
  * sets the extent.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "pauses processes and reads /proc")
 class RegistryIT {
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * then {@code -Ddifferential.calls=…} sets the number of calls, {@code -Ddifferential.seed=…}
  * repeats a run, and {@code -Dgolden.rewrite=true} writes the record.
  */
-@Tag("long")
+@Tag("gate")
 class AuthDifferentialIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 700);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A jetcd client that knows three members continues to work after their leader is killed. */
-@Tag("long")
+@Tag("gate")
 class JetcdClusterIT {
 
   private static final int KEYS = 40;

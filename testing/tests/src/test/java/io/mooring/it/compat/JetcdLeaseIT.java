@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every lease call and option of jetcd. */
-@Tag("long")
+@Tag("gate")
 class JetcdLeaseIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -147,7 +147,7 @@ class JetcdLockIT {
 
   /** Calls on the members that survive keep their places when the leader is killed. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers("P26")
   @SuppressWarnings("CollectionUndefinedEquality") // identity is meant
   void waitingCallsOutliveTheLeader() {

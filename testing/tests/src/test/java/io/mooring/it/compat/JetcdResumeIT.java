@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** jetcd reconnects to a server that was killed and restarted. */
-@Tag("long")
+@Tag("gate")
 class JetcdResumeIT {
 
   private static final int BEFORE = 50;

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Members of this build work in one cluster with those of each release since the protocol. */
-@Tag("long")
+@Tag("gate")
 class RollingUpgradeIT {
 
   private static final int CLIENTS = 8;

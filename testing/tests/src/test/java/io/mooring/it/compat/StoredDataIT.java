@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Data that a release has stored opens whole. The release writes, and answers questions about all
  * of its state; this build must give the same answers from the same files.
  */
-@Tag("long")
+@Tag("gate")
 class StoredDataIT {
 
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);

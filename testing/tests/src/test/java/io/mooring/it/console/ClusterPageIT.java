@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The page Cluster and engines, in a browser. */
-@Tag("long")
+@Tag("gate")
 @ExtendWith(ConsoleExtension.class)
 class ClusterPageIT {
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The routes behind the page Cluster, called at a member other than the one that they concern. */
-@Tag("long")
+@Tag("gate")
 class ClusterRoutesIT {
 
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");

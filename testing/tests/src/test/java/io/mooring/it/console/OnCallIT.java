@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.Keys;
 
 /** What the console gives to whoever is on call, in a browser. */
-@Tag("long")
+@Tag("gate")
 @ExtendWith(ConsoleExtension.class)
 class OnCallIT {
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The first page, on a cluster that is well and on one that is not. */
-@Tag("long")
+@Tag("gate")
 @ExtendWith(ConsoleExtension.class)
 class OverviewIT {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.Keys;
 
 /** The console behind a reverse proxy works, or names what the proxy does wrong. */
-@Tag("long")
+@Tag("gate")
 @ExtendWith(ConsoleExtension.class)
 class ProxyIT {
 

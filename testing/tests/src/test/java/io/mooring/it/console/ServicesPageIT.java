@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The page Services, in a browser. */
-@Tag("long")
+@Tag("gate")
 @ExtendWith(ConsoleExtension.class)
 class ServicesPageIT {
 

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * or is stopped, as leader or follower. A restart after each damage stands in for the daily
  * verification. A long run: {@code -Ddamage.trials=1000 -Dseeds=new}.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "it cuts and deletes open files")
 class ClusterDamageIT {
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One write or sync fails at each place where the log or an engine makes one, beside readers. The
  * member is never marked, and starts again with every acknowledged put.
  */
-@Tag("long")
+@Tag("gate")
 @Covers("P24")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class FailedCallIT {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A command that checks works on a read-only mount, and changes nothing on a writable one. */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "mounts a directory")
 class ReadOnlyChecksIT {
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Damages the files of a single member with 5,000 keys. The member runs in this JVM, which a crash
  * in native code would end. {@code -Ddamage.seeds=250} makes 1,000 trials of a start.
  */
-@Tag("long")
+@Tag("gate")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "each copy of LMDB's file would take 1 GiB")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SingleMemberDamageIT {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The registry's guarantees, where Consul's API has a part of its own in them. */
-@Tag("long")
+@Tag("gate")
 class ConsulGuaranteesIT {
 
   private static final String REGISTER = "agent/service/register";

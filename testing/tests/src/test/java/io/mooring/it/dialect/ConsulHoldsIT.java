@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** What the policy for outages holds of Consul's nodes and checks, by the test kit's clock. */
-@Tag("long")
+@Tag("gate")
 class ConsulHoldsIT {
 
   private static final Duration MINUTE = Duration.ofMinutes(1);

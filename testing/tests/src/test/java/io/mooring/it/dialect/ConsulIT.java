@@ -356,7 +356,7 @@ class ConsulIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void sessionsThatExpireTogetherLoseAllTheirLocks() {
     for (int session = 0; session < 40; session++) {
       String id = consul.session("{'TTL':'600s','LockDelay':0}");
@@ -595,7 +595,7 @@ class ConsulIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anEndedSessionLeavesNoKeyBehindForEachOfItsLocks() {
     String id = consul.session("{'Behavior':'delete','LockDelay':0}");
     IntStream.range(0, 40).forEach(job -> consul.put("kv/jobs/" + job + "/lock?acquire=" + id, ""));

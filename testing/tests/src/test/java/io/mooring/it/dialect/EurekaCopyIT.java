@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  * Members copy the instances of their peers. These are mocks, whose caches and failures the test
  * controls; {@code examples/moving} has the real server.
  */
-@Tag("long")
+@Tag("gate")
 class EurekaCopyIT {
 
   private final Server first = new Server();

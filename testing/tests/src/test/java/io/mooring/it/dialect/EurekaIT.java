@@ -97,7 +97,7 @@ class EurekaIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aCallerThatDisconnectsDoesNotFailTheListOfAnother() throws IOException {
     JsonObject large = JsonObject.of("notes", "x".repeat(20_000));
     for (int i = 0; i < 40; i++) {

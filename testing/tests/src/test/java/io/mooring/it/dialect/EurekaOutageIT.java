@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of the dialects' instances and lists while members hang or are down. */
-@Tag("long")
+@Tag("gate")
 class EurekaOutageIT {
 
   private static final String WITH_TTL_CHECK =

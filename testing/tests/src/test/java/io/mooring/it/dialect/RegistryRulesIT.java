@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the rules of {@code EveryRouteIT} mean over time, and what they must not do. */
-@Tag("long")
+@Tag("gate")
 class RegistryRulesIT {
 
   private static final String SERVICE =

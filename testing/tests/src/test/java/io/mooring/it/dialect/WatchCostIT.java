@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts the reads of blocking queries: a change costs nothing for those it does not concern. */
-@Tag("long")
+@Tag("gate")
 class WatchCostIT {
 
   private static final String REREADS = "mooring_dialect_query_rereads_total{dialect=\"consul\"} ";

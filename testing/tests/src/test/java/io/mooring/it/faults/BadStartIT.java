@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the right exit code, and changes no file. {@code BadConfigTest} tests the rules for single
  * settings without starting processes.
  */
-@Tag("long")
+@Tag("gate")
 class BadStartIT {
 
   @TempDir Path temp;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Faults for which exactly one behavior is correct: the cluster must survive them or refuse to
  * serve.
  */
-@Tag("long")
+@Tag("gate")
 class ClusterFaultsIT {
 
   private static final int MEMBERS = 3;

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  *
  * <p>A tenth of {@code -Dimages=…} is the number of random moments for each direction.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class ConversionCrashIT {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Most members have lost part of the data that they acknowledged. The cluster must refuse to serve
  * instead of continuing with missing data.
  */
-@Tag("long")
+@Tag("gate")
 class DamageIT {
 
   private static final int VALUE_BYTES = 1_000;

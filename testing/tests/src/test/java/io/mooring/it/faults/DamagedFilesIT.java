@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Files that are damaged or lost while their member is stopped, and the others are under load. */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class DamagedFilesIT extends ProcessFaults {
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The ends of space that the free space of one disk does not show: each is the alarm NOSPACE, which
  * deletes end. {@link FullDiskIT} has log and engine on one disk.
  */
-@Tag("long")
+@Tag("gate")
 class EndOfSpaceIT {
 
   private static final int MOST_MEBIBYTES = 1_100;

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The files of an engine under a whole member: what a refused start and a delete do to them. */
-@Tag("long")
+@Tag("gate")
 class EngineFilesIT {
 
   private static final int TIMEOUT_MS = 60_000;

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>{@code -Dimages=…} sets the number of images for each engine, each with a seed of its own.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class EnginePowerLossIT {
 

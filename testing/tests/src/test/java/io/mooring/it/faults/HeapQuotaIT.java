@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A member with a heap of 96 MB. Neither the data of the memory engine nor a burst of large writes
  * makes the JVM run out of memory.
  */
-@Tag("long")
+@Tag("gate")
 class HeapQuotaIT {
 
   private static final int VALUE_BYTES = 1_000_000;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** A host whose clock jumps, or whose memory or processors are scarce, under load. */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class HostFaultsIT extends ProcessFaults {
 

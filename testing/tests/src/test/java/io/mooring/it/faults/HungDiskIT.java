@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The leader's disk hangs, and another member takes over. */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class HungDiskIT {
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Partitions of larger clusters and bad links, on members with all three engines under a recorded
  * load. Each fault is counted by the bytes that it has let through.
  */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // each test starts a cluster of its own size
 class NetworkFaultsIT {
 

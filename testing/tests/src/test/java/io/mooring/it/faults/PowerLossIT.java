@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>{@code -Dimages=…} sets the number of images for each engine. {@code -Dhistory.seed=…} repeats
  * the random choices, but not the timing.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class PowerLossIT {
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The space quota raises an alarm of the whole cluster. It lasts until the member that has raised
  * it has space again or no quota any more.
  */
-@Tag("long")
+@Tag("gate")
 class QuotaIT {
 
   private static final int VALUE_BYTES = 100_000;

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A full store recovers without a tool or a restart. */
-@Tag("long")
+@Tag("gate")
 class QuotaRecoveryIT {
 
   private static final int QUOTA_BYTES = 4 << 20;

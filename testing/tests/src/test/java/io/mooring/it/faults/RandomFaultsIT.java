@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.OS;
  * A random mix of faults. {@code -Dfaults.minutes=…} sets its length, and {@code -Dhistory.seed=…}
  * repeats its choices.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class RandomFaultsIT extends ProcessFaults {
 

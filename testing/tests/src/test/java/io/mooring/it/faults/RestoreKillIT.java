@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills {@code mooring snapshot restore} at moments from its start to its end. */
-@Tag("long")
+@Tag("gate")
 class RestoreKillIT {
 
   private static final int KEYS = 20_000;

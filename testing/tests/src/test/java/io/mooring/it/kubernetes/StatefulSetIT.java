@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * What docs/operate/kubernetes.md says, with the manifests, a real API server and its controllers.
  */
-@Tag("long")
+@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before the test
 class StatefulSetIT {
 

@@ -43,7 +43,7 @@ class DangersIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers({"G3", "G10"})
   void underALeaderWithoutTheFlagsProbesAndSessionsGoOnAndTheDifferenceIsReported()
       throws IOException {

@@ -101,7 +101,7 @@ class ProbeGuaranteesIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers({"G2", "G3"})
   void silenceBeyondTheShareIsHeldForABoundedTime() {
     try (MooringCluster cluster =
@@ -147,7 +147,7 @@ class ProbeGuaranteesIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   @Covers("G2")
   void oneMemberThatReachesAnInstanceKeepsItUpAndWitnessesRespectTheRow() {
     try (MooringCluster cluster = MooringCluster.builder().members(3).healthChecks().start()) {

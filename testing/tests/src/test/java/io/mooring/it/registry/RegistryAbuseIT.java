@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A real process with 256 MiB and eight client loops gets the most expensive requests of each door,
  * many at once. It exits at an OutOfMemoryError. After each test it must serve, and hold nothing.
  */
-@Tag("long")
+@Tag("gate")
 class RegistryAbuseIT {
 
   private static final int LOOPS = 8;

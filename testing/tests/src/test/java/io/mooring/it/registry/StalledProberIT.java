@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member that is too busy to probe on time. It is the only one, so no other repeats a probe. */
-@Tag("long")
+@Tag("gate")
 class StalledProberIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

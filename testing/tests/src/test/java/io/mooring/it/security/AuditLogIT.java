@@ -164,7 +164,7 @@ class AuditLogIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void aFullDiskStopsNoWriteAndLeavesOnlyWholeLines() throws Exception {
     Path disk = Files.createDirectory(directory.resolve("small"));
     assumeTrue(SmallDisk.canMount(disk), "SKIPPED no mounts of one's own here");

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The test writes HTTP/2 frames by hand, because the result depends on which frames arrive
  * together.
  */
-@Tag("long")
+@Tag("gate")
 class CancelledStreamsIT {
 
   private static final int STREAMS = 10_000;

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 10,000 clients log in within a few hundred milliseconds on one event loop, as after a restart.
  * They must share their hashes, or the test would take minutes.
  */
-@Tag("long")
+@Tag("gate")
 class LoginStormIT {
 
   private static final int CLIENTS = 10_000;

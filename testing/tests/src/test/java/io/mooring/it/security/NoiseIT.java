@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that connect to the wrong port of a member, or connect before the member is ready. */
-@Tag("long")
+@Tag("gate")
 class NoiseIT {
 
   private static final int PATIENCE_MS = 10_000;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A member that knows secrets of every kind. Neither its log, from the banner to the last line and
  * with the finest level, nor the pages for diagnosis show any of them.
  */
-@Tag("long")
+@Tag("gate")
 class SecretsIT {
 
   private static final String KEY = "secretKey7531";

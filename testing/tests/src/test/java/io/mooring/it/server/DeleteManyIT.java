@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Deletes very many keys in one request, on real threads and engines, and then compacts them.
  * Another client goes on writing. {@code mooring bench purge} measures how long it waits.
  */
-@Tag("long")
+@Tag("gate")
 class DeleteManyIT {
 
   private static final int KEYS = 100_000;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real clients of DNS follow instances that the Java client registers. */
-@Tag("long")
+@Tag("gate")
 class DnsIT {
 
   private static final String HOST = "127.0.0.1";

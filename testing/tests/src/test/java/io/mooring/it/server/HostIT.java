@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts members on hosts that are unlike a developer's: hardened, cluttered or unsupported. */
-@Tag("long")
+@Tag("gate")
 class HostIT {
 
   private static final String READY = "ready to serve client requests";

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Host names in a real process, whose JVM resolves them from a file of the test alone. */
-@Tag("long")
+@Tag("gate")
 class HostNamesIT {
 
   @TempDir Path temp;

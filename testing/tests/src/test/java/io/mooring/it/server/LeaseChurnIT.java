@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the real clock. No lease may end early, live more than two seconds beyond its TTL, or remain at
  * the end. {@code -Dlease.churn=…} sets the number of leases.
  */
-@Tag("long")
+@Tag("gate")
 class LeaseChurnIT {
 
   private static final int LEASES = Integer.getInteger("lease.churn", 4_000);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * runs this under Wine, and with a Java for another processor in the property {@code
  * platform.java}.
  */
-@Tag("long")
+@Tag("gate")
 class PlatformIT {
 
   private static final int COMMAND_LIMIT_SECONDS = 300;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A {@code MOORING_} variable that an image sets must not defeat the user's in silence. */
-@Tag("long")
+@Tag("gate")
 class ShadowedVariableIT {
 
   @TempDir Path directory;

@@ -64,7 +64,7 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void stopsAtOnceWhenOnlyIdleConnectionsAreOpen() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -80,7 +80,7 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void stopsAtOnceWhileWaitingForAQuorum() {
     String peer = ServerProcess.url(Tools.freePort());
     List<String> flags =
@@ -104,7 +104,7 @@ class StopIT {
 
   /** A systemd unit with {@code Type=notify} needs these messages. */
   @Test
-  @Tag("long")
+  @Tag("gate")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Netty's epoll")
   void notifiesSystemdWhenReadyAndWhenStopping() throws IOException {
     String address = "@mooring-it/" + ProcessHandle.current().pid();
@@ -126,7 +126,7 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void processEndsEvenIfTheStopFails() throws IOException {
     int port = Tools.freePort();
     try (ServerProcess server =
@@ -143,7 +143,7 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void stopEndsOpenWatchesWithAnErrorAndWithoutDelay() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -181,7 +181,7 @@ class StopIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void stopCancelsUnfinishedCallsAfterAGrace() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -198,7 +198,7 @@ class StopIT {
    * the member.
    */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void serverKeepsThePidOfTheLauncher() throws Exception {
     Path launcher = Sources.root().resolve("mooring");
     int port = Tools.freePort();

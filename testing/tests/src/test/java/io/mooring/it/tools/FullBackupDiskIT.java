@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring snapshot save --keep} on a disk that has no free byte. */
-@Tag("long")
+@Tag("gate")
 class FullBackupDiskIT {
 
   /** Saves, adds an older copy, fills the disk, saves again, and lists what is left. */

@@ -71,7 +71,7 @@ class InterruptedSaveIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theNextSaveDeletesThePartOfAKilledOneOnly() throws Exception {
     Process killed = beginSave("killed.db");
     beginSave("running.db");

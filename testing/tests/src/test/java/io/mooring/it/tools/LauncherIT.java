@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The launcher works with the user's options for the JVM, and with the user's locale. */
-@Tag("long")
+@Tag("gate")
 class LauncherIT {
 
   @TempDir Path temp;

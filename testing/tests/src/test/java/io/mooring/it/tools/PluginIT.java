@@ -128,7 +128,7 @@ class PluginIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void itJoinsAMixedClusterKeepsItsDataAndTakesABackup() throws IOException {
     String shared = "--engine-option=acme.shelves=3,lmdb.cache-bytes=2MiB";
     List<Program> members =
@@ -170,7 +170,7 @@ class PluginIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void anEngineThatWasCompiledAgainstTheFirstReleaseServes() throws IOException {
     String spi = Release.FIRST_PROTOCOL.jar().toString();
     PluginBuild build = PluginBuild.compile(temp, spi, Map.of("Old", FOR_FIRST_SPI));
@@ -185,7 +185,7 @@ class PluginIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theMembersOfALocalClusterFindIt() {
     String directory = "--dir=" + temp.resolve("cluster");
     String offset = "--port-offset=" + LocalClusterIT.freeOffset();
@@ -208,7 +208,7 @@ class PluginIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theBenchmarkMeasuresIt() {
     Path page = temp.resolve("page.html");
     assertThat(run(1, "bench", "--engine-option=shelves=2")).contains("lmdb has only the options");

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * whose commands it takes from the package's units. The application is the Java client with the
  * page's properties.
  */
-@Tag("long")
+@Tag("gate")
 class ProductionPageIT {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Moves a store to a real etcd with etcd's own tools. */
-@Tag("long")
+@Tag("gate")
 class SnapshotIT {
 
   private static final int WRITES = 1_500;

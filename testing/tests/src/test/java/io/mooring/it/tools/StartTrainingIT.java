@@ -20,7 +20,7 @@ class StartTrainingIT {
   @TempDir Path directory;
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void logsAsAMemberDoesAndStartsItsClusterTwice() {
     List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "1");
     try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {
@@ -35,7 +35,7 @@ class StartTrainingIT {
   }
 
   @Test
-  @Tag("long")
+  @Tag("gate")
   void itsClientsEndWhenItIsKilled() {
     List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "600");
     try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator can see the format of a store, and when it has changed. */
-@Tag("long")
+@Tag("gate")
 class StoreFormatIT {
 
   @TempDir Path data;

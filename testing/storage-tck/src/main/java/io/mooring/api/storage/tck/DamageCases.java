@@ -44,7 +44,7 @@ abstract class DamageCases extends CrashCases {
    * the member again, and a second opening meets what the first has left.
    */
   @Test
-  @Tag("long")
+  @Tag("gate")
   void theStoreIsWholeOnceADamagedFileIsPutBack() throws IOException {
     Path intact = newDirectory();
     ReferenceModel model = fill(intact);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  * <p>Each sequence has its own seed, and begins with empty servers. {@code -Ddifferential.seed=…}
  * sets the first seed, and {@code -Ddifferential.sequences=…} their number.
  */
-@Tag("long")
+@Tag("gate")
 class ConsulDifferentialIT {
 
   private static final int USUAL_SEQUENCES = 24;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nomad places a job with a service, finds it healthy by its checks, and removes it again. */
-@Tag("long")
+@Tag("gate")
 class NomadIT {
 
   /** It stays on loopback: the fingerprinters env_* would call the metadata services of clouds. */

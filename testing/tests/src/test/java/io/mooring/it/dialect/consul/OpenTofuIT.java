@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OpenTofu keeps and locks its state in Mooring. Its only resource needs no provider. */
-@Tag("long")
+@Tag("gate")
 class OpenTofuIT {
 
   private static final long LIMIT_SECONDS = 180;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Each broker has a host of its own: an address on loopback, with a name that only the brokers
  * and the member know.
  */
-@Tag("long")
+@Tag("gate")
 class RabbitMqIT {
 
   private static final String CONFIGURATION =

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two servers of Vault keep their data, their lock and their registrations in Mooring. */
-@Tag("long")
+@Tag("gate")
 class VaultIT {
 
   private static final String CONFIGURATION =

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and so must the instance after each write, except as {@link EurekaDifference} says. Once an
  * instance differs, it is cancelled on both servers, and the sequence goes on.
  */
-@Tag("long")
+@Tag("gate")
 class EurekaDifferentialIT {
 
   private static final long SEED_OF_CI = 1;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.condition.OS;
  * <p>{@code -Dseeds=new} takes a longer walk from a new seed. A failure prints the properties that
  * repeat it.
  */
-@Tag("long")
+@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "clients need several loopback addresses")
 class RegistryModelIT {
 

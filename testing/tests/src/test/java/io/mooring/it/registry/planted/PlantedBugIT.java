@@ -34,7 +34,7 @@ class PlantedBugIT {
     assertThat(DiscoverySelectors.selectMethod(bug.test()).getJavaMethod()).isNotNull();
   }
 
-  @Tag("long")
+  @Tag("gate")
   @ParameterizedTest
   @EnumSource(PlantedBug.class)
   void everyBugIsFound(PlantedBug bug, @TempDir Path directory) throws Exception {

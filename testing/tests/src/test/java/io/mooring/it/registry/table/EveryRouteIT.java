@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * Runs all samples under one condition at a time. Each call must succeed unless the condition
  * excuses it, the state must be what its answers said, and at the end nothing may be left.
  */
-@Tag("long")
+@Tag("gate")
 class EveryRouteIT {
 
   /** Members finish some work after the answer, such as applying a drain. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A long life of a member with {@code --preset registry}, on the test kit's clock. */
-@Tag("long")
+@Tag("gate")
 @Covers("G8")
 class RegistryYearIT {
 
