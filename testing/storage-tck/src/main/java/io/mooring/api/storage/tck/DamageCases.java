@@ -45,6 +45,7 @@ abstract class DamageCases extends CrashCases {
    */
   @Test
   @Tag("gate")
+  @Tag("long") // the name by which builds of plug-ins exclude it
   void theStoreIsWholeOnceADamagedFileIsPutBack() throws IOException {
     Path intact = newDirectory();
     ReferenceModel model = fill(intact);

@@ -84,10 +84,10 @@ public abstract class EngineCrashTck {
     Thread reader = new Thread(() -> drain(child, lines), "crash-child-output");
     reader.start();
     boolean early = random.nextInt(4) == 0;
-    boolean exited = !early && awaitFirstDurable(child, lines);
-    if (!exited) {
-      exited = child.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS);
+    if (!early) {
+      awaitFirstDurable(child, lines);
     }
+    boolean exited = child.waitFor(random.nextInt(LONGEST_LIFE_MS), TimeUnit.MILLISECONDS);
     assertThat(exited).as("%s: child died by itself: %s", where, lines).isFalse();
     child.destroyForcibly().waitFor();
     reader.join();
@@ -102,14 +102,14 @@ public abstract class EngineCrashTck {
             });
   }
 
-  private static boolean awaitFirstDurable(Process child, ConcurrentLinkedQueue<String> lines)
+  private static void awaitFirstDurable(Process child, ConcurrentLinkedQueue<String> lines)
       throws InterruptedException {
     for (int waited = 0; waited < 3_000; waited++) {
       if (lines.stream().anyMatch(line -> line.startsWith("durable "))) {
-        return false;
+        return;
       }
       if (child.waitFor(20, TimeUnit.MILLISECONDS)) {
-        return true;
+        throw new AssertionError("child died before it reported anything durable: " + lines);
       }
     }
     child.destroyForcibly();
