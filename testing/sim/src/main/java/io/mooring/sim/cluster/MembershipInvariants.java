@@ -10,7 +10,7 @@ import io.mooring.log.SegmentLog;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.raft.core.Entry;
-import io.mooring.sim.cluster.MembershipRun.State;
+import io.mooring.sim.cluster.SharedFlags.State;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -47,7 +47,8 @@ final class MembershipInvariants {
   /** A running member that reaches an empty server. */
   private record Contact(Server.Running member, Server.Search empty) {}
 
-  private final MembershipRun run;
+  private final SharedFlags flags;
+  private final ServerNetwork network;
   private final World world;
 
   private final Map<Long, Long> heardDirectories = new HashMap<>();
@@ -67,21 +68,22 @@ final class MembershipInvariants {
   private long clusterId;
   private long initNs = Long.MIN_VALUE;
 
-  MembershipInvariants(MembershipRun run) {
-    this.run = run;
-    this.world = run.world;
+  MembershipInvariants(World world, SharedFlags flags, ServerNetwork network) {
+    this.flags = flags;
+    this.network = network;
+    this.world = world;
   }
 
   /** Observes the servers, and checks the member table. */
   void tick() {
     commitIndexes.add(world.reference.last().index());
-    run.servers.forEach(this::observeLag);
+    network.servers.forEach(this::observeLag);
     observeContacts();
     MemberTable members = world.reference.members();
     formerVoters.addAll(members.voters());
     formerVoters.stream().filter(members::wasRemoved).forEach(this::checkRemoval);
     that(
-        members.voters().size() <= run.servers.size(),
+        members.voters().size() <= network.servers.size(),
         "R32 a successor votes beside the voter that it replaces");
   }
 
@@ -97,14 +99,14 @@ final class MembershipInvariants {
 
   private void observeContacts() {
     Map<Contact, Long> lasting = new HashMap<>();
-    for (Server empty : run.servers) {
-      for (Server other : run.servers) {
+    for (Server empty : network.servers) {
+      for (Server other : network.servers) {
         Server.Search search = empty.search();
         Server.Running process = other.process();
         if (search != null
             && process != null
             && other.disk.hasData
-            && run.network.reaches(other, empty)) {
+            && network.reaches(other, empty)) {
           Contact contact = new Contact(process, search);
           long sinceNs = contactSinceNs.getOrDefault(contact, world.nowNs());
           lasting.put(contact, sinceNs);
@@ -137,10 +139,10 @@ final class MembershipInvariants {
     if (place.clusterId() != clusterId) {
       checkInListener(place.founding(), who + " joins a second cluster");
       checkInListener(
-          place.members().size() == run.founders.size(),
+          place.members().size() == flags.founderCount(),
           who + " founds a cluster without all founders");
       checkInListener(
-          run.state != State.JOIN || initNs + 2 * ROUND_NS >= world.nowNs(),
+          flags.state() != State.JOIN || initNs + 2 * ROUND_NS >= world.nowNs(),
           who + " founds a cluster without init");
       if (clusterId != 0) {
         checkInListener(!anyFounderMustKnow(place), who + " founds a second cluster");
@@ -249,6 +251,6 @@ final class MembershipInvariants {
 
   /** Fails in a task of its own, since a future may catch the error of its listener. */
   private void checkInListener(boolean holds, String message) {
-    run.loop.execute(() -> that(holds, message));
+    network.loop.execute(() -> that(holds, message));
   }
 }

@@ -11,6 +11,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.sim.cluster.Server.Disk;
+import io.mooring.sim.cluster.SharedFlags.State;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,11 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One seed of a cluster whose {@link Server}s have the same flags at every start. Among crashes,
@@ -50,16 +48,8 @@ public final class MembershipRun {
   private static final long TICK_NS = 200 * MS;
   private static final int MOST_SERVERS = 5;
 
-  /** The initial-cluster-state of all servers. */
-  enum State {
-    NEW,
-    AUTO,
-    JOIN
-  }
-
   final World world;
-  final State state;
-  final SortedMap<String, List<String>> founders = new TreeMap<>();
+  final SharedFlags flags;
 
   /** The machines that the name service knows, the founders first. */
   final List<Server> servers = new ArrayList<>();
@@ -89,17 +79,17 @@ public final class MembershipRun {
   private MembershipRun(World world) {
     this.world = world;
     this.random = world.random.split();
-    this.state =
+    State state =
         List.of(State.NEW, State.AUTO, State.JOIN, State.AUTO).get(Math.floorMod(world.seed, 4));
+    this.flags = new SharedFlags(state, world.settings.voters());
     this.hasDisasters = state != State.NEW && random.nextBoolean();
     this.loop = world.scheduler.loop("servers");
-    this.network = new ServerNetwork(this);
-    this.invariants = new MembershipInvariants(this);
+    this.network = new ServerNetwork(world, loop, servers);
+    this.invariants = new MembershipInvariants(world, flags, network);
     this.runbook = new Runbook(this);
     world.members().forEach(world::bury); // the servers bring their own
     for (int i = 0; i < world.settings.voters(); i++) {
-      Server founder = addServer();
-      founders.put(founder.name, List.of(founder.url));
+      addServer();
     }
     world.network.accepts = this::accepts;
   }
@@ -155,46 +145,17 @@ public final class MembershipRun {
 
   private Server addServer() {
     machineCount++;
-    Server server = new Server(this, machineCount, machineCount);
+    Server server = new Server(world, flags, network, invariants, machineCount, machineCount);
     servers.add(server);
     return server;
-  }
-
-  /** The founders of a cluster with initial-cluster-state new. */
-  List<io.mooring.api.etcdserverpb.Member> fixedFounders() {
-    return servers.stream()
-        .map(
-            server ->
-                io.mooring.api.etcdserverpb.Member.newBuilder()
-                    .setID(server.number)
-                    .addPeerURLs(server.url)
-                    .build())
-        .toList();
-  }
-
-  @Nullable Server serverAt(String url) {
-    return servers.stream().filter(server -> server.url.equals(url)).findAny().orElse(null);
-  }
-
-  @Nullable Server serverOf(long memberId) {
-    for (Server server : servers) {
-      if (server.disk.member != null && server.disk.member.id == memberId) {
-        return server;
-      }
-    }
-    return null;
-  }
-
-  boolean hasLostItsDisk(Server server) {
-    return lostDisks.containsKey(server);
   }
 
   // The connections of Raft.
 
   /** A message of Raft needs the connection of a running process, which has greeted. */
   private boolean accepts(Network.Link link) {
-    Server from = serverOf(link.from());
-    Server to = serverOf(link.to());
+    Server from = network.serverOf(link.from());
+    Server to = network.serverOf(link.to());
     if (from == null || to == null || !connect(from, to)) {
       return false;
     }
@@ -284,7 +245,7 @@ public final class MembershipRun {
       case 4 -> slowDown(victim);
       case 5, 6 -> learner().ifPresent(this::slowDown);
       case 7 -> {
-        if (state != State.NEW && servers.size() < MOST_SERVERS) {
+        if (flags.state() != State.NEW && servers.size() < MOST_SERVERS) {
           world.count("newcomer started");
           addServer();
         }
@@ -335,9 +296,10 @@ public final class MembershipRun {
 
   /** The name service still points to the original. */
   private void startEmptyCopy(Server original) {
-    if (state != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
+    if (flags.state() != State.NEW && original.disk.hasData && emptyCopies.size() < 2) {
       world.fault("empty copy started");
-      emptyCopies.add(new Server(this, ++machineCount, original.number));
+      emptyCopies.add(
+          new Server(world, flags, network, invariants, ++machineCount, original.number));
     }
   }
 
@@ -356,7 +318,7 @@ public final class MembershipRun {
       if (member != null && image.member != null && image.member.id == member.id) {
         world.fault("full copy started");
         machineCount++;
-        Server clone = new Server(this, machineCount, machineCount);
+        Server clone = new Server(world, flags, network, invariants, machineCount, machineCount);
         clone.disk = image;
         if (!clone.refusesItsDisk()) {
           image.member.answerFor(member);
@@ -387,12 +349,15 @@ public final class MembershipRun {
     if (former != null) {
       former.close();
     }
+    victim.hasLostItsDisk = true;
     victim.forceFlag = false;
   }
 
   /** Empties a disk without which the cluster can go on. */
   private void emptyDisk(Server victim) {
-    if (state == State.NEW ? !mayLoseFixedId(victim) : !keepsMajorityWithout(List.of(victim))) {
+    if (flags.state() == State.NEW
+        ? !mayLoseFixedId(victim)
+        : !keepsMajorityWithout(List.of(victim))) {
       return;
     }
     world.fault("disk emptied");
@@ -416,12 +381,14 @@ public final class MembershipRun {
     if (runbook.isRecovering() || !invariants.anyAcknowledged()) {
       return;
     }
-    List<Server> newcomers = servers.subList(founders.size(), servers.size());
+    List<Server> newcomers = servers.subList(flags.founderCount(), servers.size());
     boolean ofFounders =
         newcomers.stream().anyMatch(it -> it.disk.hasData) && random.nextInt(4) > 0;
     List<Server> victims =
         servers.stream()
-            .filter(server -> ofFounders ? founders.containsKey(server.name) : random.nextBoolean())
+            .filter(
+                server ->
+                    ofFounders ? flags.founders().containsKey(server.name) : random.nextBoolean())
             .toList();
     world.fault(ofFounders ? "all founders lost" : "disks lost");
     if (ofFounders) {
@@ -489,8 +456,9 @@ public final class MembershipRun {
     network.calm();
     world.injector.calm();
     world.await("the operator recovers the cluster", CONVERGE_NS, () -> !runbook.isRecovering());
-    if (state == State.NEW) {
+    if (flags.state() == State.NEW) {
       lostDisks.forEach((server, disk) -> server.swapDisk(disk).close());
+      lostDisks.keySet().forEach(server -> server.hasLostItsDisk = false);
       lostDisks.clear();
     }
   }

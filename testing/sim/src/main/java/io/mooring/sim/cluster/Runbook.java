@@ -2,7 +2,7 @@ package io.mooring.sim.cluster;
 
 import static io.mooring.sim.cluster.Settings.SECOND;
 
-import io.mooring.sim.cluster.MembershipRun.State;
+import io.mooring.sim.cluster.SharedFlags.State;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -29,7 +29,7 @@ final class Runbook {
 
   /** Begins to run {@code mooring init} from time to time, if the servers need it. */
   void start() {
-    if (run.state == State.JOIN) {
+    if (run.flags.state() == State.JOIN) {
       run.loop.timer(random.nextLong(12 * SECOND), this::init);
     }
   }
@@ -83,7 +83,8 @@ final class Runbook {
       }
     }
     world.trace.note("server %d is recovered", chosen.number);
-    world.count(run.founders.containsKey(chosen.name) ? "founder recovered" : "newcomer recovered");
+    world.count(
+        run.flags.founders().containsKey(chosen.name) ? "founder recovered" : "newcomer recovered");
     if (chosen.forceFlag || random.nextBoolean()) {
       chosen.disk.recovered = true;
     } else {

@@ -32,7 +32,7 @@ import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.core.Configuration;
-import io.mooring.sim.cluster.MembershipRun.State;
+import io.mooring.sim.cluster.SharedFlags.State;
 import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import java.util.List;
@@ -40,9 +40,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server of a {@link MembershipRun}: an address, a disk that may be emptied or copied, and a
- * supervisor that starts its member with the same flags each time. It connects the classes of the
- * package {@code membership} and the {@link DirectoryGuard} as the {@code member} package does.
+ * A simulated server: an address, a disk that may be emptied or copied, and a supervisor that
+ * starts its member with the same flags each time. It connects the classes of the package {@code
+ * membership} and the {@link DirectoryGuard} as the {@code member} package does.
  */
 final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
@@ -52,10 +52,15 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   final int number;
   final String name;
   final String url;
-  private final MembershipRun run;
+  private final SharedFlags flags;
+  private final ServerNetwork network;
+  private final MembershipInvariants invariants;
   private final World world;
 
   Disk disk;
+
+  /** Whether its disk was replaced by an empty one. */
+  boolean hasLostItsDisk;
 
   /** The setting force-new-cluster. */
   boolean forceFlag;
@@ -121,18 +126,26 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
    *
    * @param settingsNumber of the server whose name and peer URL it has; usually its own
    */
-  Server(MembershipRun run, int number, int settingsNumber) {
-    this.run = run;
-    this.world = run.world;
+  Server(
+      World world,
+      SharedFlags flags,
+      ServerNetwork network,
+      MembershipInvariants invariants,
+      int number,
+      int settingsNumber) {
+    this.flags = flags;
+    this.network = network;
+    this.invariants = invariants;
+    this.world = world;
     this.number = number;
-    this.name = "m" + settingsNumber;
+    this.name = SharedFlags.nameOf(settingsNumber);
     this.url = World.peerUrl(settingsNumber);
     this.disk = emptyDisk();
   }
 
   /** The id that the member has or is going to have. */
   long memberId() {
-    return run.state != State.NEW ? MemberIds.automatic(disk.ids.getOwn()) : number;
+    return flags.state() != State.NEW ? MemberIds.automatic(disk.ids.getOwn()) : number;
   }
 
   /** Returns the process, if it runs and has its place. */
@@ -159,9 +172,9 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   }
 
   void start() {
-    if (disk.member == null && run.state == State.NEW) {
+    if (disk.member == null && flags.state() == State.NEW) {
       disk.member = world.add(memberId(), null);
-      disk.member.founding = foundingEntry(run.fixedFounders());
+      disk.member.founding = foundingEntry(flags.fixedFounders());
     }
     if (disk.member == null) {
       startSearch();
@@ -212,7 +225,8 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
             .setName(name)
             .addPeerURLs(url);
     SimLoop loop = world.scheduler.loop("search-" + number);
-    Newcomer newcomer = new Newcomer(self.build(), 0, run.founders, TOKEN, run.state == State.JOIN);
+    Newcomer newcomer =
+        new Newcomer(self.build(), 0, flags.founders(), TOKEN, flags.state() == State.JOIN);
     search =
         new Search(
             loop,
@@ -229,7 +243,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
       return;
     }
     world.trace.note("server %d takes place %d", number, place.memberId());
-    if (!run.invariants.placed(this, place)) {
+    if (!invariants.placed(this, place)) {
       beginAnew();
       return;
     }
@@ -240,7 +254,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
     disk.clusterId = place.clusterId();
     disk.joining = joining.learners().contains(member.id);
     // As on a real disk, the place is taken before the member connects.
-    run.loop.execute(
+    network.loop.execute(
         () -> {
           if (!up() && world.nowNs() >= downUntilNs) {
             start();
@@ -274,7 +288,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
             life.peerLoop,
             member.id,
             new LeaderDecision.Rules(
-                disk.clusterId, run.state != State.NEW, Newcomer.tokenDigest(TOKEN), 1),
+                disk.clusterId, flags.state() != State.NEW, Newcomer.tokenDigest(TOKEN), 1),
             life.raft,
             new Links(life),
             id -> world.member(id) != null && world.network.receives(memberOf(id)),
@@ -282,14 +296,14 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
             ELECTION_TIMEOUT_NS);
     process = new Running(life, new DirectoryGuard(member.id, disk.ids, this), newcomers);
     life.peerLoop.execute(() -> awaitServing(life));
-    if (run.state != State.NEW) {
+    if (flags.state() != State.NEW) {
       announce(life);
     }
   }
 
   private void opened(Member member, SegmentLog log) {
     if (disk.recovered || ForceDecision.acts(forceFlag, disk.previousStart)) {
-      run.invariants.recovers(this, log);
+      invariants.recovers(this, log);
       disk.formerPeers =
           world.reference.members().list().stream()
               .flatMap(former -> former.getPeerURLsList().stream())
@@ -312,17 +326,17 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
         KnownCluster.newBuilder().setClusterId(disk.clusterId).addPeerUrls(url).build();
     ClusterAnnouncer.Call call =
         (to, request, timeoutNs) ->
-            run.network.callWithoutLoss(
+            network.callWithoutLoss(
                 this, life.peerLoop, to, timeoutNs, other -> other.answer(request));
     new ClusterAnnouncer(
             life.peerLoop, self, TOKEN, () -> life.raft.view().members(), call, ELECTION_TIMEOUT_NS)
-        .start(run.founders.values().stream().flatMap(List::stream).toList(), disk.formerPeers);
+        .start(flags.founders().values().stream().flatMap(List::stream).toList(), disk.formerPeers);
   }
 
   private Future<ClusterDescription> probe(
       Incarnation life, String to, long newcomerId, long timeoutNs) {
     DescribeCluster request = DescribeCluster.newBuilder().setNewcomerId(newcomerId).build();
-    return run.network.call(this, life.peerLoop, to, timeoutNs, other -> other.answer(request));
+    return network.call(this, life.peerLoop, to, timeoutNs, other -> other.answer(request));
   }
 
   private Member memberOf(long id) {
@@ -345,10 +359,10 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   }
 
   private Future<JoinAnswer> askForPromotion(Incarnation life, long leaderId) {
-    run.invariants.asksToVote(this);
+    invariants.asksToVote(this);
     disk.joining = false;
-    Server leader = run.serverOf(leaderId);
-    return run.network.call(
+    Server leader = network.serverOf(leaderId);
+    return network.call(
         this,
         life.peerLoop,
         leader == null ? "" : leader.url,
@@ -363,12 +377,12 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
   @Override
   public Future<ClusterDescription> describe(String to, DescribeCluster request, long timeoutNs) {
     SimLoop loop = Objects.requireNonNull(search).loop;
-    return run.network.call(this, loop, to, timeoutNs, other -> other.answer(request));
+    return network.call(this, loop, to, timeoutNs, other -> other.answer(request));
   }
 
   @Override
   public Future<JoinAnswer> join(String to, JoinRequest request, long timeoutNs) {
-    return run.network.call(
+    return network.call(
         this,
         Objects.requireNonNull(search).loop,
         to,
@@ -456,7 +470,7 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
   @Override
   public void dataLost(long witnessId) {
-    that(run.hasLostItsDisk(this), "R30 server " + number + " is refused with its own disk");
+    that(hasLostItsDisk, "R30 server " + number + " is refused with its own disk");
     world.count("lost disk recognized");
     endLater();
   }
@@ -468,9 +482,9 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
   private void endLater() {
     Disk refused = disk;
-    run.loop.execute(
+    network.loop.execute(
         () -> {
-          if (disk.equals(refused) && (refused.joining || run.state == State.NEW)) {
+          if (disk.equals(refused) && (refused.joining || flags.state() == State.NEW)) {
             beginAnew();
           }
         });
@@ -486,8 +500,8 @@ final class Server implements ClusterSearch.Calls, DirectoryGuard.Listener {
 
     @Override
     public long connectedNs(long id) {
-      Server other = run.serverOf(id);
-      return other != null && other.process() != null && run.network.reaches(Server.this, other)
+      Server other = network.serverOf(id);
+      return other != null && other.process() != null && network.reaches(Server.this, other)
           ? 0
           : -1;
     }

@@ -5,26 +5,34 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The calls between the {@link Server}s of a {@link MembershipRun}, which go to peer URLs. The
- * messages of Raft go to member ids, through the {@link Network}.
+ * The calls between the {@link Server}s of a cluster, which go to peer URLs. The messages of Raft
+ * go to member ids, through the {@link Network}.
  */
 final class ServerNetwork {
 
-  private final MembershipRun run;
+  /** The machines that the name service knows, the founders first. */
+  final List<Server> servers;
+
+  /** The loop of the calls, which belongs to no server. */
+  final SimLoop loop;
+
   private final Settings settings;
   private final SplittableRandom random;
   private final Set<Server> cutOff = new HashSet<>();
   private boolean calm;
 
-  ServerNetwork(MembershipRun run) {
-    this.run = run;
-    this.settings = run.world.settings;
-    this.random = run.world.random.split();
+  ServerNetwork(World world, SimLoop loop, List<Server> servers) {
+    this.loop = loop;
+    this.servers = servers;
+    this.settings = world.settings;
+    this.random = world.random.split();
   }
 
   /** Cuts these servers off from all others. */
@@ -65,7 +73,7 @@ final class ServerNetwork {
     Promise<T> answer = caller.promise();
     caller.timer(timeoutNs, () -> answer.tryFail("no answer in time"));
     // Each machine resolves its own name to itself, also one that the name service does not know.
-    Server to = from.url.equals(url) ? from : run.serverAt(url);
+    Server to = from.url.equals(url) ? from : serverAt(url);
     if (to != null) {
       pass(
           from,
@@ -83,7 +91,20 @@ final class ServerNetwork {
 
   private void pass(Server from, Server to, int lossPercent, Runnable task) {
     if (reaches(from, to) && random.nextInt(100) >= lossPercent) {
-      run.loop.timer(1 + random.nextLong(settings.delayNs()), task);
+      this.loop.timer(1 + random.nextLong(settings.delayNs()), task);
     }
+  }
+
+  private @Nullable Server serverAt(String url) {
+    return servers.stream().filter(server -> server.url.equals(url)).findAny().orElse(null);
+  }
+
+  @Nullable Server serverOf(long memberId) {
+    for (Server server : servers) {
+      if (server.disk.member != null && server.disk.member.id == memberId) {
+        return server;
+      }
+    }
+    return null;
   }
 }
