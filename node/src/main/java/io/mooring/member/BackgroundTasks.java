@@ -18,7 +18,6 @@ import io.mooring.metrics.StoreMetrics;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftStatus;
-import io.mooring.read.LeaseKeysReader;
 import io.mooring.replica.ReplicaTasks;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -119,15 +118,11 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     if (percent == 0 && prefixes.isEmpty() && config.dialects().isEmpty()) {
       return;
     }
-    RaftDriver raft = core.raft();
     Dependents dependents = new Dependents(dialects);
-    LeaseKeysReader keys =
-        new LeaseKeysReader(
-            loop,
-            opened.readers,
-            raft::view,
-            prefixes,
-            (store, key) -> dependents.kindOfKey(catalogue.view(), store, key));
-    ofReplica.leases().enableGuard(GuardSettings.of(percent, keys, core.outages));
+    ofReplica.enableGuard(
+        percent,
+        GuardSettings.MIN_LEASES,
+        prefixes,
+        (store, key) -> dependents.kindOfKey(catalogue.view(), store, key));
   }
 }

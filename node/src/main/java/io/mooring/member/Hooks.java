@@ -32,6 +32,11 @@ public interface Hooks {
     return real;
   }
 
+  /** Returns the free space for a snapshot or a copy of the store, which has just been measured. */
+  default long standbyFreeBytes(long real) {
+    return real;
+  }
+
   /** Called on the raft loop, before the network connects to any member. */
   default void networkBuilt(ClusterNetwork network) {}
 

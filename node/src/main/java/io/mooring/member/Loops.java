@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.apply.Prefetcher;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseVerticle;
@@ -205,9 +206,20 @@ public final class Loops {
   }
 
   /** Returns the threads on which the replica runs. */
-  Environment.Threads ofReplica(ReaderPool readers) {
-    return new Environment.Threads(
-        log, files, apply, delete, transfer, verify, peer, prefetch, rangeReaders, readers);
+  Environment.Threads ofReplica(ReaderPool.Reporting readers) {
+    return new Environment.Threads(this::loopOf, prefetch, rangeReaders, readers);
+  }
+
+  private Loop loopOf(Environment.Role role) {
+    return switch (role) {
+      case LOG -> log;
+      case FILES -> files;
+      case APPLY -> apply;
+      case DELETE -> delete;
+      case TRANSFER -> transfer;
+      case VERIFY -> verify;
+      case PEER -> peer;
+    };
   }
 
   Vertx vertx() {

@@ -4,6 +4,7 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.peers.ClusterNetwork;
 import io.mooring.metrics.ApplyMetrics;
 import io.mooring.metrics.LeaseMetrics;
@@ -14,12 +15,12 @@ import io.mooring.metrics.Registrar;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
-import io.mooring.outage.Outages;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.replica.Replica;
 import io.vertx.core.Future;
+import java.util.List;
 
 /**
  * The second stage of a start, and a member below its services: the {@link Replica} on the real
@@ -30,9 +31,6 @@ public final class MemberCore implements RaftVerticle.Parts {
 
   final OpenedMember opened;
   final Exclusion exclusion;
-
-  /** The recent outages. The record stays empty unless the lease clock has the expiry guard. */
-  final Outages outages;
 
   private final VertxLoop raftLoop;
   private final ClusterNetwork network;
@@ -59,26 +57,14 @@ public final class MemberCore implements RaftVerticle.Parts {
             linkLoop,
             opened.loops.peer());
     replica = opened.restored.join(raftLoop, network);
-    RaftDriver raft = replica.raft();
-    // The other members take this one for silent after a pause of this length, too.
-    long minPauseNs = 2 * opened.config.timing().electionTimeoutNs();
-    outages =
-        new Outages(
-            opened.clock,
-            raft,
-            raft.links(),
-            () -> raft.view().members().list(),
-            memberId,
-            minPauseNs);
     opened.host.hooks().networkBuilt(network);
   }
 
   /** Starts what runs beside Raft. Damaged members get help from now on, also without a leader. */
   void start() {
-    opened.readers.reportFailuresTo(replica.scrubber()::readFailed);
-    apply().start();
+    Bootstrap bootstrap = opened.storage.bootstrap();
+    replica.start(bootstrap.founding() == null ? List.of() : bootstrap.members());
     opened.storage.verification().handOver(replica.scrubber());
-    FirstElection.hasten(this);
     network.leaderRequests().openForDamage(replica.comparison(), replica.repairs());
     registerMetrics(opened.metrics);
   }

@@ -16,6 +16,7 @@ import io.mooring.raft.InitialEntries;
 import io.mooring.raft.core.Configuration;
 import io.mooring.replica.Environment;
 import io.mooring.snapshot.EngineDirectories;
+import io.mooring.snapshot.StandbySpace;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -146,6 +147,11 @@ public final class MemberStorage implements Environment.Storage {
   @Override
   public EngineDirectories engineDirectories() {
     return directory.engines();
+  }
+
+  @Override
+  public StandbySpace.Disk standbyDisk() {
+    return () -> host.hooks().standbyFreeBytes(directory.engines().freeBytes());
   }
 
   @Override

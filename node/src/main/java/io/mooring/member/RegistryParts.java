@@ -122,7 +122,7 @@ final class RegistryParts {
   private RegistryVerticle.Holds holds(ReaderPool readers) {
     return new RegistryVerticle.Holds(
         opened.config.limits().guardedPrefixes(),
-        core.outages,
+        core.replica().outages(),
         new Dependents(Dialect.formats()),
         readers,
         () -> core.apply().view().engine());
@@ -235,7 +235,7 @@ final class RegistryParts {
         dialect,
         loop,
         new RegistryAccess.Shared(
-            core.raft(), core.outages, catalogue, policy, undrainers, readers),
+            core.raft(), core.replica().outages(), catalogue, policy, undrainers, readers),
         catalogueService(hub, own),
         registrar(loop),
         new StoreAccess(

@@ -105,19 +105,16 @@ class DefragmentTest {
     }
   }
 
-  /** Holds the copy at its first chunk, where it asks for the space that must stay free. */
+  /** Holds the copy at its first chunk, where it measures the free space. */
   private CompletableFuture<Void> defragmentAndPause() {
     member()
-        .core()
-        .replica()
-        .snapshots()
-        .keepFree(
-            () -> {
+        .alterStandbySpace(
+            real -> {
               if (Thread.currentThread().getName().endsWith("apply")) {
                 paused.complete(null);
                 resumed.join();
               }
-              return 0;
+              return real;
             });
     CompletableFuture<Void> call =
         CompletableFuture.runAsync(this::defragment, task -> new Thread(task).start());
@@ -159,18 +156,14 @@ class DefragmentTest {
   void withoutSpaceItIsRefusedBeforeOrDuringTheCopy() throws IOException {
     cluster.found("a");
     fragment();
-    for (IntPredicate isFull : List.<IntPredicate>of(asked -> true, asked -> asked > 2)) {
+    for (IntPredicate isFull : List.<IntPredicate>of(asked -> true, asked -> asked > 1)) {
       AtomicInteger asked = new AtomicInteger();
-      member()
-          .core()
-          .replica()
-          .snapshots()
-          .keepFree(() -> isFull.test(asked.incrementAndGet()) ? 1L << 60 : 0);
+      member().alterStandbySpace(real -> isFull.test(asked.incrementAndGet()) ? 0 : real);
       assertThatThrownBy(this::defragment).hasMessageContaining("of the disk must be free");
       assertThat(engines()).containsExactly("engine-1");
       cluster.put("a", "later");
     }
-    member().core().replica().snapshots().keepFree(() -> 0);
+    member().alterStandbySpace(real -> real);
     defragment();
     assertThat(cluster.status("a").getDbSize()).isLessThan(MIB);
   }

@@ -14,6 +14,7 @@ import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.ThreadLoop;
 import io.mooring.machine.Commands;
@@ -85,7 +86,19 @@ final class SnapshotMember implements AutoCloseable, SnapshotService.Carrier {
     ApplyDriver.Settings settings = ApplyFixture.settings(work, Limits.LARGE_DELETE_KEYS);
     apply = new ApplyDriver(settings, applyLoop, engine, pins, view -> {}, this::fault);
     apply.start();
-    snapshots = new SnapshotService(work, readers, apply, directories, this::open, listener, this);
+    snapshots =
+        new SnapshotService(
+            work,
+            apply,
+            new SnapshotService.Sending(
+                readers,
+                Limits.SNAPSHOT_SEND_RATE_BYTES,
+                new MemoryAccount(64 << 20),
+                memberId -> true),
+            new SnapshotService.Loading(
+                directories, this::open, listener, directories::freeBytes, () -> 0),
+            () -> {},
+            this);
     peer.network.receiveSnapshots(snapshots.sink());
   }
 

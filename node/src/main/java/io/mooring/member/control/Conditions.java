@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,7 @@ final class Conditions implements Hooks {
   private final AtomicReference<Delay> delay =
       new AtomicReference<>(new Delay(0, new CountDownLatch(1)));
   private volatile boolean diskFull;
+  private volatile LongUnaryOperator standbySpace = LongUnaryOperator.identity();
   private volatile Set<Long> cut = Set.of();
   private volatile @Nullable ClusterNetwork network;
 
@@ -103,6 +105,15 @@ final class Conditions implements Hooks {
   @Override
   public DiskSpace.Disk disk(DiskSpace.Disk real) {
     return diskFull ? FULL : real;
+  }
+
+  void alterStandbySpace(LongUnaryOperator freeBytes) {
+    standbySpace = freeBytes;
+  }
+
+  @Override
+  public long standbyFreeBytes(long real) {
+    return standbySpace.applyAsLong(real);
   }
 
   void cut(Set<Long> memberIds) {

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,6 +240,11 @@ public final class ControlledMember implements AutoCloseable {
   /** Makes each sync of the log take so much longer, even with unsafe-no-fsync; zero ends that. */
   public void slowDisk(Duration perSync) {
     conditions.delaySyncs(perSync);
+  }
+
+  /** Alters the free space that a snapshot or a copy of the store measures, on its thread. */
+  public void alterStandbySpace(LongUnaryOperator freeBytes) {
+    conditions.alterStandbySpace(freeBytes);
   }
 
   /** Makes the member measure a disk that is nearly full, or the real one; returns when it has. */

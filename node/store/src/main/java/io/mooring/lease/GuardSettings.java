@@ -13,8 +13,6 @@ import io.mooring.outage.Outages;
  */
 public record GuardSettings(int percent, int minLeases, LeaseKeys keys, Outages outages) {
 
-  /** Returns a server's settings. Small clusters need prefixes for the guard to hold anything. */
-  public static GuardSettings of(int percent, LeaseKeys keys, Outages outages) {
-    return new GuardSettings(percent, 1_000, keys, outages);
-  }
+  /** A server's {@code minLeases}. Small clusters need prefixes for the guard to hold anything. */
+  public static final int MIN_LEASES = 1_000;
 }

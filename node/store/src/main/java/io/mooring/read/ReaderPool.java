@@ -7,6 +7,7 @@ import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Runs reads that may wait for a disk: on the threads of {@link Readers}, or in a simulation. */
@@ -56,5 +57,12 @@ public interface ReaderPool {
         queueFull == EtcdError.TOO_MANY_REQUESTS
             ? BackPressure.Reason.READERS.exception()
             : queueFull.exception());
+  }
+
+  /** A pool that passes on what is reported to {@link #failed}. */
+  interface Reporting extends ReaderPool {
+
+    /** Sets the receiver of failed reads. */
+    void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver);
   }
 }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * A limited number of threads for reads that may wait for a disk. While all are busy, further reads
  * wait in a bounded queue. The threads are never interrupted.
  */
-public final class Readers implements ReaderPool, AutoCloseable {
+public final class Readers implements ReaderPool.Reporting, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
@@ -102,7 +102,7 @@ public final class Readers implements ReaderPool, AutoCloseable {
     }
   }
 
-  /** Sets the receiver of what is reported to {@link #failed}. */
+  @Override
   public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {
     failures = receiver;
   }

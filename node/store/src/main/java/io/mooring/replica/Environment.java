@@ -15,8 +15,10 @@ import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
 import io.mooring.read.ReaderPool;
 import io.mooring.snapshot.EngineDirectories;
+import io.mooring.snapshot.StandbySpace;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,25 +38,39 @@ public record Environment(
     Dangers dangers,
     FatalHandler fatal) {
 
+  /** The job of a loop that no verticle owns. Tasks may block on all, except on {@link #PEER}. */
+  public enum Role {
+    /** Writes and syncs the log. */
+    LOG,
+    /** Prepares segments of the log, and measures the disks. */
+    FILES,
+    /** Runs the state machine. */
+    APPLY,
+    /** Runs large deletes. */
+    DELETE,
+    /** Prepares snapshots for other members, and loads theirs. */
+    TRANSFER,
+    /** Verifies the store. */
+    VERIFY,
+    /** The event loop for requests between members. */
+    PEER
+  }
+
   /**
-   * The threads that no verticle owns. Tasks may block on all of them, except on {@code peer}.
+   * The threads that no verticle owns.
    *
-   * @param files prepares segments of the log, and measures the disks
-   * @param transfer prepares snapshots for other members, and loads theirs
-   * @param peer the event loop for requests between members
    * @param rangeReaders read the ranges of outgoing snapshots; never refuse a task
    */
   public record Threads(
-      Loop log,
-      Loop files,
-      Loop apply,
-      Loop delete,
-      Loop transfer,
-      Loop verify,
-      Loop peer,
+      Function<Role, Loop> loops,
       Executor prefetch,
       Executor rangeReaders,
-      ReaderPool readers) {}
+      ReaderPool.Reporting readers) {
+
+    Loop loop(Role role) {
+      return loops.apply(role);
+    }
+  }
 
   /**
    * The member's heap.
@@ -81,6 +97,11 @@ public record Environment(
 
     /** The directories of the engine and of its successors. */
     EngineDirectories engineDirectories();
+
+    /** Measures the free space for a successor of the engine. */
+    default StandbySpace.Disk standbyDisk() {
+      return engineDirectories()::freeBytes;
+    }
 
     /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
     MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes);

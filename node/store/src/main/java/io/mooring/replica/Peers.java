@@ -1,5 +1,6 @@
 package io.mooring.replica;
 
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.damage.StateComparison;
 import io.mooring.machine.View;
 import io.mooring.peer.SnapshotSink;
@@ -9,6 +10,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftTransport;
 import io.mooring.raft.SnapshotTransport;
 import io.mooring.snapshot.SnapshotService;
+import java.util.List;
 
 /** The network between a replica and the other members. */
 public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComparison.Calls {
@@ -30,5 +32,10 @@ public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComp
   /** Returns the links that show whether a member which has asked for a repair runs again. */
   default MemberLinks links(RaftDriver raft) {
     return raft.links();
+  }
+
+  /** Returns the members of a view, with the URLs at which they have clients. */
+  default List<Member> members(View view) {
+    return view.members().list();
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.replica;
 import io.mooring.admission.Admission;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceQuota;
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.SampleFile;
 import io.mooring.base.MemoryLedger;
@@ -12,9 +13,11 @@ import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Loop;
 import io.mooring.log.LogWriter;
 import io.mooring.machine.View;
+import io.mooring.outage.Outages;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.Recovery;
+import io.mooring.replica.Environment.Role;
 import io.mooring.snapshot.SnapshotService;
 import io.mooring.verify.Scrubber;
 import io.vertx.core.Future;
@@ -34,12 +37,14 @@ public final class Replica {
 
   private final RestoredReplica restored;
   private final ReplicaConfig config;
+  private final Loop raftLoop;
   private final Peers peers;
   private final SnapshotService snapshots;
   private final RaftDriver raft;
   private final Admission.Shared admission;
   private final StateComparison comparison;
   private final RepairService repairs;
+  private final Outages outages;
 
   /**
    * A step of a stop.
@@ -52,6 +57,7 @@ public final class Replica {
   Replica(RestoredReplica restored, Loop raftLoop, Peers peers) {
     this.restored = restored;
     this.config = restored.config;
+    this.raftLoop = raftLoop;
     this.peers = peers;
     Environment environment = restored.environment;
     Environment.Threads threads = environment.threads();
@@ -61,19 +67,23 @@ public final class Replica {
 
     snapshots =
         new SnapshotService(
-            threads.transfer(),
-            threads.rangeReaders(),
+            threads.loop(Role.TRANSFER),
             restored.apply(),
-            storage.engineDirectories(),
-            storage::openEngine,
-            storage.successorListener(),
+            new SnapshotService.Sending(
+                threads.rangeReaders(),
+                config.snapshotBytesPerSecond(),
+                ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD),
+                this::admitsSnapshot),
+            new SnapshotService.Loading(
+                storage.engineDirectories(),
+                storage::openEngine,
+                storage.successorListener(),
+                storage.standbyDisk(),
+                disk::marginBytes),
+            restored.scrubber::verifySoon,
             peers);
-    snapshots.limitSendRate(config.snapshotBytesPerSecond());
-    snapshots.fitInto(ledger.account(MemoryUse.SNAPSHOT_READ_AHEAD));
-    snapshots.keepFree(disk::marginBytes);
-    snapshots.whenRefused(restored.scrubber::verifySoon);
 
-    LogWriter log = new LogWriter(raftLoop, threads.log(), storage.log(), disk::isLow);
+    LogWriter log = new LogWriter(raftLoop, threads.loop(Role.LOG), storage.log(), disk::isLow);
     raft =
         new RaftDriver(
             config.driver(),
@@ -95,7 +105,7 @@ public final class Replica {
             ledger.account(MemoryUse.TRANSACTIONS),
             disk::isFull);
 
-    Loop peerLoop = threads.peer();
+    Loop peerLoop = threads.loop(Role.PEER);
     comparison =
         new StateComparison(
             peerLoop,
@@ -114,7 +124,31 @@ public final class Replica {
             comparison::isDisputed,
             index -> raft.appliedTerm(peerLoop, index),
             memberId -> peers.sendForRepair(memberId, snapshots.source()));
-    snapshots.sendOnlyTo(comparison::admitsSnapshot);
+    // The other members take this one for silent after a pause of this length, too.
+    long minPauseNs = 2 * config.electionTimeoutNs();
+    outages =
+        new Outages(
+            environment.clock(),
+            raft,
+            raft.links(),
+            () -> peers.members(raft.view()),
+            config.memberId(),
+            minPauseNs);
+  }
+
+  private boolean admitsSnapshot(long memberId) {
+    return comparison.admitsSnapshot(memberId);
+  }
+
+  /**
+   * Starts what runs beside Raft, once Raft has started.
+   *
+   * @param founders those of the cluster that this start founds, by id; empty at any other start
+   */
+  public void start(List<Member> founders) {
+    restored.environment.threads().readers().reportFailuresTo(restored.scrubber::readFailed);
+    apply().start();
+    FirstElection.hasten(raft, raftLoop, founders, config);
   }
 
   /**
@@ -207,5 +241,10 @@ public final class Replica {
 
   public RepairService repairs() {
     return repairs;
+  }
+
+  /** The recent outages. The record stays empty unless the lease clock has the expiry guard. */
+  public Outages outages() {
+    return outages;
   }
 }

@@ -1,10 +1,12 @@
 package io.mooring.replica;
 
+import com.google.protobuf.ByteString;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.HistoryBudget;
@@ -17,13 +19,19 @@ import io.mooring.background.SpaceRelease;
 import io.mooring.damage.StateComparison;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.GuardSettings;
 import io.mooring.lease.LeaseExpiry;
+import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
+import io.mooring.outage.GuardedPrefix;
+import io.mooring.outage.HoldPolicy.Kind;
 import io.mooring.raft.RaftDriver;
+import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +54,8 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   private record Task(Runnable start, Runnable stop) {}
 
   private final Replica replica;
+  private final Loop loop;
+  private final ReaderPool readers;
   private final LeaseExpiry leases;
   private final AutoCompaction compaction;
   private final HistoryFigures history;
@@ -58,10 +68,11 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
       @Nullable SampleFile samples,
       Runnable removed) {
     this.replica = replica;
+    this.loop = loop;
+    this.readers = restored.environment.threads().readers();
     ReplicaConfig config = restored.config;
     long memberId = config.memberId();
     Clock clock = restored.environment.clock();
-    ReaderPool readers = restored.environment.threads().readers();
     ClusterCapacity capacity = restored.capacity();
     RaftDriver raft = replica.raft();
     ApplyDriver apply = replica.apply();
@@ -119,6 +130,20 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(alarms::start, alarms::stop));
     whileServing.add(new Task(removal::start, removal::stop));
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
+  }
+
+  /**
+   * Turns the expiry guard on, with the limits of {@link GuardSettings}. Before {@link #serve}.
+   *
+   * @param kindOfKey returns the kind of a lease that has only this key, on a reader thread
+   */
+  public void enableGuard(
+      int percent,
+      int minLeases,
+      List<GuardedPrefix> prefixes,
+      BiFunction<Snapshot, ByteString, Kind> kindOfKey) {
+    LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, kindOfKey);
+    leases.enableGuard(new GuardSettings(percent, minLeases, keys, replica.outages()));
   }
 
   @Override

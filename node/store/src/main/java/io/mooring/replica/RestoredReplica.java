@@ -11,6 +11,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 import io.mooring.raft.AppliedListener;
+import io.mooring.replica.Environment.Role;
 import io.mooring.verify.Scrubber;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,7 @@ public final class RestoredReplica {
     Environment.Memory memory = environment.memory();
     LargeDeleteDriver.Config largeDeletes =
         new LargeDeleteDriver.Config(
-            threads.delete(),
+            threads.loop(Role.DELETE),
             config.largeDeleteKeys(),
             memory.ledger().account(MemoryUse.DELETE_PREVIEW));
     apply =
@@ -49,7 +50,7 @@ public final class RestoredReplica {
                 memory.ledger().account(MemoryUse.PREVIOUS_VALUES),
                 threads.prefetch(),
                 largeDeletes),
-            threads.apply(),
+            threads.loop(Role.APPLY),
             storage.engine(),
             storage.pins(),
             new ApplyProgress(),
@@ -61,10 +62,10 @@ public final class RestoredReplica {
             memory.unlentRevisionBytes(),
             config.quota(),
             apply::view);
-    disk = new DiskSpace(threads.files(), new Disks(), capacity, config.maxRequestBytes());
+    disk = new DiskSpace(threads.loop(Role.FILES), new Disks(), capacity, config.maxRequestBytes());
     scrubber =
         new Scrubber(
-            threads.verify(),
+            threads.loop(Role.VERIFY),
             () -> apply.view().engine(),
             storage.pins(),
             environment.clock()::unixMs,

@@ -5,10 +5,7 @@ import io.mooring.api.storage.transfer.ChunkEncoder;
 import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.apply.ViewSnapshot;
-import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
-import io.mooring.base.MemoryUse;
-import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
@@ -53,34 +50,27 @@ final class OutgoingSnapshot implements SnapshotSource {
   private final Loop work;
   private final Executor readers;
   private final ApplyDriver apply;
-  private volatile long bytesPerSecond = Limits.SNAPSHOT_SEND_RATE_BYTES;
-  private volatile Runnable onRefusal = () -> {};
-  private volatile MemoryAccount readAhead =
-      new MemoryAccount(MemoryUse.SNAPSHOT_READ_AHEAD.limitBytes(Resources.PROCESS.heapBytes()));
+  private final long bytesPerSecond;
+  private final Runnable onRefusal;
+  private final MemoryAccount readAhead;
 
   /** When the rate allows the next chunk of any transfer. The transfer loop's. */
   private long nextChunkNs;
 
-  OutgoingSnapshot(Loop work, Executor readers, ApplyDriver apply) {
+  OutgoingSnapshot(
+      Loop work,
+      Executor readers,
+      ApplyDriver apply,
+      long bytesPerSecond,
+      MemoryAccount readAhead,
+      Runnable onRefusal) {
     this.work = work;
     this.readers = readers;
     this.apply = apply;
+    this.bytesPerSecond = bytesPerSecond;
+    this.readAhead = readAhead;
+    this.onRefusal = onRefusal;
     this.nextChunkNs = work.nowNs();
-  }
-
-  /** See {@link SnapshotService#fitInto}. */
-  void fitInto(MemoryAccount memory) {
-    readAhead = memory;
-  }
-
-  /** See {@link SnapshotService#limitSendRate}. */
-  void limitRate(long newBytesPerSecond) {
-    bytesPerSecond = newBytesPerSecond;
-  }
-
-  /** See {@link SnapshotService#whenRefused}. */
-  void whenRefused(Runnable action) {
-    onRefusal = action;
   }
 
   @Override

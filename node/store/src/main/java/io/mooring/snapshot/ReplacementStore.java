@@ -46,7 +46,7 @@ public final class ReplacementStore {
     this.opener = opener;
     this.installer = installer;
     SnapshotSpace space =
-        new SnapshotSpace(work, directories, () -> oldBytes, () -> marginBytes, () -> 0);
+        new SnapshotSpace(work, directories::freeBytes, () -> oldBytes, () -> marginBytes, () -> 0);
     this.incoming =
         new IncomingSnapshot(work, this::openStandby, space, this::received, new InstallMeter());
   }

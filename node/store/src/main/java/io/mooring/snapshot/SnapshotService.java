@@ -72,9 +72,8 @@ public final class SnapshotService implements SnapshotTransport {
   private final IncomingSnapshot incoming;
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
-  private volatile LongSupplier marginBytes = () -> 0;
-  private volatile Runnable verifyLive = () -> {};
-  private volatile LongPredicate admitted = memberId -> true;
+  private final Runnable verifyLive;
+  private final LongPredicate admitted;
 
   /** From the start of an installation until the engine that it has replaced is deleted. */
   private volatile boolean exchanging;
@@ -113,42 +112,68 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Creates the service.
+   * How snapshots leave this member.
    *
-   * @param work the transfer loop; its tasks may block for long
-   * @param readers reads the ranges of outgoing snapshots; never refuses a task
-   * @param apply writes to the live engine
-   * @param listener listener of the live engine, whichever that is
+   * @param readers reads their ranges; never refuses a task
+   * @param bytesPerSecond the limit of all together; above 0
+   * @param readAhead counts what they have read and not sent
+   * @param admitted which members may get a snapshot for Raft; asked on the peer loop
    */
-  public SnapshotService(
-      Loop work,
-      Executor readers,
-      ApplyDriver apply,
+  public record Sending(
+      Executor readers, long bytesPerSecond, MemoryAccount readAhead, LongPredicate admitted) {}
+
+  /**
+   * Where a snapshot or a copy is loaded.
+   *
+   * @param listener listener of the live engine, whichever that is
+   * @param marginBytes the free space that the new engine must leave on the disk
+   */
+  public record Loading(
       EngineDirectories directories,
       Opener opener,
       EngineListener listener,
+      StandbySpace.Disk disk,
+      LongSupplier marginBytes) {}
+
+  /**
+   * Creates the service.
+   *
+   * @param work the transfer loop; its tasks may block for long
+   * @param apply writes to the live engine
+   * @param verifyLive verifies this member's store, when a snapshot or a copy of it is refused
+   */
+  public SnapshotService(
+      Loop work,
+      ApplyDriver apply,
+      Sending sending,
+      Loading loading,
+      Runnable verifyLive,
       Carrier carrier) {
     this.work = work;
     this.apply = apply;
     this.live = apply.view().engine();
-    this.directories = directories;
-    this.opener = opener;
-    this.memberListener = listener;
+    this.directories = loading.directories();
+    this.opener = loading.opener();
+    this.memberListener = loading.listener();
+    this.admitted = sending.admitted();
+    this.verifyLive = verifyLive;
     this.carrier = carrier;
-    this.outgoing = new OutgoingSnapshot(work, readers, apply);
+    this.outgoing =
+        new OutgoingSnapshot(
+            work,
+            sending.readers(),
+            apply,
+            sending.bytesPerSecond(),
+            sending.readAhead(),
+            verifyLive);
     this.space =
         new SnapshotSpace(
             work,
-            directories,
+            loading.disk(),
             () -> live.stats().diskBytes(),
-            () -> marginBytes.getAsLong(),
+            loading.marginBytes(),
             () -> live.stats().heapBytes());
     this.incoming = new IncomingSnapshot(work, this::openStandby, space, carrier::received, meter);
-  }
-
-  /** Sets the free space that an installed snapshot must leave on the disk. */
-  public void keepFree(LongSupplier bytes) {
-    marginBytes = bytes;
   }
 
   /**
@@ -158,27 +183,6 @@ public final class SnapshotService implements SnapshotTransport {
   public boolean isReplacingState() {
     // In this order: an installation sets the flag before it publishes its view.
     return incoming.isPending(apply.view().appliedIndex()) || exchanging;
-  }
-
-  /** Sets the bytes that all outgoing snapshots together may send in a second; above 0. */
-  public void limitSendRate(long bytesPerSecond) {
-    outgoing.limitRate(bytesPerSecond);
-  }
-
-  /** Sets what verifies this member's store when a snapshot or a copy of it is refused. */
-  public void whenRefused(Runnable verify) {
-    outgoing.whenRefused(verify);
-    verifyLive = verify;
-  }
-
-  /** Sets which members may get a snapshot for Raft. It is asked on the peer loop. */
-  public void sendOnlyTo(LongPredicate members) {
-    admitted = members;
-  }
-
-  /** Counts what outgoing snapshots read ahead in an account. */
-  public void fitInto(MemoryAccount memory) {
-    outgoing.fitInto(memory);
   }
 
   /** Returns the size of a second store on the heap, while a snapshot arrives. Never blocks. */

@@ -62,13 +62,13 @@ final class SnapshotSpace {
    */
   SnapshotSpace(
       Loop work,
-      EngineDirectories directories,
+      StandbySpace.Disk disk,
       LongSupplier liveBytes,
       LongSupplier marginBytes,
       LongSupplier liveHeapBytes) {
     this.liveHeapBytes = liveHeapBytes;
     this.work = work;
-    this.space = new StandbySpace(directories::freeBytes, liveBytes, marginBytes);
+    this.space = new StandbySpace(disk, liveBytes, marginBytes);
   }
 
   /**

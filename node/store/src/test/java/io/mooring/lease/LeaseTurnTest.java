@@ -73,8 +73,9 @@ class LeaseTurnTest {
           return true;
         };
     member.expiry.enableGuard(
-        GuardSettings.of(
+        new GuardSettings(
             15,
+            GuardSettings.MIN_LEASES,
             new LeaseKeysReader(member.loop, readers, member::view, List.of()),
             member.outages));
     world.lead(1);

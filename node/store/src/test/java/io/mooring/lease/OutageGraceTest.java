@@ -73,7 +73,7 @@ class OutageGraceTest {
             List.of(),
             (store, key) ->
                 key.toStringUtf8().startsWith("/relayed/") ? Kind.RELAYED_LEASE : Kind.LEASE);
-    member.expiry.enableGuard(GuardSettings.of(0, keys, member.outages));
+    member.expiry.enableGuard(new GuardSettings(0, GuardSettings.MIN_LEASES, keys, member.outages));
   }
 
   private void attach(String key, long leaseId) {

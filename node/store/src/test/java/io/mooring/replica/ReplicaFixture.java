@@ -33,6 +33,7 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
+import io.mooring.read.ReaderPool;
 import io.mooring.simulated.SimFileStore;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.snapshot.EngineDirectories;
@@ -43,6 +44,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,8 +108,7 @@ final class ReplicaFixture implements AutoCloseable {
 
   private static Environment environment(Loop loop, Storage storage) {
     return new Environment(
-        new Environment.Threads(
-            loop, loop, loop, loop, loop, loop, loop, Runnable::run, loop::execute, task -> false),
+        new Environment.Threads(role -> loop, Runnable::run, loop::execute, new BusyReaders()),
         Clock.of(loop),
         new Environment.Memory(
             new MemoryLedger(1L << 30), 1 << 24, () -> ClusterCapacity.UNLIMITED),
@@ -207,6 +208,16 @@ final class ReplicaFixture implements AutoCloseable {
 
     @Override
     public void remove(Path directory) {}
+  }
+
+  private static final class BusyReaders implements ReaderPool.Reporting {
+    @Override
+    public boolean offer(Runnable task) {
+      return false;
+    }
+
+    @Override
+    public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {}
   }
 
   private final class Alone implements Peers {

@@ -69,7 +69,8 @@ class IncomingSnapshotTest implements EngineDirectories {
         new IncomingSnapshot(
             transfer,
             bytes -> StandbyEngine.open(this, opener, cause -> {}, bytes),
-            new SnapshotSpace(transfer, this, () -> liveBytes, () -> MARGIN_BYTES, () -> 0),
+            new SnapshotSpace(
+                transfer, this::freeBytes, () -> liveBytes, () -> MARGIN_BYTES, () -> 0),
             (loop, snapshot) -> Future.succeededFuture(false),
             new InstallMeter());
   }

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.storage.transfer.TransferReader;
 import io.mooring.apply.ApplyFixture;
 import io.mooring.base.Check;
+import io.mooring.base.Limits;
+import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.Resources;
 import io.mooring.machine.Commands;
 import io.mooring.peer.SnapshotSource.Opened;
 import io.mooring.simulated.SimScheduler.SimLoop;
@@ -49,7 +53,14 @@ class OutgoingSnapshotTest {
   }
 
   private Opened open() {
-    return result(new OutgoingSnapshot(work, readers::execute, member.driver).open(caller));
+    return result(source(Limits.SNAPSHOT_SEND_RATE_BYTES).open(caller));
+  }
+
+  private OutgoingSnapshot source(long bytesPerSecond) {
+    MemoryAccount readAhead =
+        new MemoryAccount(MemoryUse.SNAPSHOT_READ_AHEAD.limitBytes(Resources.PROCESS.heapBytes()));
+    return new OutgoingSnapshot(
+        work, readers::execute, member.driver, bytesPerSecond, readAhead, () -> {});
   }
 
   private <T> T result(Future<T> future) {
@@ -88,8 +99,7 @@ class OutgoingSnapshotTest {
 
   @Test
   void allTransfersShareOneRate() {
-    OutgoingSnapshot source = new OutgoingSnapshot(work, readers::execute, member.driver);
-    source.limitRate(10L * ReadAhead.CHUNK_BYTES);
+    OutgoingSnapshot source = source(10L * ReadAhead.CHUNK_BYTES);
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     pass(1); // idle time is not saved up

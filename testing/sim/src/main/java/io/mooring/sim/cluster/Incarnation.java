@@ -23,9 +23,7 @@ import io.mooring.diagnostics.ServiceStats;
 import io.mooring.diagnostics.SlowRequests;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
-import io.mooring.lease.GuardSettings;
 import io.mooring.lease.LeaseExpiry;
-import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.log.LogConfig;
 import io.mooring.log.LogException;
@@ -34,7 +32,6 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.RangeTombstoneEngine;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.Outages;
 import io.mooring.raft.Committed;
 import io.mooring.raft.DriverConfig;
 import io.mooring.raft.InitialEntries;
@@ -43,7 +40,6 @@ import io.mooring.raft.Recovery;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.RaftConfig;
 import io.mooring.raft.core.RaftLimits;
-import io.mooring.read.LeaseKeysReader;
 import io.mooring.replica.Environment;
 import io.mooring.replica.Replica;
 import io.mooring.replica.ReplicaConfig;
@@ -111,6 +107,7 @@ final class Incarnation {
   final SimLoop peerLoop;
   final SimLoop clientLoop;
   final SimulatedCapacity capacity;
+  private final SimulatedReaders readers;
 
   SegmentLog log;
   RestoredReplica restored;
@@ -125,6 +122,9 @@ final class Incarnation {
   LeaseService lease;
   private ServiceFactory services;
   private boolean verified;
+
+  /** The founders of the cluster, if this process founds it. */
+  private List<io.mooring.api.etcdserverpb.Member> founders = List.of();
 
   /** Exempts its answers and its state from the checks. It stays, since reads outlive a store. */
   Flaw flaw = Flaw.NONE;
@@ -156,6 +156,7 @@ final class Incarnation {
     clientLoop = loop("client");
     verifyLoop = loop("verify");
     capacity = new SimulatedCapacity(this, filesLoop);
+    readers = new SimulatedReaders(readerLoop, member.random);
   }
 
   /**
@@ -184,8 +185,8 @@ final class Incarnation {
     createServices(peers);
 
     tasks.start();
-    apply.start();
     raft.start(clientLoop, this::committed).onSuccess(this::begin);
+    replica.start(founders);
     syncLater();
     writeLater();
   }
@@ -194,23 +195,25 @@ final class Incarnation {
     SimulatedStorage storage = new SimulatedStorage(this, engine, log, new Listener());
     Executor noPrefetch = task -> {}; // a simulated store is never cold
     return new Environment(
-        new Environment.Threads(
-            logLoop,
-            filesLoop,
-            applyLoop,
-            deleteLoop,
-            transferLoop,
-            verifyLoop,
-            peerLoop,
-            noPrefetch,
-            this::readRange,
-            this::offerRead),
+        new Environment.Threads(this::loopOf, noPrefetch, this::readRange, readers),
         Clock.of(backgroundLoop),
         new Environment.Memory(ledger, capacity.revisionBytes(), () -> ClusterCapacity.UNLIMITED),
         storage,
         storage,
         new Dangers(),
         this::fatal);
+  }
+
+  private Loop loopOf(Environment.Role role) {
+    return switch (role) {
+      case LOG -> logLoop;
+      case FILES -> filesLoop;
+      case APPLY -> applyLoop;
+      case DELETE -> deleteLoop;
+      case TRANSFER -> transferLoop;
+      case VERIFY -> verifyLoop;
+      case PEER -> peerLoop;
+    };
   }
 
   private ReplicaConfig config() {
@@ -248,7 +251,9 @@ final class Incarnation {
               : SegmentLog.create(member.disk, config, filesLoop);
       Recovery.check(log, engine.state());
       if (member.joining == null) {
-        InitialEntries.first(log, member.founding == null ? founding() : member.founding);
+        Command founding = member.founding == null ? founding() : member.founding;
+        InitialEntries.first(log, founding);
+        founders = exists ? List.of() : founding.getFoundCluster().getMembersList();
       }
       member.onOpen.accept(log);
       return engine;
@@ -331,7 +336,7 @@ final class Incarnation {
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
             new ServiceFactory.Cluster(raft, replica.admission(), otherLeader, leases),
-            new ServiceFactory.Store(apply::view, apply::addEventSink, pins, this::offerRead),
+            new ServiceFactory.Store(apply::view, apply::addEventSink, pins, readers),
             new ServiceFactory.Memory(
                 budget,
                 new ChunkPool(Limits.REPLY_POOL_BYTES),
@@ -359,30 +364,8 @@ final class Incarnation {
     if (guard != Settings.Guard.OFF) {
       boolean ofAll = guard == Settings.Guard.ALL_LEASES;
       List<GuardedPrefix> prefixes = ofAll ? List.of() : List.of(Registry.SERVICES);
-      LeaseKeys keys =
-          new LeaseKeysReader(
-              backgroundLoop,
-              this::offerRead,
-              raft::view,
-              prefixes,
-              (store, key) -> Registry.kindOf(key));
-      Outages outages =
-          new Outages(
-              Clock.of(backgroundLoop),
-              raft,
-              raft.links(),
-              this::membersWithClients,
-              member.id,
-              2 * Settings.SECOND);
-      leases.enableGuard(new GuardSettings(ofAll ? 15 : 0, 2, keys, outages));
+      tasks.enableGuard(ofAll ? 15 : 0, 2, prefixes, (store, key) -> Registry.kindOf(key));
     }
-  }
-
-  /** Simulated members publish no URLs, but all of them have clients. */
-  private List<io.mooring.api.etcdserverpb.Member> membersWithClients() {
-    return raft.view().members().list().stream()
-        .map(each -> each.toBuilder().addClientURLs("simulated").build())
-        .toList();
   }
 
   /** Returns limits so small that runs reach every one of them. */
@@ -430,14 +413,6 @@ final class Incarnation {
   /** Reads a part of a snapshot after a random time, so that its ranges overtake each other. */
   private void readRange(Runnable task) {
     readerLoop.timer(member.random.nextLong(Settings.MS), task);
-  }
-
-  private boolean offerRead(Runnable task) {
-    if (member.random.nextInt(16) == 0) {
-      return false;
-    }
-    readerLoop.execute(task);
-    return true;
   }
 
   /**

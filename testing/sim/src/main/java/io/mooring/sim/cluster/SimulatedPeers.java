@@ -107,6 +107,14 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   /** Unlike those of Raft, these links always know whether a process is at the other end. */
+  /** Simulated members publish no URLs, but all of them have clients. */
+  @Override
+  public List<io.mooring.api.etcdserverpb.Member> members(View view) {
+    return view.members().list().stream()
+        .map(each -> each.toBuilder().addClientURLs("simulated").build())
+        .toList();
+  }
+
   @Override
   public MemberLinks links(RaftDriver raft) {
     return new MemberLinks() {

@@ -1,8 +1,7 @@
-package io.mooring.member;
+package io.mooring.replica;
 
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.Loop;
-import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import java.util.List;
@@ -39,17 +38,12 @@ final class FirstElection {
     this.campaignLeftNs = timeoutNs;
   }
 
-  /** Begins, if it is this member's turn. Any thread, once Raft is deployed. */
-  static void hasten(MemberCore core) {
-    Bootstrap bootstrap = core.opened.storage.bootstrap();
-    List<Member> founders = bootstrap.members();
-    if (bootstrap.founding() != null
-        && founders.size() > 1
-        && founders.get(0).getID() == core.opened.info.memberId()
-        && core.opened.config.rules().preVote()) {
-      long timeoutNs = core.opened.config.timing().electionTimeoutNs();
-      core.raftLoop()
-          .execute(new FirstElection(core.raft(), core.raftLoop(), founders, timeoutNs)::attempt);
+  /** Begins, if it is this member's turn. Any thread, once Raft has started. */
+  static void hasten(RaftDriver raft, Loop loop, List<Member> founders, ReplicaConfig config) {
+    if (founders.size() > 1
+        && founders.get(0).getID() == config.memberId()
+        && config.driver().core().preVote()) {
+      loop.execute(new FirstElection(raft, loop, founders, config.electionTimeoutNs())::attempt);
     }
   }
 

@@ -1,0 +1,39 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.eventloop.Loop;
+import io.mooring.read.ReaderPool;
+import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
+
+/** The readers of a simulated member: one loop, whose queue is full at random. */
+final class SimulatedReaders implements ReaderPool.Reporting {
+
+  private final Loop loop;
+  private final RandomGenerator random;
+  private BiConsumer<MvccEngine, Throwable> failures = (engine, cause) -> {};
+
+  SimulatedReaders(Loop loop, RandomGenerator random) {
+    this.loop = loop;
+    this.random = random;
+  }
+
+  @Override
+  public boolean offer(Runnable task) {
+    if (random.nextInt(16) == 0) {
+      return false;
+    }
+    loop.execute(task);
+    return true;
+  }
+
+  @Override
+  public void reportFailuresTo(BiConsumer<MvccEngine, Throwable> receiver) {
+    failures = receiver;
+  }
+
+  @Override
+  public void failed(MvccEngine engine, Throwable cause) {
+    failures.accept(engine, cause);
+  }
+}
