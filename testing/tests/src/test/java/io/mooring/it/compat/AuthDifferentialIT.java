@@ -12,8 +12,6 @@ import io.mooring.api.etcdserverpb.AuthUserAddResponse;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.mooring.api.etcdserverpb.AuthUserGrantRoleResponse;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
-import io.mooring.api.etcdserverpb.StatusRequest;
-import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.it.ServerProcess;
@@ -52,8 +50,6 @@ class AuthDifferentialIT {
   private static final long RECORDED_SEED = 1;
   private static final String GARBAGE = "not-a-token";
 
-  private static final String STATUS = "etcdserverpb.Maintenance/Status";
-
   @TempDir Path temp;
 
   private final RecordedAnswers record = new RecordedAnswers("auth-answers.txt");
@@ -86,10 +82,7 @@ class AuthDifferentialIT {
   private void runBesideEtcd(String about, long seed, RawClient ours) {
     try (ServerProcess etcd = ServerProcess.etcd(temp.resolve("etcd"), "--bcrypt-cost=4");
         RawClient theirs = new RawClient(etcd.clientPort())) {
-      Reply<StatusResponse> status =
-          theirs.call(
-              STATUS, StatusRequest.getDefaultInstance(), StatusResponse.getDefaultInstance());
-      assertThat(status.value().getVersion()).as("the etcd on the path").startsWith("3.7.");
+      RecordedAnswers.assertIsTheOracle(theirs);
       run(about, seed, theirs, ours);
     }
     if (Boolean.getBoolean("golden.rewrite") && seed == RECORDED_SEED) {

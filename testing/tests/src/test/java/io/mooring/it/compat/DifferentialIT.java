@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of the answers except ids and terms. {@code -Ddifferential.calls=…} sets the number of calls, and
  * {@code -Ddifferential.seed=…} repeats a run.
  */
+@Tag("gate")
 public class DifferentialIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 2_000);
@@ -210,7 +212,7 @@ public class DifferentialIT {
     return List.copyOf(ids);
   }
 
-  private static WatchCreateRequest watch(RandomCalls calls, int id) {
+  static WatchCreateRequest watch(RandomCalls calls, int id) {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder().setWatchId(id).setKey(calls.key());
     create.setRangeEnd(calls.end(create.getKey()));
@@ -261,7 +263,7 @@ public class DifferentialIT {
     return TextFormat.printer().printToString(comparable);
   }
 
-  private static ResponseHeader header(Message reply) {
+  static ResponseHeader header(Message reply) {
     return (ResponseHeader) reply.getField(reply.getDescriptorForType().findFieldByName("header"));
   }
 
