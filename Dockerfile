@@ -4,7 +4,7 @@
 FROM maven:3.9-eclipse-temurin-25-noble AS build
 WORKDIR /src
 COPY . .
-RUN mvn -B -q -Dfast -Pprogram -pl cli -am package
+RUN mvn -B -q -Pprogram -pl cli -am package
 RUN sh conf/packages/image/build "$JAVA_HOME" "$PWD/cli/target/mooring.jar" local 2026-01-01T00:00:00Z "$PWD/target/image.tar"
 RUN cd target && tar -xf image.tar && mkdir root && tar -C root -xpf runtime.tar && tar -C root -xpf server.tar
 

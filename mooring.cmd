@@ -22,7 +22,7 @@ if exist "%built%" goto start
 del "%jar%.built*" >nul 2>&1
 echo mooring: building (1 to 4 minutes; the first build fetches libraries) 1>&2
 pushd "%project%"
-call mvn -B -q -Dfast -Pprogram -pl cli -am package 1>&2
+call mvn -B -q -Pprogram -pl cli -am package 1>&2
 set "status=%errorlevel%"
 popd
 if not "%status%"=="0" goto no_build

@@ -117,8 +117,8 @@
 
     <!-- JVMs for the tests of a module. A small one takes one, since .mvn/maven.config builds others beside it. -->
     <test.forks>2</test.forks>
-    <!-- CONTRIBUTING.md has the tags. -->
-    <test.excluded>gate</test.excluded>
+    <!-- The tests to run, as an expression of JUnit. CONTRIBUTING.md has the tags. -->
+    <test.tags>none()</test.tags>
     <!-- A test that -Dtest or -Dit.test names is in one module; the others have nothing to run. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -126,18 +126,12 @@
     <test.mark>${maven.multiModuleProjectDirectory}@${maven.build.timestamp}</test.mark>
     <!-- How much the random tests try; the long ones say more. -->
     <test.volume>-Dvolume=short</test.volume>
-    <!-- Error Prone takes longer than compiling everything, so it runs with -Plong. -->
-    <errorprone>-XDerrorprone=off</errorprone>
-    <errorprone.tests>-XDerrorprone=off</errorprone.tests>
-    <!-- So does the check of the formatting; `mvn spotless:apply` mends what it would find. -->
-    <spotless.check.skip>true</spotless.check.skip>
     <!-- The short form spends much of its time in loading and compiling classes. The others verify bytecode. -->
     <test.jvm.short>-XX:CompileThresholdScaling=4 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.short>
     <!-- No test lives long enough for the optimizing compiler, or for unloading classes. -->
     <test.jvm.speed>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m ${test.jvm.short}</test.jvm.speed>
     <!-- Tests block in supplyAsync. On two cores Java 17 gives each task a thread, and Java 25 one for all. -->
-    <test.jvm.large-pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.large-pool>
-    <test.jvm.pool />
+    <test.jvm.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=64</test.jvm.pool>
     <test.jvm.coverage />
     <!-- Native engines use direct memory through the JDK's internals for speed; all work without it. -->
     <test.jvm.opens>--add-opens java.base/java.nio=ALL-UNNAMED --add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
@@ -342,7 +336,7 @@
           <version>${surefire-plugin.version}</version>
           <configuration>
             <forkCount>${test.forks}</forkCount>
-            <excludedGroups>${test.excluded}</excludedGroups>
+            <groups>${test.tags}</groups>
             <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
@@ -356,7 +350,7 @@
           <version>${surefire-plugin.version}</version>
           <configuration>
             <forkCount>${test.forks}</forkCount>
-            <excludedGroups>${test.excluded}</excludedGroups>
+            <groups>${test.tags}</groups>
             <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
@@ -725,37 +719,11 @@
       </build>
     </profile>
     <profile>
-      <!-- The static checks and all tests, with more rounds of the random ones, as in the shards of .ci/run. -->
+      <!-- The full form of each test, as in the runs of .ci/long. -->
       <id>long</id>
       <properties>
-        <test.excluded>none</test.excluded>
-        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-        <spotless.check.skip>false</spotless.check.skip>
-        <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
         <test.jvm.short />
         <test.volume>-Dmooring.seeds=80 -Dsim.seeds=10 -Dcheck.histories=2000 -Dfuzz.factor=3</test.volume>
-        <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
-        <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
-        <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
-        <!-- Nothing depends on the machine's locale, charset or time zone. %s formats a whole number without them. -->
-        <errorprone.portable>-Xep:DefaultLocale:WARN -Xep:StringCaseLocaleUsage:WARN -Xep:DefaultCharset:WARN -Xep:JavaTimeDefaultTimeZone:WARN</errorprone.portable>
-        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.design} ${errorprone.taste} ${errorprone.portable}</errorprone.common>
-        <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
-        <!-- Tests need no type annotations: a null fails the test. Their numbers are small, and their host is loopback. -->
-        <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:IntLongMath:OFF -Xep:NarrowCalculation:OFF</errorprone.tests>
-      </properties>
-    </profile>
-    <profile>
-      <!-- The faults F1 to F30 of testing/README.md and all planted bugs, at full size. -->
-      <id>faults</id>
-      <properties>
-        <test.excluded>none</test.excluded>
-        <test.forks>1</test.forks>
-        <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
-        <test.jvm.short />
-        <test.volume />
-        <test>LogCrashTest,RaftDriverCrashTest,MutantTest</test>
-        <it.test>io/mooring/it/cluster/*IT,io/mooring/it/faults/*IT,io/mooring/it/compat/*IT,LargeDeleteIT</it.test>
       </properties>
     </profile>
     <profile>
@@ -797,7 +765,7 @@
       </activation>
       <properties>
         <test>none</test>
-        <test.excluded>none</test.excluded>
+        <test.tags>any() | none()</test.tags>
       </properties>
     </profile>
     <profile>
@@ -810,7 +778,7 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
-        <test.excluded>none</test.excluded>
+        <test.tags>any() | none()</test.tags>
       </properties>
     </profile>
     <profile>
@@ -826,24 +794,20 @@
       </properties>
     </profile>
     <profile>
-      <id>java-25</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <test.jvm.pool>${test.jvm.large-pool}</test.jvm.pool>
-        <!-- This google-java-format does not run on newer JDKs, and those that do need Java 21. -->
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Formatting and static checks; `-Dfast` leaves them out while a change is being worked on. -->
+      <!-- Format, Error Prone and NullAway. It needs JDK 17 or 21: this google-java-format fails on 25. -->
       <id>checks</id>
-      <activation>
-        <property>
-          <name>!fast</name>
-        </property>
-      </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+        <!-- Keys are frozen arrays, enums index arrays, and statistics round. -->
+        <errorprone.design>-Xep:ArrayRecordComponent:OFF -Xep:EnumOrdinal:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF</errorprone.design>
+        <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
+        <!-- Nothing depends on the machine's locale, charset or time zone. %s formats a whole number without them. -->
+        <errorprone.portable>-Xep:DefaultLocale:WARN -Xep:StringCaseLocaleUsage:WARN -Xep:DefaultCharset:WARN -Xep:JavaTimeDefaultTimeZone:WARN</errorprone.portable>
+        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.design} ${errorprone.taste} ${errorprone.portable}</errorprone.common>
+        <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
+        <!-- Tests need no type annotations: a null fails the test. Their numbers are small, and their host is loopback. -->
+        <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:IntLongMath:OFF -Xep:NarrowCalculation:OFF</errorprone.tests>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -1,12 +1,13 @@
-# Runs all of .ci/run for each change, as a matrix: one job for what a new user does, and one for
-# each shard. Further jobs run the README's commands on macOS and Windows.
-# CONTRIBUTING.md describes the steps.
+# Runs the gate for each change, and the README's commands on macOS and Windows. Each night, and on
+# request, it adds the long runs, each as a job. CONTRIBUTING.md describes the tiers.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
   workflow_dispatch:
 
 permissions:
@@ -17,7 +18,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # .ci/shards alone knows how many shards there are.
+  # .ci/long alone knows the long runs.
   plan:
     runs-on: ubuntu-latest
     timeout-minutes: 5
@@ -30,7 +31,9 @@ jobs:
       - id: list
         shell: bash
         run: |
-          parts=$(.ci/shards all | jq -c -s '["new-user"] + map("shard-\(.)")')
+          names=gate
+          case $GITHUB_EVENT_NAME in schedule | workflow_dispatch) names="gate $(.ci/long | xargs)" ;; esac
+          parts=$(jq -c -R 'split(" ")' <<<"$names")
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
 
   run:
@@ -41,7 +44,7 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.plan.outputs.parts) }}
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: 90
     # .ci/install needs root and Debian's packages: Ubuntu has Chromium only as a snap.
     container:
       image: debian:12
@@ -51,8 +54,8 @@ jobs:
       LANG: C.UTF-8
       MOORING_CI_CACHE: /var/cache/mooring-ci
       PART: ${{ matrix.part }}
-      # The first job to finish saves a cache, and only that of a shard has the earlier releases.
-      KIND: ${{ matrix.part == 'new-user' && 'new-user' || 'shard' }}
+      # The first job to finish saves a cache, and only one long run builds the older releases.
+      KIND: ${{ matrix.part == 'releases' && 'releases' || 'tools' }}
     steps:
       # Without Git, the checkout would be an archive without history.
       - name: Install what a bare image lacks
@@ -80,13 +83,11 @@ jobs:
           key: ci-${{ env.KIND }}-${{ hashFiles('**/pom.xml', '.ci/install', '.ci/releases') }}
           restore-keys: ci-${{ env.KIND }}-
 
-      - name: Follow the manual, as a new user does
-        if: env.KIND == 'new-user'
-        run: .ci/run install lint launcher tutorial verify
+      - if: matrix.part == 'gate'
+        run: .ci/run
 
-      - name: Run the static checks and a shard
-        if: env.KIND == 'shard'
-        run: .ci/run install releases checks "$PART"
+      - if: matrix.part != 'gate'
+        run: .ci/long "$PART"
 
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -153,7 +154,7 @@ jobs:
             **/target/test.log
           retention-days: 14
 
-  # The one check that a protected branch has to require, however many shards there are.
+  # The one check that a protected branch has to require.
   ci:
     if: always()
     needs: [run, desktop]

@@ -18,8 +18,6 @@
   <properties>
     <!-- These tests may still run beside LeftBehindCheck, and start no process. -->
     <test.mark>none</test.mark>
-    <!-- Vert.x's own tests are on JUnit 4, which has no tags; -Plong includes them. -->
-    <suite.excluded>**/suite/**</suite.excluded>
     <test.forks>1</test.forks>
   </properties>
 
@@ -93,7 +91,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <excludes>
-            <exclude>${suite.excluded}</exclude>
+            <!-- Vert.x's own tests are on JUnit 4, which has no tags. `.ci/long frameworks` names them. -->
+            <exclude>**/suite/**</exclude>
           </excludes>
         </configuration>
         <executions>
@@ -107,13 +106,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>long</id>
-      <properties>
-        <suite.excluded>none</suite.excluded>
-      </properties>
-    </profile>
-  </profiles>
 </project>

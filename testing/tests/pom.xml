@@ -23,10 +23,6 @@
     <blockhound.version>1.0.15.RELEASE</blockhound.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.10.1</axe.version>
-    <!-- Rounds of each crash test; more by hand: -Drounds=50 -->
-    <rounds>1</rounds>
-    <!-- The short form of the faults. -->
-    <fault.volume>-Dimages=20 -Daway.writes=2000</fault.volume>
   </properties>
 
   <dependencies>
@@ -204,10 +200,9 @@
         <configuration>
           <systemPropertyVariables>
             <mooring.jar>${project.basedir}/../../cli/target/mooring.jar</mooring.jar>
-            <rounds>${rounds}</rounds>
             <test.jvm.speed>${test.jvm.speed}</test.jvm.speed>
           </systemPropertyVariables>
-          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} ${fault.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
+          <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError "-Djava.io.tmpdir=${project.build.directory}/tmp"</argLine>
         </configuration>
         <executions>
           <execution>
@@ -216,8 +211,8 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <excludedGroups>${test.excluded},alone</excludedGroups>
-              <!-- AcceptanceIT, EventLoopsIT and SoakIT come early, so that no fork waits for a long one. -->
+              <excludedGroups>alone</excludedGroups>
+              <!-- The same order on each machine. -->
               <runOrder>alphabetical</runOrder>
             </configuration>
           </execution>
@@ -229,8 +224,7 @@
             </goals>
             <configuration>
               <forkCount>1</forkCount>
-              <groups>alone</groups>
-              <excludedGroups>${test.excluded}</excludedGroups>
+              <groups>alone &amp; (${test.tags})</groups>
             </configuration>
           </execution>
           <execution>
@@ -241,7 +235,7 @@
             </goals>
             <configuration>
               <test>LeftBehindCheck</test>
-              <excludedGroups>none</excludedGroups>
+              <groups>none()</groups>
             </configuration>
           </execution>
         </executions>
@@ -250,19 +244,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <id>long</id>
-      <properties>
-        <rounds>3</rounds>
-      </properties>
-    </profile>
-    <profile>
-      <id>faults</id>
-      <properties>
-        <rounds>5</rounds>
-        <fault.volume />
-      </properties>
-    </profile>
     <profile>
       <!-- target/site/jacoco-aggregate: how the tests of all modules cover these. -->
       <id>coverage</id>

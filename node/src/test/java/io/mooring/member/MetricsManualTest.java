@@ -56,7 +56,7 @@ class MetricsManualTest {
       `--listen-dns`, those of the audit log with `--audit-log`.
       The Prometheus library adds `jvm_*` and `process_*`.
 
-      `mvn -Dfast verify -Dtest=MetricsManualTest -Dmetrics.rewrite=true` writes this page.
+      `mvn verify -Dtest=MetricsManualTest -Dmetrics.rewrite=true` writes this page.
 
       ## Mooring's own
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestReporter;
  * number. By hand it can run for a time instead, which is that of each decoder:
  *
  * <pre>
- *   mvn -Dfast -pl node -am -Dtest='*FuzzTest' -Dfuzz.seconds=600 -Dseeds=new test
+ *   mvn -pl node -am -Dtest='*FuzzTest' -Dfuzz.seconds=600 -Dseeds=new test
  * </pre>
  *
  * <p>Each round has its own seed, one above the last. A failure names the first seed of the rounds

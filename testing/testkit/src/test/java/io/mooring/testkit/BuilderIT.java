@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The settings of the builder, and what it says about wrong ones. */
+@Tag("gate")
 class BuilderIT {
 
   @Test
@@ -87,7 +88,6 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("gate")
   void aCertificateLogsItsUserIn() throws Exception {
     ClientCertificates app;
     try (MooringCluster cluster =
@@ -109,7 +109,6 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("gate")
   void allEnginesServeInOneClusterAndKeepTheirData() {
     try (MooringCluster cluster =
         MooringCluster.builder()
@@ -135,7 +134,6 @@ class BuilderIT {
   }
 
   @Test
-  @Tag("gate")
   void aChildProcessDoesTheSameAndEndsWithItsCluster() throws Exception {
     List<ProcessHandle> children;
     try (MooringCluster cluster =

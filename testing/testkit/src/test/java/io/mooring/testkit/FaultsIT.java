@@ -23,6 +23,7 @@ import org.junit.jupiter.api.condition.OS;
 
 /** Each fault as a client sees it. The tests share a cluster, so they also prove the reset. */
 @MooringTest(members = 3, flags = "election-timeout=3000") // no stall causes an election
+@Tag("gate")
 class FaultsIT {
 
   @Test
@@ -93,7 +94,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("gate")
   void membersRestartOneByOneAfterAllWereKilled(MooringCluster cluster) {
     try (Jetcd client = new Jetcd(cluster.leader())) {
       client.put("kept", "yes");
@@ -108,7 +108,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("gate")
   void aPausedLeaderAnswersNothingUntilItResumes(MooringCluster cluster) {
     ClusterMember first = cluster.leader();
     try (Jetcd stuck = new Jetcd(first)) {
@@ -132,7 +131,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("gate")
   void aCutOffLeaderServesStaleReadsUntilTheHeal(MooringCluster cluster) {
     ClusterMember first = cluster.leader();
 
@@ -198,7 +196,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("gate")
   void oneFullDiskStopsPutsOnAllMembers(MooringCluster cluster) {
     try (Jetcd client = new Jetcd(cluster.member(0))) {
       client.put("key", "1");

@@ -14,10 +14,12 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a reset removes and what it keeps, on a cluster with users. */
+@Tag("gate")
 class ResetIT {
 
   @RegisterExtension

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A reset closes what a test has registered with the Java client, which would otherwise return. */
 @MooringTest
+@Tag("gate")
 class StubsIT {
 
   private static final List<Registration> EARLIER_STUBS = new ArrayList<>();
@@ -44,7 +45,6 @@ class StubsIT {
   }
 
   @Test
-  @Tag("gate")
   void aResetClosesTheStubsOfItsOwnClusterEvenIfThatIsDown() {
     Registration elsewhere = register(mooring, "stock");
     try (MooringCluster cluster = MooringCluster.start();

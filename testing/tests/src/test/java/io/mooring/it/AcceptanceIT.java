@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +102,7 @@ class AcceptanceIT {
   }
 
   @Test
+  @Tag("gate")
   void theBenchmarkComparesEnginesAndGivesAVerdict() {
     List<String> arguments =
         List.of(

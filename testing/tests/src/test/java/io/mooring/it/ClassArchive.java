@@ -22,8 +22,8 @@ final class ClassArchive {
 
   private static final long LIMIT_SECONDS = 180;
 
-  /** The short form starts too few processes to win back the time that the archive takes. */
-  private static final boolean SHORT_FORM = Integer.getInteger("rounds", 0) == 1;
+  /** {@code mvn verify} starts too few processes to win back the time that the archive takes. */
+  private static final boolean WANTED = Boolean.getBoolean("class.archive");
 
   /** Creates the archive when the first process starts. */
   private static final class Holder {
@@ -34,7 +34,7 @@ final class ClassArchive {
 
   /** Returns the JVM flags that use the archive, or none if the archive cannot be made. */
   static List<String> flags() {
-    return SHORT_FORM ? List.of() : Holder.FLAGS;
+    return WANTED ? Holder.FLAGS : List.of();
   }
 
   private static List<String> make(Path jar) {

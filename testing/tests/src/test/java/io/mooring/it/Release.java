@@ -2,10 +2,13 @@ package io.mooring.it;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mooring.api.testing.Volume;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The releases with which this build must stay compatible. {@code .ci/releases DIRECTORY} builds
@@ -44,6 +47,11 @@ public enum Release {
 
   Release(String commit) {
     this.commit = commit;
+  }
+
+  /** Returns this release and all later ones; in the short form, only the newest. */
+  public Stream<Release> andLater() {
+    return EnumSet.range(Volume.isShort() ? NEWEST : this, NEWEST).stream();
   }
 
   /**

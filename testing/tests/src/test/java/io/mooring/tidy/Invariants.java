@@ -75,7 +75,7 @@ final class Invariants {
       String name = file.getFileName().toString().replace(".java", "");
       if (!SourceRules.isTestCode(Sources.name(file))) {
         collect(CHECK, Sources.read(file), name + " (assertion)", proofs);
-      } else if (Shards.runs(file)) {
+      } else if (Tiers.isCollected(file)) {
         collect(COVERS, Sources.read(file), name, proofs);
       }
     }

@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @MooringTest
 @Timeout(300)
+@Tag("gate")
 class NameResolverIT {
   private static final MethodDescriptor<String, String> WHO =
       MethodDescriptor.newBuilder(new Text(), new Text())
@@ -115,7 +116,6 @@ class NameResolverIT {
   }
 
   @Test
-  @Tag("gate")
   void aCallWithoutADeadlineDoesNotWaitForeverForMooring(MooringCluster cluster)
       throws IOException {
     close();
@@ -154,7 +154,6 @@ class NameResolverIT {
   }
 
   @Test
-  @Tag("gate")
   void callsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
     Registration a = register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
     RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * NOTICE lists what the jars really bundle, and they carry it with its licence texts. This module
  * has all three at hand: its own jar, the test kit, and the server within that.
  */
+@Tag("gate")
 class NoticeIT {
 
   private static final Path ROOT = Path.of("../..");

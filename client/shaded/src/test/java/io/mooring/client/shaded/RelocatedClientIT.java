@@ -20,9 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the relocated jar beside Vert.x 4, Netty 4.1 and protobuf 3, which the pom provides. */
+@Tag("gate")
 class RelocatedClientIT {
 
   @Test

@@ -33,6 +33,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
+@Tag("gate")
 class ConfigIT extends StarterFixture {
 
   private static final String DOCUMENT = "/config/shop/application.yml";
@@ -134,7 +135,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aBadDocumentOrValueKeepsTheLastGoodOnes(MooringCluster cluster) throws Exception {
     put(DOCUMENT, "shop: {greeting: good, limit: 1}");
     ConfigurableApplicationContext context = start("mooring:");
@@ -171,7 +171,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void withoutMooringOnlyAnOptionalImportStartsAndItCatchesUp(MooringCluster cluster) {
     put("/namespaces/test/config/shop/shop/greeting", "late");
     cluster.member(0).pause();
@@ -193,7 +192,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void mooringRanksAsAnImportOfTheFileThatDeclaresIt(@TempDir Path directory, @TempDir Path higher)
       throws IOException {
     Files.writeString(
@@ -213,7 +211,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aNewSourceOfTheHighestRankOverridesAllOthers(@TempDir Path directory) throws IOException {
     Files.writeString(
         directory.resolve("application.properties"), "spring.config.import=mooring:\noffer=file");
@@ -234,7 +231,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void theFirstRefreshDropsAFileThatIsGone(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("override.properties"), "shop.greeting=file");
     ConfigurableApplicationContext context = start("mooring:,optional:file:" + file);
@@ -246,7 +242,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aChangeIsRetriedWhileAnotherImportFails(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("other.properties"), "a=b");
     ConfigurableApplicationContext context = start("mooring:,file:" + file);
@@ -268,7 +263,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aMalformedConditionKeepsTheLastGoodDocument() {
     put(DOCUMENT, "shop.greeting: good\nspring.config.activate.on-profile: ${unset:!(eu & us)}");
     put(DOCUMENT, "shop.greeting: bad\nspring.config.activate.on-cloud-platform: moon");
@@ -281,7 +275,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aNamedDirectoryHasProfilesUnderItsOwnNameAndNamingTheOwnOneLosesNothing() {
     put("/config/application/application-eu.yml", "a: shared-eu");
     put("/config/shop/shop.yml", "a: own");
@@ -295,7 +288,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void theStartSaysWhatItImportedAndEachValueNamesItsKey() {
     put(DOCUMENT, "a: base\nb: base");
     put("/config/shop/application-eu.yml", "a: eu");
@@ -334,7 +326,6 @@ class ConfigIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void withoutTheWatchARefreshBringsChangesAndDeletions() {
     put("/config/application/shop/greeting", "shared");
     put(DOCUMENT, "shop.greeting: own");

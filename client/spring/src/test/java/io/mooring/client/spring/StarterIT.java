@@ -30,6 +30,7 @@ import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
+@Tag("gate")
 class StarterIT extends StarterFixture {
   private final List<Status> whileStarting = new ArrayList<>();
 
@@ -72,7 +73,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void theRegistrationFollowsItsPushedProperties() {
     String document = "/config/shop/application.yml";
     mooring.put(document, "mooring.registration.metadata: {team: red, old: x}").join();
@@ -100,7 +100,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aResetEndsAStubButNotTheApplicationsRegistration(MooringCluster cluster) {
     MooringServiceRegistry registry = run(shop()).getBean(MooringServiceRegistry.class);
     SpringInstance stub =
@@ -149,7 +148,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void withoutMooringTheStartFailsOrTheRegistrationComesLater(MooringCluster cluster) {
     cluster.member(0).pause();
     SpringApplicationBuilder strict = shop().properties("mooring.timeout=1s");
@@ -170,7 +168,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void tlsAndAUserComeFromProperties() {
     try (MooringCluster guarded =
         MooringCluster.builder().mutualTls().user("app", "secret").start()) {
@@ -191,7 +188,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void aRefusedRegistrationNamesItsCause() {
     try (MooringCluster guarded =
         MooringCluster.builder().user("app", "secret", "/services/shop/").start()) {
@@ -214,7 +210,6 @@ class StarterIT extends StarterFixture {
   }
 
   @Test
-  @Tag("gate")
   void incompleteSettingsAreNamedAndEachPartCanBeTurnedOff() {
     assertThatThrownBy(() -> run(application("mooring.registration.port=80")))
         .hasStackTraceContaining("set spring.application.name");

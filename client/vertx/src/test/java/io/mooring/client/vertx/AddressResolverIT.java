@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 
 @MooringTest
 @Timeout(300)
+@Tag("gate")
 class AddressResolverIT {
   private final Vertx vertx = Vertx.vertx();
   private MooringClient mooring;
@@ -74,7 +75,6 @@ class AddressResolverIT {
   }
 
   @Test
-  @Tag("gate")
   void requestsFollowAStoreWithAnotherHistory(MooringCluster cluster) throws IOException {
     Registration a = register(ServiceInstance.builder("pay", httpServer("a")));
     RegistrationObserver.ALL.forEach(kit -> kit.ownedByApplication(a)); // or the reset closes it

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What Vert.x's own tests, in package {@code suite}, leave out: above all, faults of the store. */
 @Timeout(300)
+@Tag("gate")
 class ClusterManagerIT {
   private static MooringCluster cluster;
   private static MooringClient mooring;
@@ -115,7 +116,6 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("gate")
   void anOutageLongerThanTheTtlCostsNoNodeItsKeys() {
     try (MooringCluster store = MooringCluster.start();
         MooringClient client = connect(store);
@@ -156,7 +156,6 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeFollowsAStoreWhoseRevisionHasGoneBack() throws IOException {
     try (MooringCluster store = MooringCluster.start();
         MooringClient client = connect(store);
@@ -245,7 +244,6 @@ class ClusterManagerIT {
   }
 
   @Test
-  @Tag("gate")
   void aCounterIsExactWhileTheLeaderDiesAndConnectionsDrop() {
     try (MooringCluster three = MooringCluster.start(3);
         MooringClient first = connect(three);

@@ -17,6 +17,7 @@ import io.mooring.read.ReplyBuffer;
 import io.mooring.testing.Link;
 import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -97,6 +98,7 @@ class KeepaliveTest {
   }
 
   @Test
+  @Tag("gate")
   void aVanishedClientIsFound() throws Exception {
     start(
         new ClientConnections.Settings(
@@ -116,10 +118,37 @@ class KeepaliveTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theSettingDecidesWhetherPingsEndAConnection(boolean allowed) throws Exception {
+    start(new ClientConnections.Settings(10, allowed ? 1 : TimeUnit.HOURS.toNanos(1), 0, 0));
+    try (RawHttp2 client = new RawHttp2(wire.port())) {
+      client.message(client.open("Watch/Watch"), 0, WatchRequest.getDefaultInstance());
+      client.send();
+      assertThat(watching.await(60, TimeUnit.SECONDS)).isTrue();
+      int answered = 0;
+      while (answered < 10 && answersPing(client)) {
+        answered++;
+      }
+      assertThat(answered == 10).isEqualTo(allowed);
+      assertThat(wire.endedConnections()).isEqualTo(allowed ? Map.of() : Map.of(Reason.PINGS, 1L));
+    }
+  }
+
+  private static boolean answersPing(RawHttp2 client) throws IOException {
+    client.frame(Http2Bytes.PING, 0, 0, new byte[8]);
+    client.send();
+    RawHttp2.Frame frame;
+    do {
+      frame = client.read();
+    } while (!frame.isPingAck() && frame.type() != Http2Bytes.GOAWAY);
+    return frame.isPingAck();
+  }
+
   /** grpc-java pings every 10 s at the most, so this takes a while. */
   @ParameterizedTest
   @ValueSource(ints = {5, 60})
-  @Tag("gate")
+  @Tag("soak")
   void clientsMayPingAsOftenAsTheSettingsAllow(int minSeconds) throws Exception {
     boolean allowed = minSeconds < 10;
     start(new ClientConnections.Settings(10, TimeUnit.SECONDS.toNanos(minSeconds), 0, 0));

@@ -21,15 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClusterSimTest {
 
-  private static final int SHORT_SEEDS = 2;
-  private static final int SEEDS = Integer.getInteger("sim.seeds", SHORT_SEEDS);
+  private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
   private static final long LENGTH_NS = Long.getLong("sim.seconds", 15) * Settings.SECOND;
 
-  /**
-   * Pairs of a fault and the state of the member that it hits, and other events. The long build
-   * runs further seeds until it has met all of them.
-   */
+  /** Pairs of a fault and the state of the member that it hits, and other events. */
   private static final List<String> DEMANDED =
       List.of(
           "crash of a leader",
@@ -62,7 +58,6 @@ class ClusterSimTest {
           "canceled transfer",
           "resumed transfer");
 
-  private static final boolean LONG_BUILD = FIRST_SEED == 1 && SEEDS > SHORT_SEEDS;
   private static final int MOST_SEEDS = 100;
 
   @TempDir Path directory;
@@ -89,11 +84,22 @@ class ClusterSimTest {
     "R24", "R25", "R26", "F5", "F11", "F12"
   })
   void promisesHoldWhateverGoesWrong() {
+    simulate(FIRST_SEED, SEEDS, List.of());
+  }
+
+  @Test
+  @Tag("gate")
+  void furtherSeedsMeetEveryKindOfEvent() {
+    assertThat(simulate(FIRST_SEED + SEEDS, 8, DEMANDED).get("ended leases")).isPositive();
+  }
+
+  /** Runs some seeds, and more until the demanded events have occurred. Returns what was judged. */
+  private TreeMap<String, Long> simulate(long first, int seeds, List<String> demanded) {
     TreeMap<String, Integer> counts = new TreeMap<>();
     TreeMap<String, Long> judged = new TreeMap<>();
-    for (long seed = FIRST_SEED;
-        seed < FIRST_SEED + SEEDS
-            || (LONG_BUILD && seed <= MOST_SEEDS && !counts.keySet().containsAll(DEMANDED));
+    for (long seed = first;
+        seed < first + seeds
+            || (seed < first + MOST_SEEDS && !counts.keySet().containsAll(demanded));
         seed++) {
       Run.Result result = Run.of(seed, LENGTH_NS, null, directory, () -> false);
       result.counts().forEach((what, count) -> counts.merge(what, count, Integer::sum));
@@ -101,12 +107,10 @@ class ClusterSimTest {
         judged.merge(what, result.report().count(what), Long::sum);
       }
     }
-    assertThat(judged.get(Linearizability.JUDGED)).isGreaterThan(100L * SEEDS);
-    assertThat(judged.get("watch events")).isGreaterThan(100L * SEEDS);
-    if (LONG_BUILD) {
-      assertThat(judged.get("ended leases")).isPositive();
-      assertThat(counts.keySet()).containsAll(DEMANDED);
-    }
+    assertThat(judged.get(Linearizability.JUDGED)).isGreaterThan(100L * seeds);
+    assertThat(judged.get("watch events")).isGreaterThan(100L * seeds);
+    assertThat(demanded).isSubsetOf(counts.keySet());
+    return judged;
   }
 
   /**

@@ -50,6 +50,8 @@ class MutantTest {
 
   @ParameterizedTest
   @MethodSource("planted")
+  @Tag("gate")
+  @Tag("planted")
   void everyBugIsFound(Mutant mutant) throws Exception {
     MutatedProgram.Verdict verdict = simulate(mutant, MOST_SEEDS);
     assertThat(verdict.runs())

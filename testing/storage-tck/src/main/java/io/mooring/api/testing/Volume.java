@@ -1,8 +1,8 @@
 package io.mooring.api.testing;
 
 /**
- * How much a random or large test tries. {@code mvn verify} runs its short form, by {@code
- * -Dvolume=short}; every other run has the full one.
+ * How much a random or large test tries. {@code mvn verify} and the gate run its short form, by
+ * {@code -Dvolume=short}; every other run has the full one.
  */
 public final class Volume {
 

@@ -43,9 +43,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How many clients a member takes, what it refuses, and how the refused ones recover. */
-@Tag("gate")
 @Covers({"O24", "O5", "J4"})
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs many addresses on loopback, and 8,000 files")
+@Tag("capacity")
 class ClientCapacityIT {
 
   private static final String LEAK = "127.0.0.2";

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Stores of the engine memory that came from a larger heap or from a disk. With 96 MiB, a store is
  * full at about 24 MiB, and the heap holds about 52. A key takes 1 KiB.
  */
-@Tag("gate")
 @Covers({"M12", "J4"})
+@Tag("capacity")
 class OversizedStoreIT {
 
   private static final int HEAP_MIB = 96;

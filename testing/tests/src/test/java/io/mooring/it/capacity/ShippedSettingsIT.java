@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * in a heap of 96 MiB. Addresses, files and certificates are those of the test. An engine on disk
  * gets a lower quota, since the shipped ones take gigabytes.
  */
-@Tag("gate")
+@Tag("capacity")
 class ShippedSettingsIT {
 
   private static final Path ROOT = Path.of("../..");

@@ -28,6 +28,7 @@ class SoakIT {
   }
 
   @Test
+  @Tag("gate")
   void aRegistryWhoseHistoryFillsTheQuotaRefusesAndLosesNothing() {
     assertThat(bench("soak", "--rate=200", "--seconds=24"))
         .containsPattern("Refused calls +0\n")
@@ -38,8 +39,8 @@ class SoakIT {
   }
 
   @Test
-  @Tag("gate")
   @Tag("alone")
+  @Tag("soak")
   void theRateBySpaceIsComparedWithThatByAge() {
     assertThat(bench("history", "--rounds=1", "--seconds=2"))
         .containsPattern("Instances replaced +[1-9].* [1-9]")
@@ -47,8 +48,8 @@ class SoakIT {
   }
 
   @Test
-  @Tag("gate")
   @Tag("alone")
+  @Tag("soak")
   void theSizesOfAMemberAreMeasured() {
     assertThat(bench("sizing", "--seconds=2"))
         .containsPattern("Catalogue +[1-9]")

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** {@link Election#whileLeading}: what starts a task, what stops it, and what follows. */
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("gate")
 class CandidateIT {
 
   @RegisterExtension static final MooringExtension MOORING = new MooringExtension();
@@ -206,7 +207,6 @@ class CandidateIT {
   }
 
   @Test
-  @Tag("gate")
   void aCandidateOutlastsAnOutage() throws InterruptedException {
     member.kill();
     try (MooringClient hasty = Clients.builder(member).timeout(Duration.ofMillis(500)).build();

@@ -62,6 +62,7 @@ import java.util.logging.StreamHandler;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +72,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** The client's calls against a healthy member. {@link ClientCallsEtcdIT} repeats them on etcd. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("gate")
 class ClientCallsIT {
 
   private MooringCluster cluster;

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The blocking form beside the futures, and the ways to close and to await an end. */
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("gate")
 class ClientFormsIT {
 
   @RegisterExtension static final MooringExtension MOORING = new MooringExtension();

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The snippets of docs/guides/client.md, and the first one of docs/guides/embedding.md. */
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("gate")
 class ClientManualIT {
 
   @RegisterExtension static final MooringExtension MOORING = new MooringExtension();

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /** The members apply control keys to instances whose own process does not. */
+@Tag("gate")
 class DrainIT {
 
   private static final String DRAIN = "{\"drain\":true}";
@@ -149,7 +150,6 @@ class DrainIT {
   }
 
   @Test
-  @Tag("gate")
   void oneFollowerWithACatalogueAndTheRightToWriteTheControlKeyAreEnough() {
     try (MooringCluster three =
             MooringCluster.builder()

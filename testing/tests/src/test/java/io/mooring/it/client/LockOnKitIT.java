@@ -1,8 +1,10 @@
 package io.mooring.it.client;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 
 /** Locks, semaphores and elections on the test kit. */
+@Tag("gate")
 class LockOnKitIT extends LockCases {
 
   @Override

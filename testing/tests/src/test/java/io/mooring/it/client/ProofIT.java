@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client's guarantees hold under faults, on Mooring and on etcd. See {@link Proof}. */
+@Tag("gate")
 class ProofIT {
 
   private static final int ROUNDS = Integer.getInteger("proof.rounds", 1);
@@ -22,7 +23,6 @@ class ProofIT {
   }
 
   @Test
-  @Tag("gate")
   void allFaultsOnTheTestKit() throws Exception {
     try (Target target = Target.testKit(3)) {
       injectAllFaults(target);
@@ -30,7 +30,6 @@ class ProofIT {
   }
 
   @Test
-  @Tag("gate")
   void allFaultsOnEtcd(@TempDir Path directory) throws Exception {
     try (Target target = Target.etcd(directory, 3)) {
       injectAllFaults(target);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The registry on the test kit, with the cases that need its clock, faults or users. */
+@Tag("gate")
 class RegistryOnKitIT extends RegistryCases {
 
   private MooringCluster cluster;
@@ -47,7 +48,6 @@ class RegistryOnKitIT extends RegistryCases {
   }
 
   @Test
-  @Tag("gate")
   void anOutageLongerThanTheLeaseChangesNoList() {
     List<List<ServiceInstance>> lists = new CopyOnWriteArrayList<>();
     try (MooringClient provider = target.client().sessionTtl(Duration.ofSeconds(5)).build()) {

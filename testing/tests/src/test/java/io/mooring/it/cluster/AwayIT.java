@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.RawClient.Reply;
@@ -39,9 +40,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@link TransferIT} tests snapshots.
  */
 @Tag("gate")
+@Tag("faults")
 class AwayIT {
 
-  private static final int WRITES = Integer.getInteger("away.writes", 5_000);
+  private static final int WRITES = Integer.getInteger("away.writes", Volume.of(2_000, 5_000));
   private static final int KEYS = Integer.getInteger("away.keys", 10_000);
   private static final int VALUE_BYTES = Integer.getInteger("away.valueBytes", 400);
   private static final int WRITERS = 32;

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All instances of a registry miss their renewals, and all but one come back. */
-@Tag("gate")
 class ExpiryGuardIT {
 
   private static final int LEASES = 1_500;
@@ -35,6 +34,7 @@ class ExpiryGuardIT {
 
   @Test
   @Covers({"P17", "P18"})
+  @Tag("faults")
   void lateInstancesKeepTheirLeasesAndTheDeadOneLosesIt() {
     List<Program> programs = Program.mixed("--lease-expiry-guard=15", Program.STEADY_LEADER);
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
@@ -66,6 +66,7 @@ class ExpiryGuardIT {
   /** Ten instances are far too few for the share of all leases. */
   @Test
   @Covers({"P17", "P18", "L11"})
+  @Tag("gate")
   void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
     List<Program> programs =
         Program.mixed("--lease-expiry-guard-prefixes=/services/*=50", Program.STEADY_LEADER);

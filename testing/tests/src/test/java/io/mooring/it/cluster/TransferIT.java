@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * they need; here members keep only those in memory. The leader must send them a snapshot, and the
  * test kills members while it is sent.
  */
-@Tag("gate")
+@Tag("faults")
 class TransferIT {
 
   private static final long CALL_TIMEOUT_MS = 10_000;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A cluster that an earlier release has founded moves to initial-cluster-state auto or join, and
  * back.
  */
-@Tag("gate")
+@Tag("releases")
 class AutoUpgradeIT {
 
   private static final String READY = "ready to serve client requests";

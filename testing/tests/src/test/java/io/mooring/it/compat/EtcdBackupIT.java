@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A backup of a real etcd goes from one engine to the next, as restores and new backups. Each has
  * the same keys at each revision, and the same HashKV.
  */
+@Tag("gate")
 class EtcdBackupIT {
 
   private static final int CHANGES = 600;

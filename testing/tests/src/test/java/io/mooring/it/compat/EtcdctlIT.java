@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * show the answers of real etcd, which a test checks too. To write them again, use {@code
  * -Dgolden.rewrite=true -Dit.test=EtcdctlIT#etcdAnswersAsWritten}.
  */
+@Tag("gate")
 class EtcdctlIT {
 
   private static final String TRANSCRIPTS = "io/mooring/it/compat/etcdctl";

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * hashes on the way. {@code -Ddifferential.calls=…} sets the number of writes, and {@code
  * -Ddifferential.seed=…} repeats a run.
  */
+@Tag("gate")
 class HashKvIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 1_000);

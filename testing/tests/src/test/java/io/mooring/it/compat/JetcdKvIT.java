@@ -34,10 +34,12 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every KV call and option of jetcd. */
+@Tag("gate")
 class JetcdKvIT {
 
   @TempDir Path temp;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests jetcd's clients for locks and elections. */
+@Tag("gate")
 class JetcdLockIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -147,7 +148,6 @@ class JetcdLockIT {
 
   /** Calls on the members that survive keep their places when the leader is killed. */
   @Test
-  @Tag("gate")
   @Covers("P26")
   @SuppressWarnings("CollectionUndefinedEquality") // identity is meant
   void waitingCallsOutliveTheLeader() {

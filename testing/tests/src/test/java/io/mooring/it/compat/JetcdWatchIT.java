@@ -23,10 +23,12 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests every watch option of jetcd on one member that sends progress notices every 100 ms. */
+@Tag("gate")
 class JetcdWatchIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Transactions and deletes whose replies contain more than the apply thread reads itself. A reader
  * completes these replies afterwards, and they must equal etcd's.
  */
+@Tag("gate")
 class LargeTxnDifferentialIT {
 
   private static final int KEYS = 2_500;

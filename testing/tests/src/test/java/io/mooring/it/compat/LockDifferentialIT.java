@@ -45,6 +45,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>A call that finds its key in the queue writes it again, which takes one revision.
  * </ul>
  */
+@Tag("gate")
 class LockDifferentialIT {
 
   private static final int CALLS = Integer.getInteger("locks.calls", 250);

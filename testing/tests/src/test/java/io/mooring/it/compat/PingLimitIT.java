@@ -12,10 +12,12 @@ import io.mooring.net.http.RawHttp2;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that ping too often lose their connection after as many pings as with etcd. */
+@Tag("gate")
 class PingLimitIT {
 
   private static final WatchRequest WATCH =

@@ -15,6 +15,7 @@ import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.function.Function;
 import org.assertj.core.data.Offset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * arises because etcd also counts the header of its log entry, where the request id takes nine or
  * ten bytes, depending on the member's id.
  */
+@Tag("gate")
 class RequestSizeIT {
 
   private static final int ACCEPTED_DIFFERENCE_BYTES = 2;

@@ -24,11 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Members of this build work in one cluster with those of each release since the protocol. */
-@Tag("gate")
 class RollingUpgradeIT {
 
   private static final int CLIENTS = 8;
@@ -37,9 +36,20 @@ class RollingUpgradeIT {
 
   @TempDir Path temp;
 
+  static Stream<Release> releases() {
+    return Release.FIRST_PROTOCOL.andLater();
+  }
+
+  static Stream<Arguments> releasesAndSenders() {
+    return releases()
+        .flatMap(release -> Stream.of(Arguments.of(release, false), Arguments.of(release, true)));
+  }
+
   /** One member at a time, as docs/operate/upgrades.md describes, and then back. */
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST_FORMAT")
+  @MethodSource("releases")
+  @Tag("gate")
+  @Tag("releases")
   void clientsKeepWritingWhileMembersChangeTheirVersion(Release release, TestReporter reporter) {
     List<Program> previous =
         Stream.of("lmdb", "rocksdb", "memory")
@@ -68,18 +78,9 @@ class RollingUpgradeIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "FIRST_PROTOCOL, false",
-    "FIRST_PROTOCOL, true",
-    "SEPARATE_VALUES, false",
-    "SEPARATE_VALUES, true",
-    "AUTO_MEMBERSHIP, false",
-    "AUTO_MEMBERSHIP, true",
-    "LEADER_HASH, false",
-    "LEADER_HASH, true",
-    "REPAIRS, false",
-    "REPAIRS, true"
-  })
+  @MethodSource("releasesAndSenders")
+  @Tag("gate")
+  @Tag("releases")
   void eachVersionLoadsTheSnapshotOfTheOther(Release release, boolean previousSends) {
     Program previous = Program.of(release, temp, "lmdb", NO_HELD_LOG);
     Program present = Program.mooring("lmdb", NO_HELD_LOG);
@@ -97,6 +98,7 @@ class RollingUpgradeIT {
   }
 
   @Test
+  @Tag("releases")
   void aClusterThatAWrongLeaderHasStoppedStartsAgain() throws IOException {
     Program previous = Program.of(Release.LEADER_HASH, temp, "lmdb");
     Program present = Program.mooring("lmdb");

@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,13 +44,13 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Data that a release has stored opens whole. The release writes, and answers questions about all
  * of its state; this build must give the same answers from the same files.
  */
-@Tag("gate")
 class StoredDataIT {
 
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
   private static final int WRITES = 120;
   private static final int REVISION_STEP = 10;
   private static final String PASSWORD = "secret";
+  private static final String INLINE = "--engine-option=value-layout=inline";
   private static final String SEPARATE = "--engine-option=value-layout=separate";
 
   @TempDir Path temp;
@@ -58,6 +59,25 @@ class StoredDataIT {
   private final int peerPort = Tools.freePort();
   private long leases;
   private long compacted;
+
+  @ParameterizedTest
+  @CsvSource({
+    "lmdb, 2, " + INLINE,
+    "lmdb, 3, " + SEPARATE,
+    "rocksdb, 2, " + INLINE,
+    "rocksdb, 3, " + SEPARATE,
+    "memory, 0,"
+  })
+  @Tag("gate")
+  void aDataDirectoryOfTheNewestReleaseOpensWhole(String engine, int format, String flag) {
+    aDataDirectoryOpensWhole(Release.NEWEST, engine, format, flag);
+  }
+
+  @Test
+  @Tag("gate")
+  void usersAndABackupOfTheNewestReleaseOpenWhole() {
+    usersAndABackupOpenWhole(Release.NEWEST, null);
+  }
 
   @ParameterizedTest
   @CsvSource({
@@ -82,6 +102,7 @@ class StoredDataIT {
     "REPAIRS, rocksdb, 3, " + SEPARATE,
     "REPAIRS, memory, 0,"
   })
+  @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
     List<String> old = with(release.command(temp), flag);
     List<String> present = with(ServerProcess.javaCommand(), flag);
@@ -124,6 +145,7 @@ class StoredDataIT {
 
   @ParameterizedTest
   @CsvSource({"FIRST_FORMAT, lmdb", "FIRST_PROTOCOL, rocksdb"})
+  @Tag("releases")
   void aDataDirectoryMigratesToSeparateValues(Release release, String engine) {
     List<String> old = release.command(temp);
     List<String> separating = with(ServerProcess.javaCommand(), SEPARATE);
@@ -156,6 +178,7 @@ class StoredDataIT {
 
   @ParameterizedTest
   @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE, "AUTO_MEMBERSHIP,"})
+  @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {
     List<String> old = release.command(temp);
     List<String> present = ServerProcess.javaCommand();

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The routes behind the page Cluster, called at a member other than the one that they concern. */
-@Tag("gate")
 class ClusterRoutesIT {
 
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
@@ -57,6 +56,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void anyUserGetsTheFiguresOfAllMembersFromOne() {
     JsonClient ann = new JsonClient(cluster.member(2).clientUrl()).login("ann", "p");
     ann.put("/ann/secret", "v", 0);
@@ -79,6 +79,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aMemberThatHangsIsShownSoWithTheLagThatTheLeaderKnows() {
     ClusterMember hung = cluster.followers().get(0);
     JsonClient root = root(cluster.followers().get(1));
@@ -100,6 +101,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aFollowerMovesTheLeaderAndListsTheNewTerm() {
     JsonClient root = root(cluster.followers().get(0));
     String to = Long.toHexString(cluster.followers().get(1).id());
@@ -119,6 +121,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aSlowRequestOfAnotherMemberIsListedWithItsKeyAndCause() {
     ClusterMember leader = cluster.leader();
     JsonClient writer = root(leader);
@@ -140,6 +143,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aWatcherWhoseClientDoesNotReadIsListed() throws IOException {
     ClusterMember member = cluster.leader();
     JsonClient watcher = root(member);
@@ -166,6 +170,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aTicketGivesOneWholeBackupWithoutAToken() throws Exception {
     JsonClient root = root(cluster.member(0));
     JsonClient browser = new JsonClient(root.url());
@@ -196,6 +201,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aTicketIsWorthNoMoreThanItsUser() {
     JsonClient root = root(cluster.member(0));
     root.rpc("auth/user/add", new JsonObject().put("name", "eve").put("password", "p"));
@@ -206,6 +212,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("gate")
   void aSnapshotUnderWayIsListed() {
     try (MooringCluster slow =
         MooringCluster.builder()
@@ -237,6 +244,7 @@ class ClusterRoutesIT {
   }
 
   @Test
+  @Tag("releases")
   void aMemberOfAReleaseWithoutAConsoleIsShownSo(@TempDir Path temp) {
     List<String> command = new ArrayList<>(Release.FIRST_PROTOCOL.command(temp));
     command.add("--storage-engine=memory");

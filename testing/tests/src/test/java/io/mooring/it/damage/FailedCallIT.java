@@ -40,9 +40,9 @@ import org.junit.jupiter.api.io.TempDir;
  * One write or sync fails at each place where the log or an engine makes one, beside readers. The
  * member is never marked, and starts again with every acknowledged put.
  */
-@Tag("gate")
 @Covers("P24")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("faults")
 class FailedCallIT {
 
   private static final int READERS = 4;

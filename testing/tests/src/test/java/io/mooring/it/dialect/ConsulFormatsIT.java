@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * Ids of sessions and leases and the leader's port are random, and stand as {@code SESSION1},
  * {@code LEASE} and {@code LEADER}.
  */
+@Tag("gate")
 class ConsulFormatsIT {
 
   private final Map<String, String> sessionsByName = new HashMap<>();

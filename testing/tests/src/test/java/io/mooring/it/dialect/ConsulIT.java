@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Consul's API, by the virtual clock. {@code examples/moving} has the real programs. */
+@Tag("gate")
 class ConsulIT {
 
   private static final String REGISTER = "agent/service/register";
@@ -356,7 +357,6 @@ class ConsulIT {
   }
 
   @Test
-  @Tag("gate")
   void sessionsThatExpireTogetherLoseAllTheirLocks() {
     for (int session = 0; session < 40; session++) {
       String id = consul.session("{'TTL':'600s','LockDelay':0}");
@@ -595,7 +595,6 @@ class ConsulIT {
   }
 
   @Test
-  @Tag("gate")
   void anEndedSessionLeavesNoKeyBehindForEachOfItsLocks() {
     String id = consul.session("{'Behavior':'delete','LockDelay':0}");
     IntStream.range(0, 40).forEach(job -> consul.put("kv/jobs/" + job + "/lock?acquire=" + id, ""));

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consul's nodes, their checks, and the sessions that depend on checks, by the virtual clock. */
+@Tag("gate")
 class ConsulNodesIT {
 
   private static final String CATALOG = "catalog/register";
@@ -224,7 +225,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeWithTheMostChecksEntersAndLeavesMaintenance() {
     String check = "{'Name':'c%s','TTL':'300s','Status':'passing'}";
     consul.put(SERVICE, "{'Name':'pay'}");
@@ -316,7 +316,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aHostKeepsItsNodeUnderANewNameAndTheNextHostAtItsAddressDoesNot(@TempDir Path temp)
       throws IOException {
     Path hosts = Files.writeString(temp.resolve("hosts"), "127.0.0.1 first.test localhost");
@@ -352,7 +351,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeThatIsLeftOutOfTheCatalogueKeepsItsSessionsAndItsMaintenance() {
     try (MooringCluster small =
             MooringCluster.builder().consul().flag("catalogue-max-bytes", "64KiB").start();
@@ -387,7 +385,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeFailsByItsTtlAndByItsProbe() throws IOException {
     consul.put(SERVICE, "{'Name':'pay'}");
     consul.put(CHECK, "{'Name':'beat','TTL':'300s'}");
@@ -410,7 +407,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void nodesOutlastARestartAndThoseOfHostsThatHaveGoneAreRemoved() {
     consul.put(CATALOG, "{'Node':'alone','Address':'10.0.0.1'}");
     consul.put(CATALOG, "{'Node':'used','Address':'10.0.0.2','Service':{'Service':'db'}}");
@@ -439,7 +435,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aSessionEndsWithItsCheckOrItsNode() {
     consul.put(CHECK, BEAT);
     consul.put(SERVICE, PAY);
@@ -489,7 +484,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aShortFailureEndsASessionUnderTheNextLeader() {
     failBrieflyUnderSessions();
     String later = consul.session("{'Checks':['beat','service:pay']}");
@@ -500,7 +494,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aSessionEndsWithAProgramThatRestartsAtOnce() {
     consul.put(SERVICE, PAY);
     consul.session("{'Checks':['service:pay']}");
@@ -512,7 +505,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aShortFailureEndsASessionAlthoughItsInstanceIsReplaced() {
     failBrieflyUnderSessions();
     awaitSessions(); // so the leader follows the changes from here on
@@ -538,7 +530,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aFailureThatWasCopiedFromAnotherClusterEndsNoSession() {
     consul.put(SERVICE, PAY);
     JsonObject copy = new JsonObject(stored(PAY_KEY).value().toString());
@@ -565,7 +556,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeIsNamedAfterItsHostOnceItsAddressHasNoInstance() throws IOException {
     String host = InetAddress.getLocalHost().getHostName();
     try (MooringCluster named =
@@ -586,7 +576,6 @@ class ConsulNodesIT {
   }
 
   @Test
-  @Tag("gate")
   void aNodeNeedsAPermissionOfItsOwn() {
     try (MooringCluster secured =
         MooringCluster.builder()

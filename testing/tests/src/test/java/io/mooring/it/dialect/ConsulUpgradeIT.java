@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consul's nodes in a cluster that is led by a member whose release does not know them. */
-@Tag("gate")
+@Tag("releases")
 class ConsulUpgradeIT {
 
   private static final int PRESENT = 0;

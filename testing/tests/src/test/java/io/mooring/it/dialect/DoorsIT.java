@@ -9,9 +9,11 @@ import io.mooring.testkit.MooringCluster;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An instance is registered through one door, and changed through another. */
+@Tag("gate")
 class DoorsIT {
 
   private static final String REGISTER = "agent/service/register";

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Eureka's protocol, by the virtual clock. {@code examples/moving} has the real programs. */
+@Tag("gate")
 class EurekaIT {
 
   private static MooringCluster cluster;
@@ -97,7 +98,6 @@ class EurekaIT {
   }
 
   @Test
-  @Tag("gate")
   void aCallerThatDisconnectsDoesNotFailTheListOfAnother() throws IOException {
     JsonObject large = JsonObject.of("notes", "x".repeat(20_000));
     for (int i = 0; i < 40; i++) {

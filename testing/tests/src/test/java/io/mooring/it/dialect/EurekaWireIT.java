@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  *   advance SECONDS                     lets time pass
  * </pre>
  */
+@Tag("gate")
 class EurekaWireIT {
 
   private static final Path TRANSCRIPT =

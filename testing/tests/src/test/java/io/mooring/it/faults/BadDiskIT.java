@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * for every build; {@link DiskErrorsIT} tries all kinds of files and engines under load.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("gate")
 class BadDiskIT {
 
   private static final int FAILING = 0;

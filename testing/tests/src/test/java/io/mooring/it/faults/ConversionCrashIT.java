@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.Release;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,11 +44,10 @@ import org.junit.jupiter.params.provider.CsvSource;
  *
  * <p>A tenth of {@code -Dimages=…} is the number of random moments for each direction.
  */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class ConversionCrashIT {
 
-  private static final int RANDOM_MOMENTS = Integer.getInteger("images", 500) / 10;
+  private static final int RANDOM_MOMENTS = Integer.getInteger("images", Volume.of(20, 500)) / 10;
   private static final int WRITES = 300;
 
   @TempDir Path temp;
@@ -62,6 +63,13 @@ class ConversionCrashIT {
     data = disk.root().resolve("data");
   }
 
+  @Test
+  @Tag("gate")
+  @Covers({"F4", "F6", "R24"})
+  void aCrashLeavesTheDataOfTheNewestReleaseWhole() throws IOException {
+    convertAndCrash(Program.of(Release.NEWEST, temp, "lmdb"), "lmdb", "rocksdb");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "lmdb, rocksdb",
@@ -72,12 +80,14 @@ class ConversionCrashIT {
     "memory, rocksdb"
   })
   @Covers({"F4", "F6", "R24"})
+  @Tag("power-loss")
   void aCrashLeavesOneWholeStore(String from, String to) throws IOException {
     convertAndCrash(Program.mooring(from), from, to);
   }
 
   @ParameterizedTest
   @CsvSource({"lmdb, rocksdb", "rocksdb, memory", "memory, lmdb"})
+  @Tag("releases")
   void aCrashLeavesTheDataOfTheFirstReleaseWhole(String from, String to) throws IOException {
     convertAndCrash(Program.of(Release.FIRST_FORMAT, temp, from), from, to);
   }

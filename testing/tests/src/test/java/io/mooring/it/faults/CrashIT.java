@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
 import io.mooring.testing.CrashWriter;
@@ -22,6 +23,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -41,7 +44,7 @@ class CrashIT {
 
   private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);
 
-  private static final int ROUNDS = Integer.getInteger("rounds", 10);
+  private static final int ROUNDS = Integer.getInteger("rounds", Volume.of(1, 5));
   private static final int WRITERS = 6;
   private static final int KILL_WITHIN_MS = 800;
   private static final int BULK_KILL_WITHIN_MS = 1_500;
@@ -55,13 +58,19 @@ class CrashIT {
   private final CrashLedger ledger = new CrashLedger();
 
   static Stream<String> engines() {
-    // A single round is the short form, which leaves the other engines to their own crash tests.
-    String wanted = System.getProperty("crash.engine", ROUNDS == 1 ? "lmdb" : ".*");
+    String wanted = System.getProperty("crash.engine", ".*");
     return TestNode.engines().filter(engine -> engine.matches(wanted));
+  }
+
+  @Test
+  void theDefaultEngineSurvivesAKill() throws Exception {
+    acknowledgedWritesSurviveKills("lmdb");
   }
 
   @ParameterizedTest
   @MethodSource("engines")
+  @Tag("gate")
+  @Tag("faults")
   @Covers({"P2", "P5", "P6", "P9", "P10", "P11", "R2", "M1", "M7", "L1", "L3", "F3", "S21"})
   void acknowledgedWritesSurviveKills(String engine) throws Exception {
     long seed = Seed.of("crash.seed");

@@ -13,12 +13,22 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Files that are damaged or lost while their member is stopped, and the others are under load. */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class DamagedFilesIT extends ProcessFaults {
 
   @Test
+  @Tag("gate")
   @Covers("F18")
+  void aDamagedLogAndADamagedStoreAreNeverServed() throws IOException {
+    damage(ROCKSDB, true, FileDamage.ZEROED_PAGE);
+    damage(LMDB, false, FileDamage.CUT);
+    assertThat(counts).containsKey("damage reported");
+    judge();
+  }
+
+  @Test
+  @Covers("F18")
+  @Tag("faults")
   void damagedDataIsNeverServed() throws IOException {
     for (FileDamage damage : FileDamage.values()) {
       damage(random.nextInt(MEMBERS), true, damage);
@@ -32,6 +42,7 @@ class DamagedFilesIT extends ProcessFaults {
 
   @Test
   @Covers("F20")
+  @Tag("faults")
   void aMemberStartsWithoutItsStoreButNotWithoutItsLog() throws IOException {
     for (int member = 0; member < MEMBERS; member++) {
       stopCleanly(member);

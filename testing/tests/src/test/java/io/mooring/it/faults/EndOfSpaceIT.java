@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The ends of space that the free space of one disk does not show: each is the alarm NOSPACE, which
  * deletes end. {@link FullDiskIT} has log and engine on one disk.
  */
-@Tag("gate")
 class EndOfSpaceIT {
 
   private static final int MOST_MEBIBYTES = 1_100;
@@ -45,6 +44,7 @@ class EndOfSpaceIT {
 
   @Test
   @Covers({"S20", "F13"})
+  @Tag("faults")
   void largeValuesDoNotFitTheScatteredPagesOfLmdb() throws Exception {
     Program program = onSmallDisk("m0", "200m", "lmdb");
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program));
@@ -57,6 +57,7 @@ class EndOfSpaceIT {
 
   @Test
   @Covers({"S20", "F13"})
+  @Tag("faults")
   void aMemberWithAFullMapRestartsAndTakesDeletes() {
     Program program = Program.mooring("lmdb", "--engine-option=map-bytes=1GiB");
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program))) {
@@ -77,6 +78,7 @@ class EndOfSpaceIT {
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb", "memory"})
   @Covers({"S20", "F13"})
+  @Tag("faults")
   void theDiskOfTheEngineFillsBesideThatOfTheLog(String engine) throws Exception {
     Program program = onSmallDisk("m0", "200m", engine);
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program));
@@ -89,6 +91,7 @@ class EndOfSpaceIT {
   /** The log since the memory engine's older file grows with the store; other engines need less. */
   @Test
   @Covers({"S20", "F13"})
+  @Tag("gate")
   void theDiskOfTheLogFills() throws Exception {
     Program program = onSmallDisk("log", "100m", "memory");
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program));

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The files of an engine under a whole member: what a refused start and a delete do to them. */
-@Tag("gate")
+@Tag("faults")
 class EngineFilesIT {
 
   private static final int TIMEOUT_MS = 60_000;

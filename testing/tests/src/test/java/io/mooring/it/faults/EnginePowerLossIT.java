@@ -18,6 +18,7 @@ import io.mooring.api.storage.Version;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.faults.DiskRecorder.Call;
@@ -52,11 +53,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>{@code -Dimages=…} sets the number of images for each engine, each with a seed of its own.
  */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("gate")
+@Tag("power-loss")
 class EnginePowerLossIT {
 
-  private static final int IMAGES = Integer.getInteger("images", 200);
+  private static final int IMAGES = Integer.getInteger("images", Volume.of(60, 200));
   private static final int COMMITS = 8_000;
   private static final int KEYS = 100;
   private static final int VALUE_BYTES = 500;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members with three engines run out of space, or get more writes than they can hold. */
-@Tag("gate")
+@Tag("faults")
 class ExhaustionIT {
 
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");

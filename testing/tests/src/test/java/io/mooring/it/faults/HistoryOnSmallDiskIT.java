@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** History that only the disk bounds. Each engine frees its files in its own time. */
-@Tag("gate")
+@Tag("faults")
 class HistoryOnSmallDiskIT {
 
   private static final int VALUE_BYTES = 32 << 10;

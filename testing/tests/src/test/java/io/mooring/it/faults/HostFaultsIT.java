@@ -10,8 +10,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** A host whose clock jumps, or whose memory or processors are scarce, under load. */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("faults")
 class HostFaultsIT extends ProcessFaults {
 
   private static final int SMALL_HEAP_MIB = 48;

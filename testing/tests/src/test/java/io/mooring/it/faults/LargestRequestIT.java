@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A key and a value of the largest size that the flags allow survive a restart. */
-@Tag("gate")
+@Tag("capacity")
 class LargestRequestIT {
 
   private static final int MAX_REQUEST_BYTES = NodeConfig.Limits.MAX_REQUEST_BYTES;

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members on machines with few or many cores, few file descriptors, and little direct memory. */
-@Tag("gate")
+@Tag("capacity")
 class MachinesIT {
 
   private static final int FILE_LIMIT = 1_024;

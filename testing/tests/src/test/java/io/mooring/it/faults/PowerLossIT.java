@@ -12,6 +12,7 @@ import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.MemberReads;
 import io.mooring.it.cluster.Program;
@@ -57,11 +58,12 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>{@code -Dimages=…} sets the number of images for each engine. {@code -Dhistory.seed=…} repeats
  * the random choices, but not the timing.
  */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("gate")
+@Tag("power-loss")
 class PowerLossIT {
 
-  private static final int IMAGES = Integer.getInteger("images", 500);
+  private static final int IMAGES = Integer.getInteger("images", Volume.of(20, 500));
   private static final int WRITERS = 8;
   private static final int KEYS_OF_A_WRITER = 50;
   private static final int MAX_VALUE_BYTES = 1_000;

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.condition.OS;
  * A random mix of faults. {@code -Dfaults.minutes=…} sets its length, and {@code -Dhistory.seed=…}
  * repeats its choices.
  */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("soak")
 class RandomFaultsIT extends ProcessFaults {
 
   /** One member is never restarted, so that it would collect leaked threads and descriptors. */

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Threads that fail or are interrupted, and members that are told to stop, under load. */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("faults")
 class ThreadFaultsIT extends ProcessFaults {
 
   @Test

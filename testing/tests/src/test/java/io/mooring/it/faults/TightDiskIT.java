@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Members whose disks hold their state, but neither its tombstones nor a second state. The tests
  * mount disks of their own, and are skipped where Linux does not allow that.
  */
-@Tag("gate")
+@Tag("faults")
 class TightDiskIT {
 
   private static final int MOST_KEYS = 400_000;

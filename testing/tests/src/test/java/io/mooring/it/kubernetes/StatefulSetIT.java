@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * What docs/operate/kubernetes.md says, with the manifests, a real API server and its controllers.
  */
-@Tag("gate")
 @SuppressWarnings("NullAway.Init") // set before the test
 class StatefulSetIT {
 
@@ -63,6 +62,7 @@ class StatefulSetIT {
   }
 
   @Test
+  @Tag("gate")
   void theClusterIsFoundedGrownRepairedAndShrunk() throws Exception {
     kubernetes.kubectl("apply", "-k", CONF + "/kubernetes/base");
     until(
@@ -94,6 +94,7 @@ class StatefulSetIT {
   }
 
   @Test
+  @Tag("deployments")
   void aClusterWithTlsAndUsersIsRecovered() {
     foundWithTlsAndUsers();
     run(
@@ -108,6 +109,7 @@ class StatefulSetIT {
   }
 
   @Test
+  @Tag("deployments")
   void aClusterWithTlsAndUsersIsRestored() {
     foundWithTlsAndUsers();
     run("kubectl apply -k conf/kubernetes/backup");

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Settings that endanger the registry are reported, and a leader without them stops no duty. */
+@Tag("gate")
 class DangersIT {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -43,7 +44,6 @@ class DangersIT {
   }
 
   @Test
-  @Tag("gate")
   @Covers({"G3", "G10"})
   void underALeaderWithoutTheFlagsProbesAndSessionsGoOnAndTheDifferenceIsReported()
       throws IOException {

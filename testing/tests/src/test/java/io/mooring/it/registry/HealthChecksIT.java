@@ -24,9 +24,11 @@ import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks on a cluster of the test kit, by its virtual clock. No probe is due by the real one. */
+@Tag("gate")
 class HealthChecksIT {
 
   private static final Duration INTERVAL = Duration.ofHours(1);

@@ -9,9 +9,11 @@ import io.mooring.testkit.MooringCluster;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** While users are on, no door reads the body of a caller who has not logged in. */
+@Tag("gate")
 class LoginBeforeBodyIT {
 
   /** Announces a body, and returns the first status code: 100 if the member asks for the body. */

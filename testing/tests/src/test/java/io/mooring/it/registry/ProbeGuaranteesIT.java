@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Trouble of the probers takes no running instance out. Time passes on the test kit's clock. */
+@Tag("gate")
 class ProbeGuaranteesIT {
 
   /** Instead of a status code: the request gets no answer. */
@@ -101,7 +102,6 @@ class ProbeGuaranteesIT {
   }
 
   @Test
-  @Tag("gate")
   @Covers({"G2", "G3"})
   void silenceBeyondTheShareIsHeldForABoundedTime() {
     try (MooringCluster cluster =
@@ -147,7 +147,6 @@ class ProbeGuaranteesIT {
   }
 
   @Test
-  @Tag("gate")
   @Covers("G2")
   void oneMemberThatReachesAnInstanceKeepsItUpAndWitnessesRespectTheRow() {
     try (MooringCluster cluster = MooringCluster.builder().members(3).healthChecks().start()) {

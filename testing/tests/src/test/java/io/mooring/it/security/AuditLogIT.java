@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The audit log with its defaults, for each API but gRPC, which {@code AccessTableTest} has. */
+@Tag("gate")
 class AuditLogIT {
 
   private static final String SECRET = "s3cret";
@@ -164,7 +165,6 @@ class AuditLogIT {
   }
 
   @Test
-  @Tag("gate")
   void aFullDiskStopsNoWriteAndLeavesOnlyWholeLines() throws Exception {
     Path disk = Files.createDirectory(directory.resolve("small"));
     assumeTrue(SmallDisk.canMount(disk), "SKIPPED no mounts of one's own here");

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the audit log has besides plain writes: overwritten settings, logins and backups. */
+@Tag("gate")
 class AuditTrailIT {
 
   private static final String SECRET = "s3cret";

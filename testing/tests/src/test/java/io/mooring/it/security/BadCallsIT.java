@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Sends invalid KV calls over the wire. Each call fails with etcd's code and text, changes nothing,
  * and does not affect other clients.
  */
+@Tag("gate")
 class BadCallsIT {
 
   private static final ByteString K = ByteString.copyFromUtf8("k");

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends invalid Lease and Watch calls over the wire. Their streams, and all other streams, stay
  * open.
  */
+@Tag("gate")
 class BadStreamsIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

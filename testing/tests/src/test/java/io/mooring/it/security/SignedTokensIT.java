@@ -10,11 +10,13 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Users;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mooring and a real etcd with the same key accept the tokens of each other. */
+@Tag("gate")
 class SignedTokensIT {
 
   @ParameterizedTest

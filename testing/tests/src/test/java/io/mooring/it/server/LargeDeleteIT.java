@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletes very many keys in one call on a small heap. The member must survive it. */
-@Tag("gate")
+@Tag("capacity")
 class LargeDeleteIT {
 
   private static final int KEYS = 300_000;

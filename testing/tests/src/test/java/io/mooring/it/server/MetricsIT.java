@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the metrics page with real etcd's: families, types and buckets must be equal, except for
  * the reviewed differences below.
  */
+@Tag("gate")
 class MetricsIT {
 
   /** Metrics of etcd's v2 store, its files and its runtime. Mooring has no such parts. */

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The ways in which a process can be asked to stop. */
+@Tag("gate")
 class StopIT {
 
   /** systemd accepts this exit code as a clean stop, but not 143, the code for SIGTERM. */
@@ -64,7 +65,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("gate")
   void stopsAtOnceWhenOnlyIdleConnectionsAreOpen() throws Exception {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -80,7 +80,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("gate")
   void stopsAtOnceWhileWaitingForAQuorum() {
     String peer = ServerProcess.url(Tools.freePort());
     List<String> flags =
@@ -104,7 +103,6 @@ class StopIT {
 
   /** A systemd unit with {@code Type=notify} needs these messages. */
   @Test
-  @Tag("gate")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Netty's epoll")
   void notifiesSystemdWhenReadyAndWhenStopping() throws IOException {
     String address = "@mooring-it/" + ProcessHandle.current().pid();
@@ -126,7 +124,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("gate")
   void processEndsEvenIfTheStopFails() throws IOException {
     int port = Tools.freePort();
     try (ServerProcess server =
@@ -143,7 +140,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("gate")
   void stopEndsOpenWatchesWithAnErrorAndWithoutDelay() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -181,7 +177,6 @@ class StopIT {
   }
 
   @Test
-  @Tag("gate")
   void stopCancelsUnfinishedCallsAfterAGrace() {
     try (ServerProcess server = start();
         RawClient client = new RawClient(server.clientPort())) {
@@ -198,7 +193,6 @@ class StopIT {
    * the member.
    */
   @Test
-  @Tag("gate")
   void serverKeepsThePidOfTheLauncher() throws Exception {
     Path launcher = Sources.root().resolve("mooring");
     int port = Tools.freePort();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code mooring bench} with servers in processes of their own, as a user would. */
-@Tag("gate")
+@Tag("benchmarks")
 class BenchIT {
 
   @TempDir Path data;

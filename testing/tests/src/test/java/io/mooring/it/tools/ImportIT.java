@@ -35,10 +35,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring import} moves a real etcd under load to Mooring, and back. */
+@Tag("gate")
 class ImportIT {
 
   private static final String FOLLOWS = "the target follows from there";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ends {@code mooring snapshot save} by a signal, while the member sends the snapshot. */
+@Tag("gate")
 class InterruptedSaveIT {
 
   private static final SnapshotResponse PART =
@@ -71,7 +72,6 @@ class InterruptedSaveIT {
   }
 
   @Test
-  @Tag("gate")
   void theNextSaveDeletesThePartOfAKilledOneOnly() throws Exception {
     Process killed = beginSave("killed.db");
     beginSave("running.db");

@@ -29,10 +29,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The files of conf/monitoring: a real Prometheus uses them on a real cluster. */
+@Tag("gate")
 class MonitoringIT {
 
   private static final Path FILES = Sources.root().resolve("conf").resolve("monitoring");

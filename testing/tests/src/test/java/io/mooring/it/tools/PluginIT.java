@@ -79,6 +79,7 @@ class PluginIT {
   }
 
   @Test
+  @Tag("gate")
   void aBadOptionIsOneLineAndLeavesNoDataDirectory() {
     Path data = temp.resolve("data");
     String anyPort = ServerProcess.url(0);
@@ -98,6 +99,7 @@ class PluginIT {
 
   /** The first logger makes Log4j configure itself, and a plug-in is loaded before the settings. */
   @Test
+  @Tag("gate")
   void theLoggerOfAPlugInDoesNotSilenceTheMember() {
     String anyPort = ServerProcess.url(0);
     List<String> flags =
@@ -118,6 +120,7 @@ class PluginIT {
   }
 
   @Test
+  @Tag("gate")
   void aBrokenJarIsOneLine() throws IOException {
     Path broken = Files.writeString(temp.resolve("broken.jar"), "<html>").toRealPath();
     try (ServerProcess process =
@@ -170,7 +173,7 @@ class PluginIT {
   }
 
   @Test
-  @Tag("gate")
+  @Tag("releases")
   void anEngineThatWasCompiledAgainstTheFirstReleaseServes() throws IOException {
     String spi = Release.FIRST_PROTOCOL.jar().toString();
     PluginBuild build = PluginBuild.compile(temp, spi, Map.of("Old", FOR_FIRST_SPI));

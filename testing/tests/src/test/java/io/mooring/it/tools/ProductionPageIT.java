@@ -44,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
  * whose commands it takes from the package's units. The application is the Java client with the
  * page's properties.
  */
-@Tag("gate")
 class ProductionPageIT {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -92,6 +91,7 @@ class ProductionPageIT {
   }
 
   @Test
+  @Tag("gate")
   void thePageLeadsFromEmptyMachinesToAClusterInOperation() throws Exception {
     Path promtool = Tools.need("promtool", "prometheus");
     assertThat(follow("Install").lines().filter(line -> line.contains("https://"))).hasSize(3);
@@ -159,6 +159,7 @@ class ProductionPageIT {
   }
 
   @Test
+  @Tag("deployments")
   void aClusterThatHasGrownIsRecoveredAndRestored() throws Exception {
     follow("Install");
     follow("Users");

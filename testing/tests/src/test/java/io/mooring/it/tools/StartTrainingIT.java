@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher hides a training that fails; members would only start and warm up more slowly. */
+@Tag("gate")
 class StartTrainingIT {
 
   @TempDir Path directory;
 
   @Test
-  @Tag("gate")
   void logsAsAMemberDoesAndStartsItsClusterTwice() {
     List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "1");
     try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {
@@ -35,7 +35,6 @@ class StartTrainingIT {
   }
 
   @Test
-  @Tag("gate")
   void itsClientsEndWhenItIsKilled() {
     List<String> arguments = List.of("rehearse", directory.resolve("data").toString(), "600");
     try (ServerProcess training = ServerProcess.bare(Map.of(), arguments)) {

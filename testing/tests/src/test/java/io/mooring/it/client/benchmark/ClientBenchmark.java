@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * its own, a {@link Subject}. The whole run takes about three and a half minutes:
  *
  * <pre>
- *   mvn -q -Dfast -DskipTests -Pclient-benchmark -pl testing/tests -am verify
+ *   mvn -q -DskipTests -Pclient-benchmark -pl testing/tests -am verify
  * </pre>
  *
  * {@code -Dbenchmark.parts=cpu,latency,scale} chooses parts, and {@code -Dbenchmark.seconds=5} sets

@@ -29,14 +29,15 @@ class PlantedBugIT {
   /** A change of the program or of a test that displaces a bug shows here at once. */
   @ParameterizedTest
   @EnumSource(PlantedBug.class)
+  @Tag("gate")
   void everyBugFitsTheSourceAndHasItsTest(PlantedBug bug) throws IOException {
     assertThat(bug.change().source()).isNotEmpty();
     assertThat(DiscoverySelectors.selectMethod(bug.test()).getJavaMethod()).isNotNull();
   }
 
-  @Tag("gate")
   @ParameterizedTest
   @EnumSource(PlantedBug.class)
+  @Tag("planted")
   void everyBugIsFound(PlantedBug bug, @TempDir Path directory) throws Exception {
     Path classes = bug.change().compile(directory);
     Path server = serverWith(classes);

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A long life of a member with {@code --preset registry}, on the test kit's clock. */
-@Tag("gate")
 @Covers("G8")
 class RegistryYearIT {
 
@@ -73,6 +72,7 @@ class RegistryYearIT {
   }
 
   @Test
+  @Tag("soak")
   void keysLeasesHeapAndDiskAreLevelInTheSecondHalfOfAYear() throws Exception {
     work(YEAR_DAYS / 2);
     long revisionsPerDay = footprint.revision() / day;
@@ -97,12 +97,14 @@ class RegistryYearIT {
   }
 
   @Test
+  @Tag("gate")
   void finishedWorkLeavesNoKeyAndNoLease() {
     work(3);
     restAndCheckNothingIsLeft();
   }
 
   @Test
+  @Tag("gate")
   void historyIsCompactedThoughTheMemberRestartsDaily() {
     ClusterMember member = cluster.member(0);
     work(1);
