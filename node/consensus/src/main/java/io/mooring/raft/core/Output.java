@@ -18,6 +18,9 @@ final class Output {
   /** What the append in flight will make durable; null for none. */
   private @Nullable Persisted inFlight;
 
+  /** The commit index of the last append handed out. */
+  private long writtenCommitIndex;
+
   /** Age of the append in flight. */
   private int inFlightTicks;
 
@@ -122,6 +125,7 @@ final class Output {
     inFlight = null;
     inFlightTicks = 0;
     log.persisted(durable.last());
+    log.commitStored(writtenCommitIndex);
     outbox.persisted(durable.hardState(), current);
   }
 
@@ -171,6 +175,7 @@ final class Output {
     // when it proposed the second. After a restart without that knowledge it would campaign with
     // the configuration before both changes, whose quorums need not overlap with those after them.
     long commitIndex = Math.min(log.committedIndex(), log.lastTaken().index());
+    writtenCommitIndex = commitIndex;
     return new Append(hardStateChanged ? hardState : null, entries, commitIndex, inFlight);
   }
 

@@ -32,6 +32,12 @@ final class RaftLog {
   /** The configuration change that was handed out and has not taken effect; 0 for none (R18). */
   private long pendingConfigIndex;
 
+  /** The commit index that a restart would find on disk. */
+  private long storedCommitIndex;
+
+  /** The stored commit index must reach this one without waiting for further entries. */
+  private long requiredCommitIndex;
+
   private long retainedBytes;
   private long applyingBytes;
   private long uncommittedBytes;
@@ -47,6 +53,7 @@ final class RaftLog {
     appliedIndex = start.applied().index();
     applyingIndex = appliedIndex;
     committedIndex = start.commitIndex();
+    storedCommitIndex = committedIndex;
     for (Entry entry : start.entries()) {
       append(entry);
     }
@@ -191,8 +198,19 @@ final class RaftLog {
 
   // Written to disk.
 
+  /** Whether an append is due, for entries or for the commit index alone. */
   boolean hasUnwritten() {
-    return appendingIndex < lastIndex();
+    return appendingIndex < lastIndex() || storedCommitIndex < requiredCommitIndex;
+  }
+
+  /** Makes an append due unless the stored commit index has reached a committed entry. */
+  void requireStoredCommit(long index) {
+    requiredCommitIndex = Math.max(requiredCommitIndex, index);
+  }
+
+  /** An append with this commit index is durable. */
+  void commitStored(long index) {
+    storedCommitIndex = index;
   }
 
   /** Hands out the next entries to write, at least one if there is any. */
@@ -229,7 +247,11 @@ final class RaftLog {
     Check.that(index >= committedIndex, "commit index fell (R9)", index, committedIndex);
     Check.that(index <= lastIndex(), "commit index beyond the log (R9)", index, lastIndex());
     for (long i = committedIndex + 1; i <= index; i++) {
-      uncommittedBytes -= window.get(i).sizeBytes();
+      Entry entry = window.get(i);
+      uncommittedBytes -= entry.sizeBytes();
+      if (entry.kind() == Entry.Kind.CONFIG) {
+        requireStoredCommit(i);
+      }
     }
     committedIndex = index;
     Check.that(uncommittedBytes >= 0, "uncommitted bytes (R28)", uncommittedBytes);
@@ -238,12 +260,18 @@ final class RaftLog {
   /**
    * Hands out the next entries to apply: committed, durable here, within the bound of the apply
    * queue, and none behind a configuration change that has not taken effect.
+   *
+   * <p>A configuration change also waits until its commit is stored. Otherwise a restart could undo
+   * it, and this member would wait for the vote of one that has left (R18).
    */
   List<Entry> takeCommitted() {
     long from = applyingIndex + 1;
     long limit = Math.min(committedIndex, persistedIndex);
     while (applyingIndex < limit && pendingConfigIndex == 0) {
       Entry next = window.get(applyingIndex + 1);
+      if (next.kind() == Entry.Kind.CONFIG && next.index() > storedCommitIndex) {
+        break;
+      }
       long size = next.sizeBytes();
       if (applyingBytes > 0 && applyingBytes + size > limits.maxApplyingBytes()) {
         break;
@@ -317,6 +345,7 @@ final class RaftLog {
     appliedIndex = installed.index();
     applyingIndex = appliedIndex;
     committedIndex = appliedIndex;
+    storedCommitIndex = appliedIndex;
     persistedIndex = appliedIndex;
     appendingIndex = appliedIndex;
     keptIndex = appliedIndex;

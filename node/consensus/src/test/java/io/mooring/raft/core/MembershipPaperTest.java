@@ -49,6 +49,19 @@ class MembershipPaperTest {
     assertThat(c.raft(1).proposeConfChange(1, add(3))).isNull();
   }
 
+  @Test
+  void theCommitOfAnOrdinaryEntryIsStoredByItselfOnlyOnRequest() {
+    c.lead(1);
+    c.propose(1);
+    c.settle();
+    assertThat(c.turn(1).append()).isNull();
+
+    c.raft(1).storeCommitIndex();
+    assertThat(c.turn(1).append()).extracting(Append::commitIndex).isEqualTo(2L);
+    c.member(1).persist();
+    assertThat(c.turn(1).append()).isNull();
+  }
+
   /** A change of an earlier leader must be applied before the next one. */
   @Test
   @Covers("R18")
@@ -168,6 +181,8 @@ class MembershipPaperTest {
     assertThat(c.raft(2).commitIndex()).isEqualTo(2);
     assertThat(c.role(2)).isEqualTo(Role.Kind.FOLLOWER);
     c.turn(2);
+    c.member(2).persist(); // the commit index
+    c.turn(2);
     c.member(2).apply(2);
     assertThat(c.role(2)).isEqualTo(Role.Kind.CANDIDATE);
     c.settle(2, 3);
@@ -189,6 +204,8 @@ class MembershipPaperTest {
     assertThat(c.raft(2).commitIndex()).isEqualTo(2);
     c.raft(2).step(new Message.TimeoutNow(1, 2, 1));
     c.raft(2).step(new Message.Heartbeat(1, 2, 1, 0, 1));
+    c.turn(2);
+    c.member(2).persist(); // the commit index
     c.turn(2);
     c.member(2).apply(2);
     assertThat(c.role(2)).isEqualTo(Role.Kind.FOLLOWER);
@@ -390,6 +407,8 @@ class MembershipPaperTest {
     c.turn(1);
     c.member(1).persist();
     raft.step(new Message.Appended(2, 1, 1, 3));
+    assertThat(c.turn(1).committed()).as("before the commit index is stored").isEmpty();
+    c.member(1).persist();
     Ready ready = c.turn(1);
     assertThat(ready.committed()).extracting(Entry::index).containsExactly(2L);
     assertThatThrownBy(() -> raft.applied(2)).hasMessageContaining("(R21)");
