@@ -4,11 +4,14 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.ordered.OrderedStore.Listener;
 import io.mooring.api.storage.ordered.OrderedStore.Sizes;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -19,6 +22,8 @@ import org.rocksdb.WriteBatch;
  * ManifestMark}.
  */
 final class Flusher {
+
+  private static final long REPEAT_FLUSH_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
@@ -121,7 +126,7 @@ final class Flusher {
     }
     unflushedBytes.set(0);
     try {
-      db.flush(settings.flushOptions(), families);
+      flushFully(db, settings.flushOptions(), families);
       failOnBackgroundError();
     } catch (RocksDBException e) {
       fail(errors.ofWrite("cannot flush", e));
@@ -133,6 +138,30 @@ final class Flusher {
         listener.durable(target.sequence);
       }
     }
+  }
+
+  /**
+   * Returns once all earlier writes are in table files. Beside another flush, RocksDB 11.8.1 may
+   * wait for the wrong memtables and return early. Any thread.
+   */
+  static void flushFully(RocksDB db, FlushOptions options, List<ColumnFamilyHandle> families)
+      throws RocksDBException {
+    long lastWrite = db.getLatestSequenceNumber();
+    db.flush(options, families);
+    while (!isFlushed(db, lastWrite)) {
+      LockSupport.parkNanos(REPEAT_FLUSH_NS);
+      db.flush(options, families); // unlike mere waiting, it fails when the store has failed
+    }
+  }
+
+  /**
+   * A flush has made the write's memtable immutable. A busy store may always have newer ones, but
+   * flushes are atomic and end in order, so a file with that write or a later one is proof, too.
+   */
+  private static boolean isFlushed(RocksDB db, long sequenceNumber) throws RocksDBException {
+    return db.getAggregatedLongProperty("rocksdb.num-immutable-mem-table") == 0
+        || db.getLiveFilesMetaData().stream()
+            .anyMatch(file -> file.largestSeqno() >= sequenceNumber);
   }
 
   private void poll() {

@@ -263,7 +263,7 @@ final class RocksStore implements OrderedStore {
   void putDefault(byte[] key, byte[] value) throws RocksDBException {
     db.put(settings.writeOptions(), key, value);
     written();
-    db.flush(settings.flushOptions(), handles);
+    Flusher.flushFully(db, settings.flushOptions(), handles);
   }
 
   /** Gives up the shared snapshot, which would keep a compaction from dropping what is deleted. */
