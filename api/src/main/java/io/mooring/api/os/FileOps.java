@@ -11,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -116,6 +117,14 @@ public final class FileOps {
   /** Returns the number of a file on its device, on a system that has such numbers. */
   public static OptionalLong inode(Path path) throws IOException {
     return stat(path, "ino");
+  }
+
+  /** Returns when a file's inode has last changed, since 1970, on a system that records it. */
+  public static OptionalLong changeTimeNs(Path path) throws IOException {
+    return hasView(path, "unix")
+        ? OptionalLong.of(
+            ((FileTime) Files.getAttribute(path, "unix:ctime")).to(TimeUnit.NANOSECONDS))
+        : OptionalLong.empty();
   }
 
   private static OptionalLong stat(Path path, String field) throws IOException {

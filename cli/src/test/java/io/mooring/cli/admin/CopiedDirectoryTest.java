@@ -12,7 +12,11 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +99,63 @@ class CopiedDirectoryTest {
     Files.move(newWal, wal);
     assertThat(run(RECOVER, copy)).contains("is a cluster of one");
     assertServes(copy, "--wal-dir=" + Files.move(wal, newWal));
+  }
+
+  @Test
+  void commandsFindAMovedLogByTheSetting() throws IOException {
+    fill(true);
+    Files.move(original, copy);
+    Path newWal = Files.move(wal, temp.resolve("new wal"));
+
+    assertThatThrownBy(() -> run("verify", copy)).hasMessageContaining("set wal-dir");
+    terminal.environment(Map.of("MOORING_WAL_DIR", newWal.toString()));
+    assertThat(run("verify", copy)).contains("are sound");
+    assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+    terminal.environment(Map.of());
+    assertServes(copy);
+  }
+
+  /** Only a user other than root is kept out of the folder. */
+  @Test
+  void aDirectoryMayLeaveAPrivateFolderButItsCopyMayNot() throws IOException {
+    Path home = Files.createDirectory(original.resolveSibling("home"));
+    original = home.resolve("data");
+    fill(true);
+    copyKeepingLinks(original, copy);
+    whileClosed(home, this::assertRefusedAsCopy);
+
+    Path moved = Files.move(original, temp.resolve("moved"));
+    whileClosed(home, () -> assertServes(moved));
+  }
+
+  private static void whileClosed(Path folder, Runnable check) throws IOException {
+    Set<PosixFilePermission> before = Files.getPosixFilePermissions(folder);
+    Files.setPosixFilePermissions(folder, Set.of());
+    try {
+      check.run();
+    } finally {
+      Files.setPosixFilePermissions(folder, before);
+    }
+  }
+
+  /** The log's directory stays, as a mount point does. */
+  @Test
+  void bothDirectoriesMayBeRestoredInPlace() throws IOException {
+    fill(true);
+    copyKeepingLinks(original, copy);
+    FileOps.deleteTree(original);
+    Files.move(copy, original);
+    assertThatThrownBy(() -> run(RECOVER, original)).hasMessageContaining("is a copy");
+
+    Path backup = temp.resolve("backup");
+    copyKeepingLinks(wal, backup);
+    try (Stream<Path> files = Files.list(backup)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, wal.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+    assertThat(run(RECOVER, original)).contains("is a cluster of one");
+    assertServes(original);
   }
 
   @Test

@@ -43,8 +43,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The data directory of a member that does not run, for {@code mooring recover} and {@code mooring
  * verify}. Its store is verified. It is opened with the engine and the log directory that it has,
- * whatever the settings say, and stays locked until {@link #close}. Only {@link #recover} and
- * {@link #clearRefutedMark} change a file. One thread; all methods block.
+ * whatever the settings say; {@code wal-dir} counts only for a log that has moved. It stays locked
+ * until {@link #close}. Only {@link #recover} and {@link #clearRefutedMark} change a file. One
+ * thread; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
 
@@ -132,7 +133,8 @@ public final class StoppedMember implements AutoCloseable {
           root, "holds no member: there is nothing to " + purpose.name().toLowerCase(Locale.ROOT));
     }
     ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config).asReadOnly();
-    DataDirectory directory = DataDirectory.openReadOnly(root, engine.format(stored.identity()));
+    DataDirectory directory =
+        DataDirectory.openReadOnly(root, engine.format(stored.identity()), config.disk().walDir());
     try {
       return new StoppedMember(config, engine, directory, purpose);
     } catch (IOException | LogException | EngineException e) {
@@ -189,7 +191,7 @@ public final class StoppedMember implements AutoCloseable {
     Path root = directory.root();
     checkUser(root);
     directory.close();
-    directory = DataDirectory.open(root, directory.format());
+    directory = DataDirectory.open(root, directory.format(), directory.log());
     try {
       directory.beginRecovery();
       LogConfig logConfig = logConfig();

@@ -92,21 +92,22 @@ public final class DataDirectory implements AutoCloseable {
     stored.checkReadableBy(wanted, root);
     checkEngine();
     this.format = stored;
-    this.log = logDirectory.openReadOnly();
+    this.log = logDirectory.openReadOnly(stored.identity());
   }
 
   /**
    * Opens the directory of a member that has started before, without changing it, and keeps members
    * out. Of the methods that write, the caller may use only {@link #clearMark}.
    *
+   * @param walDir where to look for the log if {@code member/log} leads to none
    * @throws StartException names the path and the remedy
    */
-  public static DataDirectory openReadOnly(Path path, FormatFile wanted) {
+  public static DataDirectory openReadOnly(Path path, FormatFile wanted, @Nullable Path walDir) {
     Path root = path.toAbsolutePath().normalize();
     try {
       DirectoryLock shared =
           DirectoryLock.share(root, DataFile.LOCK.path(), rule -> refuse(root, rule));
-      LogDirectory log = new LogDirectory(root, null);
+      LogDirectory log = new LogDirectory(root, walDir);
       try {
         return new DataDirectory(root, shared, log, wanted);
       } catch (IOException | RuntimeException e) {

@@ -109,10 +109,17 @@ public final class LogDirectory implements Closeable {
   }
 
   /** Finds the log of a member that has started before, keeps writers out, and changes nothing. */
-  Path openReadOnly() throws IOException {
+  Path openReadOnly(Identity owner) throws IOException {
     refuseIfCopy(entry);
-    checkPresent();
-    Path place = place();
+    Path place;
+    if (walDir != null && !holdsLog(entry) && holdsLog(walDir)) { // moved since the last start
+      checkOwner(walDir, owner);
+      refuseIfCopy(walDir);
+      place = walDir.toRealPath();
+    } else {
+      checkPresent();
+      place = place();
+    }
     if (isOutside(place)) {
       lock = DirectoryLock.share(place, SegmentLog.LOCK_FILE, rule -> refuse(place, rule));
     }
@@ -125,13 +132,13 @@ public final class LogDirectory implements Closeable {
 
   private void checkPresent() throws IOException {
     if (!Files.exists(entry)) {
-      throw DataDirectory.incomplete(root, "member/log" + target());
+      throw missing("member/log");
     }
     // An empty directory may be a disk that is not mounted. Beside the log's other files, missing
     // segments are damage, which opening the log reports.
     if (names(entry).stream()
         .noneMatch(name -> SegmentLog.isFile(name) || SegmentLog.isTemporary(name))) {
-      throw DataDirectory.incomplete(root, "every segment of member/log" + target());
+      throw missing("every segment of member/log");
     }
   }
 
@@ -155,7 +162,7 @@ public final class LogDirectory implements Closeable {
       } catch (IOException e) {
         LOG.warn(
             "wal-dir: {}: does not know its data directory until the next start: {}",
-            owner.logDir(),
+            owner.logDir().path(),
             IoReason.of(e));
       }
     }
@@ -195,7 +202,7 @@ public final class LogDirectory implements Closeable {
                 + " whole copy, stop that member, copy its data directory with cp -aL, which"
                 + " follows links, and use the copy without this wal-dir. If this directory has"
                 + " taken the other's place for good, delete %s")
-            .formatted(log, recorded.dataDir(), log.resolve(SegmentLog.OWNER_FILE)));
+            .formatted(log, recorded.dataDir().path(), log.resolve(SegmentLog.OWNER_FILE)));
   }
 
   /** Releases the lock of a log outside the data directory. */
@@ -221,8 +228,14 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private String target() throws IOException {
-    return Files.isSymbolicLink(entry) ? " (in " + Files.readSymbolicLink(entry) + ")" : "";
+  private StartException missing(String part) throws IOException {
+    if (!Files.isSymbolicLink(entry)) {
+      return DataDirectory.incomplete(root, part);
+    }
+    String where = " (in " + Files.readSymbolicLink(entry) + ")";
+    return new StartException(
+        DataDirectory.incomplete(root, part + where).getMessage()
+            + ". If the log has moved, set wal-dir (MOORING_WAL_DIR) to its new place");
   }
 
   private boolean isLinked(Path place) throws IOException {

@@ -22,19 +22,52 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   data-dir=file:///var/lib/mooring/      real paths, as of the last start
  *   data-dir-inode=1835011                 0 on a system without such numbers
+ *   data-dir-device=2049                   likewise; earlier releases leave it out
  *   log-dir=file:///wal/
  *   log-dir-inode=2
+ *   log-dir-device=2065
+ *   lock-changed-ns=1767225600000000000    the ctime of LOG-LOCK; 0 or absent if unknown
  * </pre>
+ *
+ * @param lockChangedNs tells a log that has stayed from one that was restored into its directory:
+ *     no member writes to that file, and no tool can restore this time
  */
-record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) {
+record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
+
+  private static final long UNKNOWN = 0;
+
+  /** The real path of a directory, and the numbers that it keeps when it is renamed. */
+  record Directory(Path path, long inode, long device) {
+
+    private static Directory of(Path path) throws IOException {
+      return new Directory(
+          path.toRealPath(),
+          FileOps.inode(path).orElse(UNKNOWN),
+          FileOps.device(path).orElse(UNKNOWN));
+    }
+
+    private static Directory parse(Properties lines, String key) {
+      return new Directory(
+          Path.of(URI.create(lines.getProperty(key, ""))),
+          Long.parseLong(lines.getProperty(key + "-inode", "")),
+          Long.parseLong(lines.getProperty(key + "-device", "0")));
+    }
+
+    private String format(String key) {
+      return "%s=%s\n%s-inode=%s\n%s-device=%s\n"
+          .formatted(key, path.toUri().toASCIIString(), key, inode, key, device);
+    }
+
+    private boolean hasNumbersOf(Directory now) {
+      return inode == now.inode && (device == UNKNOWN || device == now.device);
+    }
+  }
 
   /** Describes two directories as they are now. */
   static LogOwner of(Path dataDir, Path logDir) throws IOException {
-    return new LogOwner(
-        dataDir.toRealPath(),
-        FileOps.inode(dataDir).orElse(0),
-        logDir.toRealPath(),
-        FileOps.inode(logDir).orElse(0));
+    Path lock = logDir.resolve(SegmentLog.LOCK_FILE);
+    long lockChangedNs = Files.exists(lock) ? FileOps.changeTimeNs(lock).orElse(UNKNOWN) : UNKNOWN;
+    return new LogOwner(Directory.of(dataDir), Directory.of(logDir), lockChangedNs);
   }
 
   /** Reads the file of a log; null if it is absent or damaged, so that a start writes it anew. */
@@ -47,10 +80,9 @@ record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) 
       Properties lines = new Properties();
       lines.load(new StringReader(Files.readString(file, StandardCharsets.ISO_8859_1)));
       return new LogOwner(
-          Path.of(URI.create(lines.getProperty("data-dir", ""))),
-          Long.parseLong(lines.getProperty("data-dir-inode", "")),
-          Path.of(URI.create(lines.getProperty("log-dir", ""))),
-          Long.parseLong(lines.getProperty("log-dir-inode", "")));
+          Directory.parse(lines, "data-dir"),
+          Directory.parse(lines, "log-dir"),
+          Long.parseLong(lines.getProperty("lock-changed-ns", "0")));
     } catch (IllegalArgumentException | FileSystemNotFoundException damaged) {
       return null;
     }
@@ -59,13 +91,13 @@ record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) 
   /** Writes the file atomically. */
   void write(Syncs syncs) throws IOException {
     String lines =
-        "data-dir=%s\ndata-dir-inode=%s\nlog-dir=%s\nlog-dir-inode=%s\n"
-            .formatted(
-                dataDir.toUri().toASCIIString(),
-                dataDirInode,
-                logDir.toUri().toASCIIString(),
-                logDirInode);
-    syncs.replace(logDir.resolve(SegmentLog.OWNER_FILE), lines.getBytes(StandardCharsets.US_ASCII));
+        dataDir.format("data-dir")
+            + logDir.format("log-dir")
+            + "lock-changed-ns="
+            + lockChangedNs
+            + "\n";
+    syncs.replace(
+        logDir.path.resolve(SegmentLog.OWNER_FILE), lines.getBytes(StandardCharsets.US_ASCII));
   }
 
   /**
@@ -73,10 +105,10 @@ record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) 
    */
   boolean excludes(LogOwner claimant) throws IOException {
     try {
-      return Files.isSameFile(DataFile.LOG.in(dataDir), claimant.logDir)
-          && !Files.isSameFile(dataDir, claimant.dataDir);
-    } catch (AccessDeniedException ofAnotherUser) {
-      return true;
+      return Files.isSameFile(DataFile.LOG.in(dataDir.path), claimant.logDir.path)
+          && !Files.isSameFile(dataDir.path, claimant.dataDir.path);
+    } catch (AccessDeniedException outOfSight) {
+      return mayExclude(claimant); // it may be the original of another user, or be gone
     } catch (FileSystemException gone) {
       return false;
     }
@@ -87,8 +119,16 @@ record LogOwner(Path dataDir, long dataDirInode, Path logDir, long logDirInode) 
    * disk, or a copy whose original is out of sight, as in another container.
    */
   boolean mayExclude(LogOwner claimant) {
-    return logDir.equals(claimant.logDir)
-        && logDirInode == claimant.logDirInode
-        && dataDirInode != claimant.dataDirInode;
+    boolean logStayed =
+        logDir.path.equals(claimant.logDir.path) && logDir.hasNumbersOf(claimant.logDir);
+    if (!logStayed) {
+      return false;
+    }
+    if (!dataDir.path.equals(claimant.dataDir.path)) {
+      return !dataDir.hasNumbersOf(claimant.dataDir);
+    }
+    boolean logRestored = lockChangedNs != UNKNOWN && lockChangedNs != claimant.lockChangedNs;
+    // The device does not count here, since a reboot may give the same disk another number.
+    return dataDir.inode != claimant.dataDir.inode && !logRestored;
   }
 }
