@@ -144,6 +144,18 @@ class ConsulIT {
   }
 
   @Test
+  void aQueryOfServiceNamesReturnsWhenOnlyTheInstancesChange() {
+    consul.put(REGISTER, "{'Name':'pay','ID':'old'}");
+    long before = consul.index("catalog/services");
+    var names = consul.block("catalog/services", before);
+    consul.get("catalog/services?wait=200ms&index=" + before); // the other waits now
+
+    consul.put(REGISTER, "{'Name':'pay','ID':'new'}");
+
+    assertThat(indexOf(answer(names))).isGreaterThan(before);
+  }
+
+  @Test
   void theIndexOfAPrefixIsTheSameEverywhereAndRisesOnlyWithItsKeys() {
     String app = "kv/config/app/?recurse";
     consul.put("kv/config/app/a", "1");

@@ -207,6 +207,7 @@ public final class CatalogRoutes {
     Shape shape = entry -> checks.of(entry).filter(inState);
     return serveAllServices(
         call,
+        indexed::ofCatalogue,
         dated -> {
           Stream<JsonObject> ofNodes =
               storedNodes(dated.reading, call)
@@ -219,10 +220,12 @@ public final class CatalogRoutes {
         });
   }
 
+  /** Gateways learn of all changes from this query, so it also returns if the names stay. */
   private Future<HttpReply> serviceNames(Call call) {
     Shape shape = selected(call, CATALOG);
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
-    return serveAllServices(call, dated -> JsonParts.object(parts(call, dated, encoder)));
+    return serveAllServices(
+        call, indexed::ofCatalogueIndex, dated -> JsonParts.object(parts(call, dated, encoder)));
   }
 
   /** Returns a field with the tags of all selected instances; nothing if none is selected. */
@@ -350,6 +353,11 @@ public final class CatalogRoutes {
 
   // What the routes share.
 
+  /** Makes the source of a blocking query, which decides what counts as a change. */
+  private interface SourceFactory {
+    BlockingQueries.Source of(Feed feed, Supplier<Future<Answer>> read);
+  }
+
   /** Encodes what one service adds to a reply. */
   private interface PartEncoder {
     byte[] encode(String serviceName, Stream<ServiceEntry> entries);
@@ -369,11 +377,13 @@ public final class CatalogRoutes {
   }
 
   /** Serves a query that any change in its namespace may alter, off the loop. */
-  private Future<HttpReply> serveAllServices(Call call, Function<DatedReading, HttpReply> query) {
+  private Future<HttpReply> serveAllServices(
+      Call call, SourceFactory sources, Function<DatedReading, HttpReply> query) {
     Namespace namespace = call.namespace();
     return serve(
         call,
         feeds.of(namespace),
+        sources,
         reading -> {
           DatedReading dated = dated(reading);
           long index = dated.revisions.ofNamespace(namespace);
@@ -405,14 +415,18 @@ public final class CatalogRoutes {
   }
 
   private Future<HttpReply> serve(Call call, Feed feed, Function<Reading, Future<Answer>> query) {
+    return serve(call, feed, indexed::ofCatalogue, query);
+  }
+
+  private Future<HttpReply> serve(
+      Call call, Feed feed, SourceFactory sources, Function<Reading, Future<Answer>> query) {
     return read(call)
         .compose(
             reading -> {
 
               // A node without a service or a record exists only for its own callers.
               String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
-              BlockingQueries.Source source =
-                  indexed.ofCatalogue(feed, () -> reread(call).compose(query));
+              BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
                   .apply(reading)
                   .compose(first -> indexed.reply(call, user, first, source));

@@ -53,12 +53,17 @@ public final class IndexedReads {
 
   /** Returns the source of a query of the catalogue. */
   public Source ofCatalogue(Feed feed, Supplier<Future<Answer>> read) {
-    return new FedSource(feed, read, false);
+    return new FedSource(feed, read, /* exactIndex= */ false, /* readsStore= */ false);
+  }
+
+  /** Like {@link #ofCatalogue}, for a query that returns whenever its index rises. */
+  public Source ofCatalogueIndex(Feed feed, Supplier<Future<Answer>> read) {
+    return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ false);
   }
 
   /** Returns the source of a query of the store. */
   public Source ofStore(Feed feed, Supplier<Future<Answer>> read) {
-    return new FedSource(feed, read, true);
+    return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ true);
   }
 
   /** Returns the source of a query whose result changes only together with some keys. */
@@ -173,11 +178,13 @@ public final class IndexedReads {
   private final class FedSource implements Source {
     private final Feed feed;
     private final Supplier<Future<Answer>> read;
+    private final boolean exactIndex;
     private final boolean readsStore;
 
-    FedSource(Feed feed, Supplier<Future<Answer>> read, boolean readsStore) {
+    FedSource(Feed feed, Supplier<Future<Answer>> read, boolean exactIndex, boolean readsStore) {
       this.feed = feed;
       this.read = read;
+      this.exactIndex = exactIndex;
       this.readsStore = readsStore;
     }
 
@@ -189,7 +196,7 @@ public final class IndexedReads {
 
     @Override
     public boolean hasExactIndex() {
-      return readsStore;
+      return exactIndex;
     }
 
     @Override
