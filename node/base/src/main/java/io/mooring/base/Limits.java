@@ -190,6 +190,13 @@ public final class Limits {
   public static final int LEADERLESS_SECONDS = 3;
 
   /**
+   * Age of its state from which a member counts as one without a leader; at least two election
+   * timeouts. With {@link #LEADERLESS_SECONDS}, it stays below the shortest TTL of a Consul
+   * session.
+   */
+  public static final int STALE_STATE_SECONDS = 5;
+
+  /**
    * Services without an instance that the catalogue remembers. Beyond it the oldest is forgotten.
    */
   public static final int CATALOGUE_VANISHED_SERVICES = 1_000;

@@ -36,7 +36,7 @@ public final class InstanceAccess {
   private final InstanceRegistrar registrar;
   private final ControlKeys controlKeys;
 
-  private final BooleanSupplier hasLostLeader;
+  private final BooleanSupplier refusesWrites;
 
   InstanceAccess(
       String door, VertxLoop loop, RegistryAccess.Shared member, InstanceRegistrar registrar) {
@@ -48,7 +48,7 @@ public final class InstanceAccess {
     this.registrar = registrar;
     this.controlKeys = new ControlKeys(registrar, member.undrainers());
 
-    this.hasLostLeader = member::hasLostLeader;
+    this.refusesWrites = member::refusesWrites;
   }
 
   /**
@@ -175,7 +175,7 @@ public final class InstanceAccess {
 
   /** A request waits for an election, but not for a majority that is lost. */
   private Future<Void> requireLeader() {
-    return hasLostLeader.getAsBoolean()
+    return refusesWrites.getAsBoolean()
         ? Future.failedFuture(EtcdError.NO_LEADER.exception())
         : Future.succeededFuture();
   }

@@ -30,7 +30,6 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,8 +50,8 @@ public final class RegistryAccess {
       Map<String, ControlKeys.Undrainer> undrainers,
       ReaderPool readers) {
 
-    boolean hasLostLeader() {
-      return consensus.leaderlessNs() >= TimeUnit.SECONDS.toNanos(DialectLimits.LEADERLESS_SECONDS);
+    boolean refusesWrites() {
+      return outages.refusesWrites();
     }
   }
 
@@ -202,19 +201,19 @@ public final class RegistryAccess {
     return member.catalogue.unixMs();
   }
 
-  /** Returns 0 while this member knows no leader. */
+  /** Returns 0 while this member knows no leader, or lags. */
   public long leaderId() {
-    return member.consensus.status().leaderId();
+    return member.outages.leaderIdForReads();
   }
 
-  /** Returns for how long this member has known no leader. */
+  /** Returns for how long this member has known no leader, or by how much it lags. */
   public long leaderlessNs() {
-    return member.consensus.leaderlessNs();
+    return Outages.leaderlessForReadsNs(member.consensus);
   }
 
-  /** Returns whether this member has had no leader for longer than an election takes. */
+  /** Returns whether this member has had no leader for longer than an election takes, or lags. */
   public boolean hasLostLeader() {
-    return member.hasLostLeader();
+    return member.outages.refusesReads();
   }
 
   /**

@@ -226,7 +226,7 @@ public final class LeaseService {
       this.replies = replies;
       this.renewals = new RenewalStream(client, context);
       replies.onDrain(this::pauseOrResume);
-      LeaderWatchdog.begin(context, replies, consensus, client.electionTimeoutNs());
+      LeaderWatchdog.beginForRenewals(context, replies, consensus, client.electionTimeoutNs());
     }
 
     @Override

@@ -18,6 +18,7 @@ public final class StatusOnly implements Consensus {
 
   public long leader = 1;
   public long lastIndex;
+  public long lagNs;
 
   /** For how long the leader is missing while there is none. */
   public LongSupplier leaderlessNs = () -> Long.MAX_VALUE;
@@ -43,6 +44,11 @@ public final class StatusOnly implements Consensus {
   @Override
   public long leaderlessNs() {
     return leader == 0 ? leaderlessNs.getAsLong() : 0;
+  }
+
+  @Override
+  public long lagNs() {
+    return lagNs;
   }
 
   @Override

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Raises the dangers of a cluster that works, but survives fewer failures than its operator
- * expects: a voter is missing, or a learner does not become a voter. Runs on the background loop.
+ * expects: a voter is missing, this member lags, or a learner does not become a voter. Runs on the
+ * background loop.
  */
 public final class MembershipDangers {
 
@@ -35,6 +36,7 @@ public final class MembershipDangers {
   private final MemberNames names;
   private final Dangers.Danger lowTolerance;
   private final Dangers.Danger lastingLearner;
+  private final Dangers.Danger laggingMember;
   private final Periodic timer;
 
   /** When this member has first seen each of the present learners. */
@@ -59,6 +61,7 @@ public final class MembershipDangers {
     this.lowTolerance =
         dangers.declare("low-tolerance", "The cluster survives fewer failures than it should");
     this.lastingLearner = dangers.declare("lasting-learner", "A learner has not become a voter");
+    this.laggingMember = dangers.declare("lagging-member", "This member lags behind the cluster");
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
@@ -76,6 +79,17 @@ public final class MembershipDangers {
     MemberTable members = consensus.view().members();
     checkTolerance(members, loop.nowNs());
     checkLearners(members.learners(), loop.nowNs());
+    checkLag();
+  }
+
+  private void checkLag() {
+    if (consensus.lagNs() == 0) {
+      laggingMember.clear();
+    } else {
+      laggingMember.raise(
+          "It treats readers as if it had no leader, until it has caught up. Check its link to the"
+              + " leader, its disk and its processors.");
+    }
   }
 
   private void checkTolerance(MemberTable members, long nowNs) {

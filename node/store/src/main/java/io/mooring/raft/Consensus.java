@@ -57,4 +57,12 @@ public interface Consensus extends Proposals {
   default long leaderlessNs() {
     return status().leaderId() == 0 ? Long.MAX_VALUE : 0;
   }
+
+  /**
+   * The age of this member's state while it lags: it has failed for several seconds to apply what
+   * the cluster has committed, although it may know a leader. Otherwise 0. Never blocks.
+   */
+  default long lagNs() {
+    return 0;
+  }
 }

@@ -81,6 +81,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   // Any thread.
   private final ProposalInbox proposalInbox;
   private final LagGrace lagGrace;
+  private final LagDetector lag;
   private final Mailbox<ReadQueue.Read> readInbox;
   private final Mailbox<ReceivedMessages> messageInbox;
   private final MemoryAccount messageMemory;
@@ -172,6 +173,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.proposalInbox =
         new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
     this.lagGrace = new LagGrace(config);
+    this.lag = new LagDetector(config, loop.nowNs());
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
     long maxMessageBytes =
@@ -339,6 +341,11 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   @Override
   public long leaderlessNs() {
     return status.leaderlessNs();
+  }
+
+  @Override
+  public long lagNs() {
+    return lag.lagNs();
   }
 
   /**
@@ -572,7 +579,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       ready = core.ready();
       carryOut(core, ready);
     } while (!ready.isEmpty());
-    reads.resolve(now);
+    reads.resolve(now, lag);
   }
 
   /** Whether this loop has more to do as soon as the machine has applied more. */
@@ -660,8 +667,20 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     status.meter().ticked(soft.role(), core.configuration(), loop.nowNs(), config.tickNs());
     status.publishMatches(core, soft);
     truncation.run(core, view().engine().fallbackIndex());
+    checkLag(core);
     advance();
     scheduleTick();
+  }
+
+  private void checkLag(Raft core) {
+    long nowNs = loop.nowNs();
+    if (soft.role() == Role.Kind.LEADER && core.configuration().members().size() == 1) {
+      lag.currentAt(nowNs); // no client can see a newer state elsewhere
+    }
+    lag.tick(nowNs, status.leaderlessNs());
+    if (lag.takeProbe(nowNs)) {
+      reads.probe();
+    }
   }
 
   /**

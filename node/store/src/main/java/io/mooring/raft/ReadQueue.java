@@ -10,34 +10,41 @@ import io.mooring.raft.core.ReadState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Linearizable reads that wait for their view, on the raft loop. They pass three stages:
  *
  * <pre>
  *   waiting    until the next round begins
- *   round      until the leader confirms it; one round at a time, shared by its reads
+ *   round      until the leader confirms it; shared by its reads
  *   confirmed  until the machine has applied the confirmed index
  * </pre>
  *
  * <p>A read that arrives during a round waits for the next one: the leader may have confirmed the
- * round before the read arrived.
+ * round before the read arrived. A round that is overdue stays open beside the next one, since on a
+ * slow link every answer is late. An answer also serves the reads of all earlier rounds (R13).
+ *
+ * <p>A <i>probe</i> is a round that no read has asked for. Like any round, it shows the {@link
+ * LagDetector} how old the state is.
  */
 final class ReadQueue {
 
   /** After this time an unconfirmed round is repeated; as in etcd. */
   private static final long RETRY_NS = 500_000_000;
 
+  /** Bounds the open rounds, and the probes that wait for the machine. */
+  private static final int MAX_ROUNDS = 64;
+
   private final DriverConfig config;
   private final ReplyBatch replies;
   private final RaftMeter meter;
 
   private List<Read> waiting = new ArrayList<>();
-  private @Nullable Round round;
+  private final ArrayDeque<Round> rounds = new ArrayDeque<>();
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>();
 
   private long lastContext;
+  private boolean probeWanted;
 
   /** Reads in all three stages. */
   private int unanswered;
@@ -63,7 +70,8 @@ final class ReadQueue {
 
   private record Round(long context, long beganNs, List<Read> reads) {}
 
-  private record Confirmed(long index, List<Read> reads) {}
+  /** The index is 0 for reads that take any view. */
+  private record Confirmed(long index, long beganNs, List<Read> reads) {}
 
   ReadQueue(DriverConfig config, ReplyBatch replies, RaftMeter meter) {
     this.config = config;
@@ -85,59 +93,93 @@ final class ReadQueue {
     }
   }
 
+  /** Asks for a round even if no read waits. */
+  void probe() {
+    probeWanted = true;
+  }
+
   /**
-   * Begins a round if reads wait and no round is in progress. A round without an answer for 500 ms
-   * was probably lost: its reads join the next one, which has a context of its own (R13).
+   * Begins a round if one is needed, unless reads wait for a recent one. A round without an answer
+   * for 500 ms may be lost, and is followed by one with a context of its own (R13).
    */
   void begin(Raft raft, long nowNs) {
-    Round current = round;
-    if (current != null && nowNs - current.beganNs >= RETRY_NS) {
-      current.reads.addAll(waiting);
-      waiting = current.reads;
-      round = null;
-    }
-    if (round == null && !waiting.isEmpty() && raft.readIndex(++lastContext) == null) {
-      round = new Round(lastContext, nowNs, waiting);
+    boolean due =
+        hasUnconfirmedReads()
+            ? nowNs - rounds.getLast().beganNs >= RETRY_NS
+            : probeWanted || !waiting.isEmpty();
+    if (due && raft.readIndex(++lastContext) == null) {
+      if (rounds.size() == MAX_ROUNDS) {
+        waiting.addAll(rounds.remove().reads);
+      }
+      rounds.add(new Round(lastContext, nowNs, waiting));
       waiting = new ArrayList<>();
+      probeWanted = false;
     }
+  }
+
+  private boolean hasUnconfirmedReads() {
+    for (Round round : rounds) {
+      if (!round.reads.isEmpty()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Fails the reads sent to the previous leader; a late answer from it could be stale (R13). */
   void leaderChanged() {
-    Round lost = round;
-    if (lost != null) {
+    if (hasUnconfirmedReads()) {
       meter.failedRead();
-      unanswered -= lost.reads.size();
-      lost.reads.forEach(read -> replies.fail(read.reply, EtcdError.LEADER_CHANGED.exception()));
-      round = null;
     }
+    probeWanted |= !rounds.isEmpty();
+    rounds.forEach(lost -> fail(lost.reads, EtcdError.LEADER_CHANGED));
+    rounds.clear();
   }
 
-  /** Takes the leader's answer to a round; one to an earlier round is ignored. */
+  /** Takes the leader's answer to a round; one to a round that is not open is ignored. */
   void confirmed(ReadState answer) {
-    Round current = round;
-    if (current != null && current.context == answer.context()) {
-      current.reads.removeIf(this::skipsApply);
-      confirmed.add(new Confirmed(answer.index(), current.reads));
-      round = null;
-    } else {
+    if (!isOpen(answer.context())) {
       meter.slowRead();
+      return;
     }
+    Round round;
+    do {
+      round = rounds.remove();
+      if (round.context == answer.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
+        meter.slowRead(); // it has been repeated
+      }
+      round.reads.removeIf(this::skipsApply);
+      if (!round.reads.isEmpty() || confirmed.size() < MAX_ROUNDS) {
+        confirmed.add(new Confirmed(answer.index(), round.beganNs, round.reads));
+      }
+    } while (round.context != answer.context());
+  }
+
+  private boolean isOpen(long context) {
+    for (Round round : rounds) {
+      if (round.context == context) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Puts a read in front of all others if any view will do for it. */
   private boolean skipsApply(Read read) {
     if (!read.waitsForApply) {
-      confirmed.addFirst(new Confirmed(0, new ArrayList<>(List.of(read))));
+      confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));
     }
     return !read.waitsForApply;
   }
 
   /** Answers the confirmed reads that a view is new enough for. */
-  void resolve(View view) {
+  void resolve(View view, LagDetector lag) {
     for (Confirmed first = confirmed.peek();
         first != null && first.index <= view.appliedIndex();
         first = confirmed.peek()) {
+      if (first.index > 0) {
+        lag.currentAt(first.beganNs);
+      }
       unanswered -= first.reads.size();
       for (Read read : confirmed.remove().reads) {
         replies.succeed(read.reply, view);
@@ -148,7 +190,7 @@ final class ReadQueue {
   /** Fails the reads whose deadline has passed. */
   void expire(long nowNs) {
     boolean slow = expire(waiting, nowNs);
-    if (round != null) {
+    for (Round round : rounds) {
       slow |= expire(round.reads, nowNs);
     }
     if (slow) {
@@ -182,23 +224,21 @@ final class ReadQueue {
   }
 
   boolean isEmpty() {
-    return waiting.isEmpty() && round == null && confirmed.isEmpty();
+    return unanswered == 0;
   }
 
   /** Fails all reads: the member stops. */
   void stop() {
-    stop(waiting);
-    if (round != null) {
-      stop(round.reads);
-      round = null;
-    }
-    confirmed.forEach(each -> stop(each.reads));
+    fail(waiting, EtcdError.STOPPED);
+    rounds.forEach(round -> fail(round.reads, EtcdError.STOPPED));
+    rounds.clear();
+    confirmed.forEach(each -> fail(each.reads, EtcdError.STOPPED));
     confirmed.clear();
   }
 
-  private void stop(List<Read> reads) {
+  private void fail(List<Read> reads, EtcdError error) {
     unanswered -= reads.size();
-    reads.forEach(read -> replies.fail(read.reply, EtcdError.STOPPED.exception()));
+    reads.forEach(read -> replies.fail(read.reply, error.exception()));
     reads.clear();
   }
 }

@@ -1,7 +1,9 @@
 package io.mooring.service.call;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.outage.Outages;
 import io.mooring.raft.Consensus;
+import java.util.function.LongSupplier;
 
 /**
  * Ends a stream whose client requires a leader when there is none for a while: at the third check
@@ -14,27 +16,39 @@ public final class LeaderWatchdog {
 
   private final CallContext context;
   private final ReplyStream replies;
-  private final Consensus consensus;
+  private final LongSupplier leaderlessNs;
   private final long intervalNs;
   private int leaderlessChecks;
 
   private LeaderWatchdog(
-      CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
+      CallContext context, ReplyStream replies, LongSupplier leaderlessNs, long intervalNs) {
     this.context = context;
     this.replies = replies;
-    this.consensus = consensus;
+    this.leaderlessNs = leaderlessNs;
     this.intervalNs = intervalNs;
   }
 
   /**
-   * Starts the checks if the client requires a leader.
+   * Starts the checks of a stream that reports this member's state, if the client requires a
+   * leader. A member that lags counts as one without a leader.
    *
    * @param intervalNs between two checks: an election timeout
    */
   public static void begin(
       CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
+    LongSupplier leaderlessNs = () -> Outages.leaderlessForReadsNs(consensus);
+    new LeaderWatchdog(context, replies, leaderlessNs, intervalNs).start();
+  }
+
+  /** Like {@link #begin}, but the stream outlasts a lag, since its answers are the leader's. */
+  public static void beginForRenewals(
+      CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
+    new LeaderWatchdog(context, replies, consensus::leaderlessNs, intervalNs).start();
+  }
+
+  private void start() {
     if (context.requireLeader()) {
-      new LeaderWatchdog(context, replies, consensus, intervalNs).checkLater();
+      checkLater();
     }
   }
 
@@ -46,7 +60,7 @@ public final class LeaderWatchdog {
     if (replies.isClosed()) {
       return;
     }
-    leaderlessChecks = consensus.leaderlessNs() >= intervalNs ? leaderlessChecks + 1 : 0;
+    leaderlessChecks = leaderlessNs.getAsLong() >= intervalNs ? leaderlessChecks + 1 : 0;
     if (leaderlessChecks == MAX_LEADERLESS_CHECKS) {
       replies.fail(EtcdError.NO_LEADER);
     } else {

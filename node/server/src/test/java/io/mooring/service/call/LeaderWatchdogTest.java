@@ -38,6 +38,20 @@ class LeaderWatchdogTest {
     assertThat(failures).containsExactly(EtcdError.NO_LEADER);
   }
 
+  @Test
+  void aLagEndsAWatchButNoRenewals() {
+    CallContext context = new CallContext(loop, CallContext.NO_DEADLINE, Credentials.NONE, true);
+    consensus.lagNs = 8 * ELECTION_TIMEOUT_NS;
+    loop.execute(
+        () -> LeaderWatchdog.beginForRenewals(context, replies(), consensus, ELECTION_TIMEOUT_NS));
+    sim.advance(10 * ELECTION_TIMEOUT_NS);
+    assertThat(failures).isEmpty();
+
+    loop.execute(() -> LeaderWatchdog.begin(context, replies(), consensus, ELECTION_TIMEOUT_NS));
+    sim.advance(4 * ELECTION_TIMEOUT_NS);
+    assertThat(failures).containsExactly(EtcdError.NO_LEADER);
+  }
+
   private ReplyStream replies() {
     InvocationHandler recorder =
         (proxy, method, arguments) -> {

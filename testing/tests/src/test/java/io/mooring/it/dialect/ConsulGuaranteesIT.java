@@ -10,6 +10,7 @@ import io.mooring.client.Get;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Put;
+import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -246,6 +247,48 @@ class ConsulGuaranteesIT {
         assertThat(answer(stale).statusCode()).isEqualTo(404);
       }
     }
+  }
+
+  @Test
+  @Covers("G6")
+  void aHolderIsToldWhenItsMemberLagsButNotWhenTheClockLeaps() {
+    try (MooringCluster three = Leaders.steady(3).consul().start()) {
+      ClusterMember slow = three.followers().get(0);
+      ClusterMember sound = three.followers().get(1);
+      ConsulClient atSlow = ConsulClient.of(slow);
+      ConsulClient atSound = ConsulClient.of(sound);
+      atSlow.put(REGISTER, "{'Name':'pay'}");
+      atSlow.put("kv/lock?acquire=" + atSlow.session("{}"), "");
+      atSound.put("kv/other?acquire=" + atSound.session("{}"), "");
+      var holder = atSlow.block("kv/lock?consistent");
+      var bystander = atSound.block("kv/other?consistent");
+      atSlow.get("kv/lock?wait=200ms&index=" + atSlow.index("kv/lock")); // the others wait now
+      three.advance(Duration.ofHours(1));
+
+      slow.slowDisk(Duration.ofHours(1));
+      atSound.put("kv/missed", "1");
+
+      assertThat(answer(holder).statusCode()).isEqualTo(500);
+      await().atMost(PATIENCE).until(() -> reportsLag(slow));
+      assertThat(atSlow.send("GET kv/lock", "").body()).isEqualTo("No cluster leader");
+      HttpResponse<String> list = atSlow.send("GET health/service/pay", "");
+      assertThat(list.body()).contains("pay");
+      assertThat(list.headers().firstValue("X-Consul-KnownLeader")).hasValue("false");
+      assertThat(bystander).isNotDone();
+      assertThat(reportsLag(sound)).isFalse();
+
+      slow.restoreDisk();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !reportsLag(slow) && atSlow.code("GET kv/missed") == 200);
+    }
+  }
+
+  private static boolean reportsLag(ClusterMember member) {
+    return new JsonClient(member.clientUrl().getPort())
+        .send("GET /metrics", "", HttpResponse.BodyHandlers.ofString())
+        .body()
+        .contains("mooring_danger{danger=\"lagging-member\"} 1");
   }
 
   @Test

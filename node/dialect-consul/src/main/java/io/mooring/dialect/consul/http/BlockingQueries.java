@@ -29,10 +29,10 @@ import java.util.concurrent.TimeUnit;
  *       before the time is over. Then it sends its own index, and the client begins again.
  *   <li>An answer without a change is allowed at any time. With {@code ?consistent} it comes from a
  *       new read, and may be that read's error.
- *   <li>Only {@code ?stale} goes on waiting at a member that has lost the leader. The holder of a
- *       lock learns of its loss by nothing but this query, and such a member would never see the
- *       loss. The wait ends long before the shortest session can expire: with the error "no
- *       leader", or with the last list of services in the default mode.
+ *   <li>Only {@code ?stale} goes on waiting at a member that has lost the leader, or lags. The
+ *       holder of a lock learns of its loss by nothing but this query, and such a member would
+ *       never see the loss. The wait ends long before the shortest session can expire: with the
+ *       error "no leader", or with the last list of services in the default mode.
  * </ol>
  *
  * <p>Requests that select the same, for the same user and in the same mode, share a <i>topic</i>,
@@ -72,7 +72,7 @@ public final class BlockingQueries {
     /** Returns the revision that the member has applied. */
     long revision();
 
-    /** Returns for how long the member has known no leader; 0 while it knows one. */
+    /** Returns for how long the member has known no leader, or by how much it lags; otherwise 0. */
     long leaderlessNs();
   }
 
@@ -86,7 +86,7 @@ public final class BlockingQueries {
 
     /**
      * Returns whether a greater index is a change by itself, as in the KV. That of a list of
-     * services also rises with instances that the query does not select.
+     * instances also rises with instances that the query does not select.
      */
     boolean hasExactIndex();
 

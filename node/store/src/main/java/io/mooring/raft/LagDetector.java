@@ -1,0 +1,87 @@
+package io.mooring.raft;
+
+import io.mooring.base.Limits;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Finds out whether this member lags, by the age of its state: the time since it asked for the
+ * newest read index that it has applied. Its own commit index cannot tell, since behind a slow link
+ * that is as old as its entries.
+ *
+ * <p>A member with a stale state gets as much time to catch up as one without a leader gets for an
+ * election. All times are those of the raft loop, so a test that advances the clock of the leases
+ * causes no lag. Confined to that loop, except {@link #lagNs}.
+ */
+final class LagDetector {
+
+  private static final long PROBE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_STALE_NS = TimeUnit.SECONDS.toNanos(Limits.STALE_STATE_SECONDS);
+  private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
+
+  /** A tick that is later than this follows a pause, in which the member could not catch up. */
+  private static final long MAX_TICK_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private final long staleNs;
+  private final long maxTickNs;
+
+  /** The state has everything that the cluster had committed by this time. */
+  private long currentAtNs;
+
+  private long probedAtNs;
+  private long tickedAtNs;
+
+  /** For how long the member has run with a stale state. */
+  private long catchingUpNs;
+
+  private volatile long lagNs;
+
+  LagDetector(DriverConfig config, long nowNs) {
+    // A follower may wait for two election timeouts before it replaces a leader that hangs.
+    this.staleNs = Math.max(MIN_STALE_NS, 2 * config.tickNs() * config.core().electionTicks());
+    this.maxTickNs = config.tickNs() + MAX_TICK_DELAY_NS;
+    this.currentAtNs = nowNs;
+    this.probedAtNs = nowNs;
+    this.tickedAtNs = nowNs;
+  }
+
+  /** See {@link Consensus#lagNs}. Any thread. */
+  long lagNs() {
+    return lagNs;
+  }
+
+  /** Notes that the state has everything that was committed by some time. */
+  void currentAt(long timeNs) {
+    if (timeNs - currentAtNs > 0) {
+      currentAtNs = timeNs;
+      if (catchingUpNs > 0 && tickedAtNs - timeNs < staleNs) {
+        reset();
+      }
+    }
+  }
+
+  /** Judges the age of the state. */
+  void tick(long nowNs, long leaderlessNs) {
+    long ageNs = nowNs - currentAtNs;
+    if (leaderlessNs >= MIN_STALE_NS) {
+      reset(); // its readers have been told, and it needs time to catch up with the next leader
+    } else if (ageNs >= staleNs) {
+      catchingUpNs += Math.min(nowNs - tickedAtNs, maxTickNs);
+      lagNs = catchingUpNs >= CATCH_UP_NS ? ageNs : 0;
+    }
+    tickedAtNs = nowNs;
+  }
+
+  /** Returns whether to ask for a read index now, because no recent read has shown the age. */
+  boolean takeProbe(long nowNs) {
+    if (nowNs - currentAtNs < PROBE_INTERVAL_NS || nowNs - probedAtNs < PROBE_INTERVAL_NS) {
+      return false;
+    }
+    probedAtNs = nowNs;
+    return true;
+  }
+
+  private void reset() {
+    catchingUpNs = 0;
+    lagNs = 0;
+  }
+}
