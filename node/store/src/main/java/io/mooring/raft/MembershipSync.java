@@ -1,9 +1,7 @@
 package io.mooring.raft;
 
-import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.Check;
 import io.mooring.machine.Membership;
-import io.mooring.machine.cluster.MemberTable;
 import io.mooring.raft.core.ConfigChange;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
@@ -28,15 +26,11 @@ final class MembershipSync {
   /** The reported configuration, until this member's table has caught up with it. */
   private @Nullable Configuration joining;
 
-  /** The table that {@link #followPeerUrls} has seen last. */
-  private MemberTable members;
-
   /** An applied entry of kind CONFIG that the core does not know yet. */
   private record Change(long index, boolean accepted, Membership now) {}
 
   /** Begins with the reported configuration of a joining member; null for any other. */
-  MembershipSync(@Nullable Configuration joining, MemberTable members) {
-    this.members = members;
+  MembershipSync(@Nullable Configuration joining) {
     this.joining = joining;
   }
 
@@ -90,22 +84,6 @@ final class MembershipSync {
         change = changes.peek()) {
       apply(core, changes.remove());
     }
-  }
-
-  /**
-   * Keeps a restart from forgetting where a member has moved. To the core that is an ordinary
-   * entry, but without it no majority may be reachable that could commit it again.
-   */
-  void followPeerUrls(Raft core, MemberTable now) {
-    if (now != members && now.list().stream().anyMatch(this::hasMoved)) {
-      core.storeCommitIndex();
-    }
-    members = now;
-  }
-
-  private boolean hasMoved(Member member) {
-    Member before = members.get(member.getID());
-    return before != null && !before.getPeerURLsList().equals(member.getPeerURLsList());
   }
 
   private void apply(Raft core, Change change) {

@@ -161,7 +161,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.snapshots = snapshots;
     this.fatal = fatal;
     this.appliedView = new AppliedViewSignal(loop, recovery.view(), () -> guarded(this::onApplied));
-    this.membership = new MembershipSync(recovery.joining(), recovery.view().members());
+    this.membership = new MembershipSync(recovery.joining());
     this.status =
         new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
     this.proposals = new ProposalQueue(config, inboxMemory, replies);
@@ -564,7 +564,6 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     if (now.appliedIndex() > core.appliedIndex() && !isInstalled(now)) {
       membership.follow(core, now.appliedIndex());
       core.applied(now.appliedIndex());
-      membership.followPeerUrls(core, now.members());
       proposals.applied(now.appliedIndex(), loop.nowNs());
     }
     Ready ready;

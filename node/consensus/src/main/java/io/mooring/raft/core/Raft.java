@@ -262,14 +262,6 @@ public final class Raft {
     }
   }
 
-  /**
-   * Has the commit index stored now, not with the next entry, so that a restart applies all that is
-   * applied before it contacts other members.
-   */
-  public void storeCommitIndex() {
-    log.requireStoredCommit(log.appliedIndex());
-  }
-
   private long retainedBytes() {
     if (configuration.members().size() == 1) {
       return 0;

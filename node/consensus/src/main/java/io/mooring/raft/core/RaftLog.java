@@ -35,7 +35,7 @@ final class RaftLog {
   /** The commit index that a restart would find on disk. */
   private long storedCommitIndex;
 
-  /** The stored commit index must reach this one without waiting for further entries. */
+  /** The last committed configuration change; its commit is stored without further entries. */
   private long requiredCommitIndex;
 
   private long retainedBytes;
@@ -203,11 +203,6 @@ final class RaftLog {
     return appendingIndex < lastIndex() || storedCommitIndex < requiredCommitIndex;
   }
 
-  /** Makes an append due unless the stored commit index has reached a committed entry. */
-  void requireStoredCommit(long index) {
-    requiredCommitIndex = Math.max(requiredCommitIndex, index);
-  }
-
   /** An append with this commit index is durable. */
   void commitStored(long index) {
     storedCommitIndex = index;
@@ -250,7 +245,7 @@ final class RaftLog {
       Entry entry = window.get(i);
       uncommittedBytes -= entry.sizeBytes();
       if (entry.kind() == Entry.Kind.CONFIG) {
-        requireStoredCommit(i);
+        requiredCommitIndex = i;
       }
     }
     committedIndex = index;

@@ -49,19 +49,6 @@ class MembershipPaperTest {
     assertThat(c.raft(1).proposeConfChange(1, add(3))).isNull();
   }
 
-  @Test
-  void theCommitOfAnOrdinaryEntryIsStoredByItselfOnlyOnRequest() {
-    c.lead(1);
-    c.propose(1);
-    c.settle();
-    assertThat(c.turn(1).append()).isNull();
-
-    c.raft(1).storeCommitIndex();
-    assertThat(c.turn(1).append()).extracting(Append::commitIndex).isEqualTo(2L);
-    c.member(1).persist();
-    assertThat(c.turn(1).append()).isNull();
-  }
-
   /** A change of an earlier leader must be applied before the next one. */
   @Test
   @Covers("R18")
