@@ -27,10 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class Validation {
 
   /**
-   * Recursion limit for protobuf decoders: two messages for each level and a few around them. The
-   * default of 100 would refuse transactions that etcd accepts.
+   * Recursion limit for protobuf decoders: what a request may have, and a few messages around it.
+   * Transactions need two for each level, and the entries of earlier releases may have unknown
+   * fields of any depth up to 600.
    */
-  public static final int DECODE_RECURSION_LIMIT = 2 * Limits.TXN_DEPTH + 16;
+  public static final int DECODE_RECURSION_LIMIT = 616;
 
   private Validation() {}
 
