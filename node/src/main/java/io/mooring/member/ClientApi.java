@@ -41,6 +41,7 @@ import io.mooring.metrics.RequestMetrics;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.metrics.WatchMetrics;
 import io.mooring.net.gateway.JsonGateway;
+import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.EtcdRoutes;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
@@ -102,6 +103,7 @@ final class ClientApi {
   private final ServiceFactory services;
   private final ServiceFactory.Administration administration;
   private final LargeRequests requests;
+  private final DecodedRequests decodedRequests;
   private final GrpcStats grpcStats;
   private final Catalogue catalogue;
   private final @Nullable DnsServer dns;
@@ -151,6 +153,8 @@ final class ClientApi {
             opened.host.resources().streamWindowBytes(),
             opened.ledger.account(MemoryUse.LARGE_REQUESTS),
             opened.ledger.account(MemoryUse.WAITING_REQUESTS));
+    this.decodedRequests =
+        new DecodedRequests(limits.maxTxnOps(), opened.ledger.account(MemoryUse.DECODED_REQUESTS));
     this.grpcStats = grpcStats;
     NodeConfig.Logs.Slow slow = opened.config.logs().slow();
     ServiceStats serviceStats =
@@ -197,6 +201,7 @@ final class ClientApi {
         new GrpcHandler(
             loop,
             requests,
+            decodedRequests,
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));

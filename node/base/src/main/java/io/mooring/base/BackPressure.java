@@ -30,7 +30,7 @@ public final class BackPressure {
     WAITING_WRITES("too many writes wait for consensus"),
     WRITE_MEMORY("the writes that wait for consensus have used up their memory"),
     UNCOMMITTED("too many bytes of writes wait for a majority"),
-    TRANSACTIONS("the open transactions have used up their memory"),
+    TRANSACTIONS("the open transactions and other decoded requests have used up their memory"),
     LARGE_LEASE("too many puts wait to be attached to large leases"),
     READERS("too many reads wait for the disk"),
     READ_INDEX("too many reads wait for the leader"),

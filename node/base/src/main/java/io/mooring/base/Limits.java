@@ -67,7 +67,7 @@ public final class Limits {
    */
   public static final int HANDSHAKES_PER_PROCESSOR = 1_000;
 
-  /** A frame on a WebSocket, which is kept in memory until it is complete. */
+  /** A frame on a WebSocket. A longer one closes the WebSocket. */
   public static final int WEB_SOCKET_FRAME_BYTES = 4 << 20;
 
   // Logins

@@ -53,8 +53,11 @@ public enum MemoryUse {
   /** What clients may send of large requests that wait for memory. */
   WAITING_REQUESTS(Kind.TRANSIENT, 1024, 16, 0),
 
-  /** Requests to the JSON gateway, as text and as they are parsed. */
-  GATEWAY_REQUESTS(Kind.TRANSIENT, 512, 4, 0),
+  /** Requests to the JSON gateway, as text and as encoded messages. */
+  GATEWAY_REQUESTS(Kind.TRANSIENT, 1024, 4, 0),
+
+  /** Decoded requests of etcd's API, with their messages unless another account has those. */
+  DECODED_REQUESTS(Kind.TRANSIENT, 1024, 8, 0),
 
   /** Logins that wait for a hash or a signature. */
   WAITING_LOGINS(Kind.TRANSIENT, 1024, 16, 0),

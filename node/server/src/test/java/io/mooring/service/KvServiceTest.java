@@ -452,4 +452,20 @@ class KvServiceTest {
     assertThat(range(sorted.setLimit(10).build()).getKvsCount()).isEqualTo(10);
     Awaitility.await().until(() -> member.budget.usedBytes() == 0);
   }
+
+  /** The decoder of the log allows less depth, and a member stops at an entry that it refuses. */
+  @Test
+  void unknownFieldsDoNotReachTheLog() {
+    UnknownFieldSet groups = UnknownFieldSet.getDefaultInstance();
+    for (int depth = 0; depth < 300; depth++) {
+      groups =
+          UnknownFieldSet.newBuilder()
+              .addField(15, UnknownFieldSet.Field.newBuilder().addGroup(groups).build())
+              .build();
+    }
+    PutRequest put = PutRequest.newBuilder().setKey(bytes("a")).setUnknownFields(groups).build();
+    assertThat(
+            member.call("KV/Put", put, PutResponse.getDefaultInstance()).getHeader().getRevision())
+        .isEqualTo(2);
+  }
 }

@@ -8,19 +8,22 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
-import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
+import io.mooring.base.WireBuffer;
 import io.mooring.net.gateway.MessageType.Field;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -28,13 +31,17 @@ import org.jspecify.annotations.Nullable;
  * Converts a JSON object to a protobuf message, by the rules of etcd's gateway: fields are named as
  * in the proto file or in lower camel case, numbers may be strings, bytes are in any form of
  * base64, enums are names or numbers, and unknown fields are ignored. Everything else is strict. A
- * refusal names the field.
+ * refusal names the field, and never its value, which may be a password.
+ *
+ * <p>It encodes the message as it reads the text, and builds no objects: whether the member has
+ * memory for those is decided later, as for gRPC.
  */
 final class JsonDecoder {
 
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
-          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+          // Otherwise the factory keeps thousands of names for ever, also unknown and long ones.
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(JsonSplitter.MAX_DEPTH)
@@ -52,30 +59,44 @@ final class JsonDecoder {
 
   private static final int MAX_DIGITS = 20;
 
-  private final JsonParser parser;
+  private static final int MAX_VARINT_BYTES = 10;
 
-  private JsonDecoder(JsonParser parser) {
+  /** Where the parser quotes a word of the text. */
+  private static final Pattern QUOTED_TOKEN = Pattern.compile("(?<=^Unrecognized token) '[^']*'");
+
+  private final JsonParser parser;
+  private byte[] out;
+  private int used;
+
+  private JsonDecoder(JsonParser parser, int textBytes) {
     this.parser = parser;
+    this.out = new byte[textBytes];
   }
 
   /**
    * Converts an object.
    *
-   * @param json a text that begins with a bracket; backed by an array
+   * @param json a text that begins with a bracket
    * @return the encoded message
    * @throws EtcdException INVALID_ARGUMENT if the text is no JSON, or does not fit the type
    */
   static byte[] decode(MessageType type, ByteBuffer json) {
-    try (JsonParser parser =
-        FACTORY.createParser(
-            json.array(), json.arrayOffset() + json.position(), json.remaining())) {
+    int textBytes = json.remaining();
+    try (JsonParser parser = open(json)) {
       parser.nextToken();
-      return new JsonDecoder(parser).message(type).toByteArray();
+      JsonDecoder decoder = new JsonDecoder(parser, textBytes);
+      decoder.message(type);
+      return Arrays.copyOf(decoder.out, decoder.used);
     } catch (JsonProcessingException e) {
-      throw invalid(e.getOriginalMessage());
+      throw invalid(QUOTED_TOKEN.matcher(e.getOriginalMessage()).replaceFirst(""));
     } catch (IOException e) {
       throw invalid("must be UTF-8");
     }
+  }
+
+  private static JsonParser open(ByteBuffer json) throws IOException {
+    CharBuffer text = StandardCharsets.UTF_8.newDecoder().decode(json);
+    return FACTORY.createParser(text.array(), 0, text.limit());
   }
 
   /** Returns the refusal of a request; the text completes "invalid request:". */
@@ -88,12 +109,12 @@ final class JsonDecoder {
     return invalid(parser.getParsingContext().pathAsPointer() + " " + rule);
   }
 
-  private DynamicMessage message(MessageType type) throws IOException {
+  private void message(MessageType type) throws IOException {
     if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw invalidField("must be an object");
     }
-    DynamicMessage.Builder message = DynamicMessage.newBuilder(type.descriptor());
     long seen = 0;
+    long seenOneofs = 0;
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       Field field = type.field(parser.currentName());
       JsonToken value = parser.nextToken();
@@ -111,48 +132,48 @@ final class JsonDecoder {
         continue;
       }
       OneofDescriptor oneof = descriptor.getContainingOneof();
-      if (oneof != null && message.hasOneof(oneof)) {
+      long oneofBit = oneof == null ? 0 : 1L << oneof.getIndex();
+      if ((seenOneofs & oneofBit) != 0) {
         throw invalidField("cannot be combined with another field of " + oneof.getName());
       }
+      seenOneofs |= oneofBit;
       if (field.repeated()) {
-        list(field, message);
+        list(field);
       } else {
-        Object converted = value(field);
-        if (converted != null) {
-          message.setField(descriptor, converted);
-        }
+        value(field);
       }
     }
-    return message.build();
   }
 
-  private void list(Field field, DynamicMessage.Builder message) throws IOException {
+  private void list(Field field) throws IOException {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
       throw invalidField("must be a list");
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
-      Object converted = value(field);
-      if (converted != null) {
-        message.addRepeatedField(field.descriptor(), converted);
-      }
+      value(field);
     }
   }
 
-  /** Returns the present value; null for an enum value that this version does not know. */
-  private @Nullable Object value(Field field) throws IOException {
+  /** Encodes the present value. */
+  private void value(Field field) throws IOException {
     FieldDescriptor descriptor = field.descriptor();
-    return switch (field.type()) {
-      case BOOL -> bool();
-      case INT32 -> (int) integer(Integer.MIN_VALUE, BigInteger.valueOf(Integer.MAX_VALUE));
-      case UINT32 -> (int) integer(0, BigInteger.valueOf(0xffff_ffffL));
-      case INT64 -> integer(Long.MIN_VALUE, BigInteger.valueOf(Long.MAX_VALUE));
-      case UINT64 -> integer(0, BigInteger.ONE.shiftLeft(Long.SIZE).subtract(BigInteger.ONE));
-      case STRING -> string();
-      case BYTES -> UnsafeByteOperations.unsafeWrap(bytes());
-      case ENUM -> enumValue(descriptor);
-      case MESSAGE -> message(field.nested());
+    int number = descriptor.getNumber();
+    switch (field.type()) {
+      case BOOL -> writeNumber(number, bool() ? 1 : 0);
+      case INT32 ->
+          writeNumber(number, integer(Integer.MIN_VALUE, BigInteger.valueOf(Integer.MAX_VALUE)));
+      case UINT32 -> writeNumber(number, integer(0, BigInteger.valueOf(0xffff_ffffL)));
+      case INT64 ->
+          writeNumber(number, integer(Long.MIN_VALUE, BigInteger.valueOf(Long.MAX_VALUE)));
+      case UINT64 ->
+          writeNumber(
+              number, integer(0, BigInteger.ONE.shiftLeft(Long.SIZE).subtract(BigInteger.ONE)));
+      case STRING -> writeBytes(number, string().getBytes(StandardCharsets.UTF_8));
+      case BYTES -> writeBytes(number, bytes());
+      case ENUM -> enumValue(descriptor).ifPresent(known -> writeNumber(number, known));
+      case MESSAGE -> writeMessage(number, field.nested());
       default -> throw new IllegalStateException("no JSON form for " + descriptor);
-    };
+    }
   }
 
   private boolean bool() {
@@ -219,10 +240,16 @@ final class JsonDecoder {
     throw invalidField("must be a string in base64");
   }
 
-  private @Nullable EnumValueDescriptor enumValue(FieldDescriptor field) throws IOException {
+  /** Returns nothing for a name that this version does not know. */
+  private OptionalInt enumValue(FieldDescriptor field) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.VALUE_STRING) {
-      return field.getEnumType().findValueByName(parser.getText());
+      EnumValueDescriptor known = field.getEnumType().findValueByName(parser.getText());
+      return known == null ? OptionalInt.empty() : OptionalInt.of(known.getNumber());
+    }
+    if (token == JsonToken.VALUE_NUMBER_INT
+        && parser.getNumberType() == JsonParser.NumberType.INT) {
+      return OptionalInt.of(parser.getIntValue());
     }
     BigInteger number = token.isNumeric() ? parse(parser.getText()) : null;
     if (number == null || number.bitLength() >= Integer.SIZE) {
@@ -230,6 +257,46 @@ final class JsonDecoder {
       throw invalidField(
           "must be one of " + values.stream().map(EnumValueDescriptor::getName).toList());
     }
-    return field.getEnumType().findValueByNumberCreatingIfUnknown(number.intValue());
+    return OptionalInt.of(number.intValue());
+  }
+
+  private void writeNumber(int field, long value) {
+    writeTag(field, WireFormat.WIRETYPE_VARINT);
+    writeVarint(value);
+  }
+
+  private void writeBytes(int field, byte[] value) {
+    writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    writeVarint(value.length);
+    ensure(value.length);
+    System.arraycopy(value, 0, out, used, value.length);
+    used += value.length;
+  }
+
+  /** The length of a message is known only at its end, so the message moves to make room for it. */
+  private void writeMessage(int field, MessageType type) throws IOException {
+    writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    int start = used;
+    message(type);
+    int length = used - start;
+    int prefixBytes = WireBuffer.varintSize(length);
+    ensure(prefixBytes);
+    System.arraycopy(out, start, out, start + prefixBytes, length);
+    used = WireBuffer.putVarint(out, start, length) + length;
+  }
+
+  private void writeTag(int field, int wireType) {
+    writeVarint(field << 3 | wireType);
+  }
+
+  private void writeVarint(long value) {
+    ensure(MAX_VARINT_BYTES);
+    used = WireBuffer.putVarint(out, used, value);
+  }
+
+  private void ensure(int bytes) {
+    if (used + bytes > out.length) {
+      out = Arrays.copyOf(out, used + Math.max(bytes, used / 2));
+    }
   }
 }

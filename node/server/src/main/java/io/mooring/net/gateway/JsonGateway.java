@@ -11,6 +11,7 @@ import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.grpc.Holders;
 import io.mooring.net.tls.CertificateUser;
+import io.mooring.net.vertx.WebSocketFragmenter;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -108,6 +109,7 @@ public final class JsonGateway {
       SocketAddress client = request.remoteAddress();
       request
           .toWebSocket()
+          .onSuccess(socket -> WebSocketFragmenter.addTo(request.connection()))
           .onSuccess(
               socket ->
                   new JsonTransport(

@@ -47,7 +47,7 @@ final class JsonSplitter {
       byte[] larger = new byte[Math.max(needed, 2 * kept)];
       System.arraycopy(text, start, larger, 0, kept);
       text = larger;
-    } else {
+    } else if (start > 0) {
       System.arraycopy(text, start, text, 0, kept);
     }
     at -= start;

@@ -3,9 +3,7 @@ package io.mooring.net.gateway;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.mooring.api.error.Code;
-import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
@@ -18,6 +16,7 @@ import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.net.grpc.CallMetadata;
 import io.mooring.net.grpc.CallTransport;
 import io.mooring.net.grpc.ClientAddress;
+import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.service.WatchService;
 import io.mooring.service.call.Credentials;
@@ -58,10 +57,6 @@ final class JsonTransport implements CallTransport {
 
   /** A request is held as text, and as a message. */
   private static final int COPIES = 2;
-
-  /** Unlike etcd's own error of this text it has a code, and so the HTTP status 429. */
-  private static final WireError NO_MEMORY =
-      new TransportError(Code.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS.text());
 
   private static final byte[] RESULT = "{\"result\":".getBytes(US_ASCII);
   private static final byte[] RESULT_END = "}\n".getBytes(US_ASCII);
@@ -167,7 +162,7 @@ final class JsonTransport implements CallTransport {
         watchSender(text.length());
       } else {
         call.holder().refused(BackPressure.Reason.HTTP_MEMORY);
-        call.refuseMessage(NO_MEMORY);
+        call.refuseMessage(DecodedRequests.NO_MEMORY);
       }
     }
   }
@@ -230,7 +225,7 @@ final class JsonTransport implements CallTransport {
       refused = true;
       call.refuseSize(message.length);
     } else {
-      call.receive(message);
+      call.receive(message, /* counted= */ !severalRequests);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.MooringError;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <Q> the request message
  */
-public abstract class Call<Q extends MessageLite> implements Origin {
+public abstract class Call<Q extends Message> implements Origin {
 
   private static final Logger LOG = LoggerFactory.getLogger(Call.class);
 
@@ -52,6 +52,10 @@ public abstract class Call<Q extends MessageLite> implements Origin {
 
   private boolean closed;
   private long beganNs;
+
+  /** What {@link DecodedRequests} counts for the requests that the service still has. */
+  private long requestBytes;
+
   private Loop.@Nullable Timer deadlineTimer;
 
   /**
@@ -160,8 +164,9 @@ public abstract class Call<Q extends MessageLite> implements Origin {
    * Takes a request message from the client.
    *
    * @param bytes encoded protobuf, uncompressed; the call keeps the array
+   * @param counted whether the transport counts the array as memory until the call closes
    */
-  public final void receive(byte[] bytes) {
+  public final void receive(byte[] bytes, boolean counted) {
     if (closed) {
       return;
     }
@@ -169,7 +174,12 @@ public abstract class Call<Q extends MessageLite> implements Origin {
     try {
       stats.messageReceived();
       calls.stats().bytesReceived(bytes.length);
-      decoded = Codec.decode(route.parser(), bytes, decodeErrorPrefix());
+      RequestType.Size size = route.request().measure(bytes, decodeErrorPrefix());
+      requestBytes +=
+          calls
+              .decodedRequests()
+              .acquire(size, counted ? 0 : bytes.length, route.unary() == null, holder);
+      decoded = route.request().decode(bytes, decodeErrorPrefix());
     } catch (EtcdException refusal) {
       refuseMessage(refusal.error());
       return;
@@ -178,6 +188,14 @@ public abstract class Call<Q extends MessageLite> implements Origin {
       onMessage(decoded);
     } catch (RuntimeException defect) {
       finishAfter(defect);
+    }
+  }
+
+  /** Returns the memory of the requests so far, which the service no longer needs. */
+  final void releaseRequests() {
+    if (requestBytes > 0) {
+      calls.decodedRequests().release(requestBytes);
+      requestBytes = 0;
     }
   }
 

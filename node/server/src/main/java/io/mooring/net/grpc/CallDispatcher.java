@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
@@ -26,6 +26,7 @@ public final class CallDispatcher {
 
   private final Loop loop;
   private final int maxMessageBytes;
+  private final DecodedRequests decodedRequests;
   private final GrpcRoutes routes;
   private final GrpcStats stats;
   private final LeaderGate leaderGate;
@@ -42,9 +43,15 @@ public final class CallDispatcher {
   private boolean draining;
 
   CallDispatcher(
-      Loop loop, int maxMessageBytes, GrpcRoutes routes, GrpcStats stats, LeaderGate leaderGate) {
+      Loop loop,
+      int maxMessageBytes,
+      DecodedRequests decodedRequests,
+      GrpcRoutes routes,
+      GrpcStats stats,
+      LeaderGate leaderGate) {
     this.loop = loop;
     this.maxMessageBytes = maxMessageBytes;
+    this.decodedRequests = decodedRequests;
     this.routes = routes;
     this.stats = stats;
     this.leaderGate = leaderGate;
@@ -83,7 +90,7 @@ public final class CallDispatcher {
     return create(route, transport, context, refusal(metadata));
   }
 
-  private <Q extends MessageLite> Call<Q> create(
+  private <Q extends Message> Call<Q> create(
       Route<Q> route, CallTransport transport, CallContext context, @Nullable WireError refusal) {
     return route.unary() != null
         ? new UnaryCall<>(this, route, transport, context, refusal)
@@ -149,6 +156,10 @@ public final class CallDispatcher {
   /** Closes the clients of this loop that hold memory and make no progress. */
   public SlowReaders slowReaders() {
     return slowReaders;
+  }
+
+  DecodedRequests decodedRequests() {
+    return decodedRequests;
   }
 
   Deadlines deadlines() {

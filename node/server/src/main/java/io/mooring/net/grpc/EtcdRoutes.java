@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AuthDisableRequest;
@@ -251,7 +251,7 @@ public final class EtcdRoutes {
     };
   }
 
-  private static <Q extends MessageLite> void replicated(
+  private static <Q extends Message> void replicated(
       GrpcRoutes routes,
       AuthService auth,
       String rpc,

@@ -35,10 +35,12 @@ public final class GrpcHandler {
   public GrpcHandler(
       Loop loop,
       LargeRequests requests,
+      DecodedRequests decoded,
       GrpcRoutes routes,
       GrpcStats stats,
       LeaderGate leaderGate) {
-    this.calls = new CallDispatcher(loop, requests.maxMessageBytes(), routes, stats, leaderGate);
+    this.calls =
+        new CallDispatcher(loop, requests.maxMessageBytes(), decoded, routes, stats, leaderGate);
     this.requests = requests;
     this.routes = routes;
   }

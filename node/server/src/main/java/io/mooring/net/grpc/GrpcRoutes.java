@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.mooring.base.Check;
 import io.mooring.read.ReplyBuffer;
@@ -72,12 +72,11 @@ public final class GrpcRoutes {
   /**
    * One RPC that is served. Exactly one of the three methods is not null.
    *
-   * @param parser for the request messages
    * @param endless whether calls have no end of their own, so that only their clients end them
    */
-  record Route<Q extends MessageLite>(
+  record Route<Q extends Message>(
       GrpcMethod method,
-      Parser<Q> parser,
+      RequestType<Q> request,
       @Nullable LongUnaryMethod<Q> unary,
       @Nullable ServerStreamMethod<Q> serverStream,
       @Nullable BidiMethod<Q> bidi,
@@ -88,50 +87,56 @@ public final class GrpcRoutes {
    *
    * @param path such as {@code /etcdserverpb.KV/Put}; must be in the API and not yet in this table
    */
-  public <Q extends MessageLite> GrpcRoutes unary(
+  public <Q extends Message> GrpcRoutes unary(
       String path, Parser<Q> parser, UnaryMethod<Q> handler) {
     return longUnary(path, parser, (context, request, ended) -> handler.call(context, request));
   }
 
   /** Adds a unary RPC that stops its work when the client has left. */
-  public <Q extends MessageLite> GrpcRoutes longUnary(
+  public <Q extends Message> GrpcRoutes longUnary(
       String path, Parser<Q> parser, LongUnaryMethod<Q> handler) {
     return add(
-        path, GrpcMethod.Kind.UNARY, m -> new Route<>(m, parser, handler, null, null, false));
+        path,
+        GrpcMethod.Kind.UNARY,
+        m -> new Route<>(m, typeOf(m, parser), handler, null, null, false));
   }
 
   /** Adds an RPC that answers one request with a stream. */
-  public <Q extends MessageLite> GrpcRoutes serverStream(
+  public <Q extends Message> GrpcRoutes serverStream(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
         path,
         GrpcMethod.Kind.SERVER_STREAM,
-        m -> new Route<>(m, parser, null, handler, null, false));
+        m -> new Route<>(m, typeOf(m, parser), null, handler, null, false));
   }
 
   /** Adds an RPC that answers one request with a stream which only the client ends. */
-  public <Q extends MessageLite> GrpcRoutes endlessStream(
+  public <Q extends Message> GrpcRoutes endlessStream(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
     return add(
         path,
         GrpcMethod.Kind.SERVER_STREAM,
-        m -> new Route<>(m, parser, null, handler, null, true));
+        m -> new Route<>(m, typeOf(m, parser), null, handler, null, true));
   }
 
   /**
    * Adds a unary RPC that may wait for other clients, for example for a lock. The method sends one
    * reply and ends the call. It can see that the client gives up, with {@link ReplyStream#onClose}.
    */
-  public <Q extends MessageLite> GrpcRoutes waiting(
+  public <Q extends Message> GrpcRoutes waiting(
       String path, Parser<Q> parser, ServerStreamMethod<Q> handler) {
-    return add(path, GrpcMethod.Kind.UNARY, m -> new Route<>(m, parser, null, handler, null, true));
+    return add(
+        path,
+        GrpcMethod.Kind.UNARY,
+        m -> new Route<>(m, typeOf(m, parser), null, handler, null, true));
   }
 
   /** Adds an RPC with streams in both directions. */
-  public <Q extends MessageLite> GrpcRoutes bidi(
-      String path, Parser<Q> parser, BidiMethod<Q> handler) {
+  public <Q extends Message> GrpcRoutes bidi(String path, Parser<Q> parser, BidiMethod<Q> handler) {
     return add(
-        path, GrpcMethod.Kind.BIDI_STREAM, m -> new Route<>(m, parser, null, null, handler, true));
+        path,
+        GrpcMethod.Kind.BIDI_STREAM,
+        m -> new Route<>(m, typeOf(m, parser), null, null, handler, true));
   }
 
   LearnerGuard learnerGuard() {
@@ -141,6 +146,10 @@ public final class GrpcRoutes {
   /** All routes; read only. */
   Map<String, Route<?>> byPath() {
     return byPath;
+  }
+
+  private static <Q extends Message> RequestType<Q> typeOf(GrpcMethod method, Parser<Q> parser) {
+    return new RequestType<>(EtcdApi.descriptor(method).getInputType(), parser);
   }
 
   private GrpcRoutes add(String path, GrpcMethod.Kind kind, Function<GrpcMethod, Route<?>> route) {

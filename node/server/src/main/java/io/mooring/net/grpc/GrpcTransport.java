@@ -90,22 +90,24 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   @Override
   public void onMessage(byte[] message, boolean compressed) {
-    if (call.route().unary() != null) {
+    if (call.route().bidi() == null) {
       messages.stop(); // a second message would be ignored
-      deliver(message, compressed);
+    }
+    if (call.route().unary() != null) {
+      deliver(message, compressed, messages.hasShare() && !compressed);
     } else {
-      deliver(message, compressed);
+      deliver(message, compressed, /* counted= */ false);
       messages.endShare();
     }
   }
 
-  private void deliver(byte[] message, boolean compressed) {
+  private void deliver(byte[] message, boolean compressed, boolean counted) {
     if (compressed && !gzip) {
       call.refuseMessage(COMPRESSED_WITHOUT_ENCODING);
       return;
     }
     try {
-      call.receive(compressed ? Codec.gunzip(message, maxMessageBytes) : message);
+      call.receive(compressed ? Codec.gunzip(message, maxMessageBytes) : message, counted);
     } catch (EtcdException refusal) {
       call.refuseMessage(refusal.error());
     }

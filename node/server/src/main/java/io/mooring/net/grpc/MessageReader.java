@@ -149,6 +149,11 @@ final class MessageReader {
     }
   }
 
+  /** Whether the last message has a share. */
+  boolean hasShare() {
+    return share != null;
+  }
+
   /** Returns the share of the last message, which was handled. */
   void endShare() {
     if (share != null) {

@@ -7,6 +7,7 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.storage.EngineException;
 import io.vertx.grpc.common.GrpcStatus;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +63,12 @@ public final class StatusMapper {
       return ENGINE_CLOSED;
     }
     LOG.error("a call of {} failed unexpectedly", path, cause);
-    return new TransportError(Code.UNKNOWN, String.valueOf(cause.getMessage()));
+    return new TransportError(
+        Code.UNKNOWN,
+        Objects.requireNonNullElse(
+            cause.getMessage(),
+            "mooring: an internal error, which the member has logged: "
+                + cause.getClass().getSimpleName()));
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -11,7 +11,7 @@ import io.mooring.service.call.RequestHandler;
 import org.jspecify.annotations.Nullable;
 
 /** A call with a stream of replies, to one request or to a stream of requests. */
-final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplyStream {
+final class StreamCall<Q extends Message> extends Call<Q> implements ReplyStream {
 
   private static final Runnable NOTHING = () -> {};
 
@@ -22,6 +22,9 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
 
   /** Whether the call was passed to its service. */
   private boolean begun;
+
+  /** Whether the service takes no requests, and so may still hold the last one. */
+  private boolean paused;
 
   /**
    * Creates the call.
@@ -56,6 +59,9 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
   void onMessage(Q message) {
     if (requests != null) {
       requests.onRequest(message);
+      if (!paused) {
+        releaseRequests();
+      }
     } else if (!begun && route().serverStream() != null) {
       begun = true;
       route().serverStream().call(context(), message, this);
@@ -73,6 +79,7 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
 
   @Override
   void onClosed() {
+    releaseRequests();
     Runnable action = onClose;
     onClose = NOTHING;
     action.run();
@@ -151,6 +158,7 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
   @Override
   public void pauseRequests() {
     if (!isClosed()) {
+      paused = true;
       transport().pauseRequests();
     }
   }
@@ -158,6 +166,8 @@ final class StreamCall<Q extends MessageLite> extends Call<Q> implements ReplySt
   @Override
   public void resumeRequests() {
     if (!isClosed()) {
+      paused = false;
+      releaseRequests();
       transport().resumeRequests();
     }
   }

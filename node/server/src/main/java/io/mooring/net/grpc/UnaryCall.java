@@ -1,6 +1,6 @@
 package io.mooring.net.grpc;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
@@ -8,16 +8,20 @@ import io.mooring.base.Check;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /** A call with one request and one reply. */
-final class UnaryCall<Q extends MessageLite> extends Call<Q> {
+final class UnaryCall<Q extends Message> extends Call<Q> {
 
   /** The text of grpc-go for every unary RPC, also for one that a {@link StreamCall} serves. */
   static final String DECODE_ERROR_PREFIX = "grpc: error unmarshalling request";
 
   private final GrpcRoutes.LongUnaryMethod<Q> method;
   private boolean received;
+
+  /** Whether the service has the request. It keeps it even if the client cancels the call. */
+  private boolean serving;
 
   /**
    * Creates the call.
@@ -51,11 +55,15 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
     if (error != null) {
       finish(error);
     } else {
-      method.call(context(), message, this::isClosed).onComplete(this::reply);
+      Future<ReplyBuffer> reply = method.call(context(), message, this::isClosed);
+      serving = true;
+      reply.onComplete(this::reply);
     }
   }
 
   private void reply(AsyncResult<ReplyBuffer> result) {
+    serving = false;
+    releaseRequests();
     if (result.succeeded()) {
       finish(result.result());
     } else {
@@ -71,7 +79,11 @@ final class UnaryCall<Q extends MessageLite> extends Call<Q> {
   }
 
   @Override
-  void onClosed() {}
+  void onClosed() {
+    if (!serving) {
+      releaseRequests();
+    }
+  }
 
   @Override
   boolean endless() {

@@ -3,6 +3,7 @@ package io.mooring.net.http;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.net.tls.Tls;
+import io.mooring.net.vertx.WebSocketFragmenter;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.SocketAddress;
@@ -59,7 +60,7 @@ public record ClientListener(
     options
         .setMaxInitialLineLength(Limits.HEADERS_BYTES)
         .setMaxHeaderSize(Limits.HEADERS_BYTES)
-        .setMaxWebSocketFrameSize(Limits.WEB_SOCKET_FRAME_BYTES)
+        .setMaxWebSocketFrameSize(WebSocketFragmenter.FRAGMENT_BYTES)
         .setPerMessageWebSocketCompressionSupported(false)
         .setPerFrameWebSocketCompressionSupported(false)
         // A browser that sends its token as a subprotocol expects this one in the answer.

@@ -17,6 +17,7 @@ import io.mooring.api.testing.Seed;
 import io.mooring.api.testing.Volume;
 import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
+import io.mooring.fuzz.Allocation;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -251,5 +252,30 @@ class JsonConversionTest {
           .isEqualTo("{\"a\":\"}\\\"{\"}|{}|{\"b\":[{},[]],\"c\":\"\\\\\"}|");
       assertThat(splitter.incomplete()).isFalse();
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+ /v3/kv/txn | {"success":[%s{}]} | {},
+ /v3/kv/txn | {"success":[%s{}]} | {"request_txn":{"compare":[{}]}},
+ /v3/kv/put | {%s"a":0} | "#":[{}],
+ /v3/kv/put | {"key":"%s"} | AAAA
+ /v3/kv/put | {"a":%s} | [
+ /v3/watch | {"create_request":{"filters":[%s0]}} | -1,
+ """)
+  void allocationIsInProportionToTheText(String path, String form, String part) {
+    byte[] json = form.formatted(Allocation.repeat(part)).getBytes(UTF_8);
+    Allocation.assertAtMost(
+        40L * json.length, part, () -> JsonDecoder.decode(request(path), ByteBuffer.wrap(json)));
+  }
+
+  @Test
+  void aPasswordWithoutQuotesIsNotRepeated() {
+    assertThat(refusal(request("/v3/auth/authenticate"), "{\"password\":Sesame}"))
+        .contains("Unrecognized token")
+        .doesNotContain("Sesame");
   }
 }

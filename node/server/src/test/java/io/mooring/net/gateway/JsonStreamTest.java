@@ -1,5 +1,7 @@
 package io.mooring.net.gateway;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -28,14 +30,18 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
+import java.io.DataOutputStream;
 import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -333,5 +339,26 @@ class JsonStreamTest {
         .newWebSocketBuilder()
         .buildAsync(URI.create("ws://127.0.0.1:" + wire.port() + path), replies)
         .get(20, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void aWebSocketFrameCountsBeforeItIsComplete() throws Exception {
+    byte[] text = ("{" + " ".repeat(200_000) + create(7).substring(1)).getBytes(UTF_8);
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), wire.port())) {
+      socket.setSoTimeout(20_000);
+      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+      out.writeBytes(
+          "GET /v3/watch HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+              + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n");
+      Scanner in = new Scanner(socket.getInputStream(), ISO_8859_1);
+      assertThat(in.nextLine()).contains("101");
+      out.writeShort(0x81ff); // a whole text, with a mask and a length of 8 bytes
+      out.writeLong(text.length);
+      out.writeInt(0);
+      out.write(text, 0, 150_000);
+      Awaitility.await().until(() -> wire.gatewayMemory.usedBytes() > 150_000);
+      out.write(text, 150_000, text.length - 150_000);
+      assertThat(in.findWithinHorizon("watch_id\":\"7", 0)).isNotNull();
+    }
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.base.Check;
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Holder;
 import io.mooring.read.ReplyBuffer;
@@ -58,7 +59,13 @@ class StreamCallTest {
         new GrpcRoutes(new LearnerGuard(() -> false))
             .bidi(WATCH, WatchRequest.parser(), (context, replies) -> request -> {});
     CallDispatcher calls =
-        new CallDispatcher(loop, 1_000, routes, new GrpcStats(), new LeaderGate(loop, () -> 0, 1));
+        new CallDispatcher(
+            loop,
+            1_000,
+            new DecodedRequests(1, new MemoryAccount(1)),
+            routes,
+            new GrpcStats(),
+            new LeaderGate(loop, () -> 0, 1));
     InvocationHandler clientHasLeft =
         (proxy, method, arguments) -> {
           if (method.getName().equals("holder")) {

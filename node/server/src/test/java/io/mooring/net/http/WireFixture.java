@@ -7,10 +7,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.lite.ProtoLiteUtils;
 import io.grpc.stub.ClientCalls;
+import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.gateway.JsonGateway;
+import io.mooring.net.grpc.DecodedRequests;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.grpc.GrpcRoutes;
 import io.mooring.net.grpc.GrpcStats;
@@ -41,6 +43,7 @@ public final class WireFixture implements AutoCloseable {
   private static final long ELECTION_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
   public final MemoryAccount gatewayMemory = new MemoryAccount(32 << 20);
+  public final MemoryAccount decodedMemory = new MemoryAccount(32 << 20);
 
   private final Vertx vertx;
   private final GrpcStats stats = new GrpcStats();
@@ -94,6 +97,7 @@ public final class WireFixture implements AutoCloseable {
                       new GrpcHandler(
                           loop,
                           requests,
+                          new DecodedRequests(Limits.TXN_OPERATIONS, decodedMemory),
                           routes,
                           stats,
                           new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));

@@ -1,0 +1,176 @@
+package io.mooring.net.grpc;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import java.io.IOException;
+
+/**
+ * Measures and decodes the request messages of one RPC. Whatever a client sends becomes an object
+ * or an {@link EtcdException}, within limited stack. Any thread.
+ *
+ * <p>Unknown fields are dropped. As objects they would take hundreds of times their size, and a
+ * write would carry them into the log, where every member must decode them.
+ */
+final class RequestType<Q extends Message> {
+
+  /**
+   * The deepest nesting of messages. Every legal transaction fits: it has at most 128 levels, since
+   * the limit on operations shrinks by one with each level, and each level nests two messages. One
+   * message costs a few hundred bytes of stack.
+   */
+  private static final int MAX_DEPTH = 600;
+
+  /** protobuf's own words, by which alone its exception can be told from others. */
+  private static final String TOO_DEEP = "too many levels of nesting";
+
+  /** An object without its fields, and its place in a list. */
+  private static final int OBJECT_BYTES = 32;
+
+  private static final int FIELD_BYTES = 8;
+
+  private final Descriptor descriptor;
+  private final Parser<Q> parser;
+
+  /** Whether the size of the object is fixed, as for a put and a range. */
+  private final boolean flat;
+
+  /**
+   * What a message will take when it is decoded. Two bytes of an empty operation become an object,
+   * so the length of a message says little.
+   *
+   * @param heapBytes an estimate, without the encoded message, to which keys and values refer
+   * @param operations of a transaction, in its three lists together; 0 for other messages
+   */
+  record Size(long heapBytes, int operations) {
+    private static final Size FLAT = new Size(0, 0);
+  }
+
+  RequestType(Descriptor descriptor, Parser<Q> parser) {
+    this.descriptor = descriptor;
+    this.parser = DiscardUnknownFieldsParser.wrap(parser);
+    this.flat = descriptor.getFields().stream().allMatch(RequestType::hasFixedSize);
+  }
+
+  private static boolean hasFixedSize(FieldDescriptor field) {
+    return switch (field.getJavaType()) {
+      case MESSAGE, STRING -> false;
+      default -> !field.isRepeated();
+    };
+  }
+
+  /** Measures a message in one pass that builds no objects. Parameters as for {@link #decode}. */
+  Size measure(byte[] bytes, String errorPrefix) {
+    if (flat) {
+      return Size.FLAT;
+    }
+    try {
+      Scan scan = new Scan(open(bytes));
+      int objects = scan.message(descriptor, 0);
+      return new Size(scan.heapBytes, isTxn() ? objects : 0);
+    } catch (IOException e) {
+      throw refusal(e, errorPrefix).exception();
+    }
+  }
+
+  /**
+   * Decodes a message. Its keys and values refer to the input, which must not change afterwards.
+   *
+   * @param bytes the whole message, uncompressed
+   * @param errorPrefix how grpc-go begins the text of a decoding error, which differs between unary
+   *     calls and streams
+   */
+  Q decode(byte[] bytes, String errorPrefix) {
+    try {
+      CodedInputStream in = open(bytes);
+      Q message = parser.parseFrom(in);
+      in.checkLastTagWas(0);
+      return message;
+    } catch (IOException e) {
+      throw refusal(e, errorPrefix).exception();
+    }
+  }
+
+  private static CodedInputStream open(byte[] bytes) {
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+    in.enableAliasing(true);
+    in.setRecursionLimit(MAX_DEPTH);
+    return in;
+  }
+
+  private boolean isTxn() {
+    return descriptor.equals(TxnRequest.getDescriptor());
+  }
+
+  private TransportError refusal(IOException e, String errorPrefix) {
+    String text = String.valueOf(e.getMessage());
+    if (text.contains(TOO_DEEP)) {
+      return new TransportError(
+          Code.INVALID_ARGUMENT,
+          isTxn() ? EtcdError.TOO_MANY_OPS.text() : errorPrefix + ": nested too deep");
+    }
+    return new TransportError(Code.INTERNAL, errorPrefix + ": " + text);
+  }
+
+  /** Adds up the objects that the parser would create. */
+  private static final class Scan {
+    private final CodedInputStream in;
+    private long heapBytes;
+
+    Scan(CodedInputStream in) {
+      this.in = in;
+    }
+
+    /** Reads a message, and returns how many of its own fields are objects. */
+    int message(Descriptor type, int depth) throws IOException {
+      if (depth > MAX_DEPTH) {
+        throw new IOException(TOO_DEEP);
+      }
+      heapBytes += (long) FIELD_BYTES * type.toProto().getFieldCount();
+      int objects = 0;
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+        if (field != null
+            && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+          objects++;
+          delimited(field, depth);
+        } else if (!in.skipField(tag)) {
+          break; // the end of a group that has not begun
+        } else if (field != null && field.isPackable()) {
+          heapBytes += OBJECT_BYTES;
+        }
+      }
+      in.checkLastTagWas(0);
+      return objects;
+    }
+
+    private void delimited(FieldDescriptor field, int depth) throws IOException {
+      int length = in.readRawVarint32();
+      heapBytes += OBJECT_BYTES;
+      FieldDescriptor.JavaType type = field.getJavaType();
+      if (type == FieldDescriptor.JavaType.MESSAGE) {
+        int outerLimit = in.pushLimit(length);
+        message(field.getMessageType(), depth + 1);
+        in.popLimit(outerLimit);
+        return;
+      }
+      in.skipRawBytes(length);
+      if (type == FieldDescriptor.JavaType.STRING) {
+        heapBytes += OBJECT_BYTES + 2L * length; // one character beyond Latin-1 doubles a string
+      } else if (field.isPackable()) {
+        heapBytes +=
+            (long) OBJECT_BYTES / 2 * length; // a number of one byte needs no box of its own
+      }
+    }
+  }
+}
