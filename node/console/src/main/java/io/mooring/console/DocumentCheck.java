@@ -10,6 +10,11 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /** Checks that a YAML or properties document parses, for the editor and for {@code mooring put}. */
 public final class DocumentCheck {
@@ -46,6 +51,10 @@ public final class DocumentCheck {
     options.setCodePointLimit(MAX_CHARS);
     try {
       Yaml yaml = new Yaml(new SafeConstructor(options));
+      if (forSpring) {
+        Expansion expansion = new Expansion(text);
+        yaml.composeAll(new StringReader(text)).forEach(document -> expansion.add(document, 0));
+      }
       Iterable<?> parsed = forSpring ? yaml.loadAll(text) : yaml.parse(new StringReader(text));
       for (Object document : parsed) {
         if (forSpring && document != null && !(document instanceof Map)) {
@@ -58,6 +67,8 @@ public final class DocumentCheck {
           + e.getProblem();
     } catch (YAMLException | IllegalArgumentException | ClassCastException e) {
       return String.valueOf(e.getMessage());
+    } catch (RuntimeException e) {
+      return "a value does not fit its tag"; // SnakeYAML checks few of them
     }
   }
 
@@ -67,6 +78,38 @@ public final class DocumentCheck {
       return "";
     } catch (IOException | IllegalArgumentException e) {
       return "a backslash and u must be followed by four hexadecimal digits";
+    }
+  }
+
+  /**
+   * Measures documents with their aliases written out. The loader hashes and prints keys in that
+   * form, in which a few lines can take gigabytes, or have no end.
+   */
+  private static final class Expansion {
+    /** Twice what the parser allows without aliases. */
+    private static final int MAX_DEPTH = 100;
+
+    private static final int MAX_ADDED_CHARS = 1 << 20;
+
+    private long remainingChars;
+
+    Expansion(String text) {
+      remainingChars = 2L * text.length() + MAX_ADDED_CHARS;
+    }
+
+    void add(Node node, int depth) {
+      remainingChars -= 1 + (node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
+      if (remainingChars < 0 || depth > MAX_DEPTH) {
+        throw new YAMLException("its aliases make the document too large or too deep");
+      }
+      if (node instanceof SequenceNode list) {
+        list.getValue().forEach(item -> add(item, depth + 1));
+      } else if (node instanceof MappingNode mapping) {
+        for (NodeTuple entry : mapping.getValue()) {
+          add(entry.getKeyNode(), depth + 1);
+          add(entry.getValueNode(), depth + 1);
+        }
+      }
     }
   }
 }

@@ -12,6 +12,7 @@ import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.InstanceRecord;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
+import io.mooring.registry.json.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -183,7 +184,7 @@ final class Decoders {
       throw new MalformedException(problem);
     }
     try {
-      return new JsonObject(value);
+      return JsonText.object(value);
     } catch (DecodeException e) {
       throw new MalformedException(problem);
     }

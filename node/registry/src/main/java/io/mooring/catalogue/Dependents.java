@@ -11,6 +11,7 @@ import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.outage.HoldPolicy;
 import io.mooring.outage.HoldPolicy.Kind;
+import io.mooring.registry.json.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -136,7 +137,7 @@ public final class Dependents {
       while (sessions.next()) {
         String value = KeyValueCodec.parse(sessions.payload()).getValue().toStringUtf8();
         try {
-          checks.addAll(format.checksOf(new JsonObject(value)));
+          checks.addAll(format.checksOf(JsonText.object(value)));
         } catch (DecodeException malformed) {
           // It names no check, so none ends its session.
         }

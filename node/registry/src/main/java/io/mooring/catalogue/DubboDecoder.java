@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.JsonFields;
 import io.mooring.config.catalogue.Layout;
+import io.mooring.registry.json.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -79,7 +80,10 @@ final class DubboDecoder {
 
   private static JsonArray protocols(Map<String, String> metadata) {
     try {
-      return new JsonArray(metadata.getOrDefault("dubbo.endpoints", "[]"));
+      return JsonText.value(metadata.getOrDefault("dubbo.endpoints", "[]"))
+              instanceof JsonArray list
+          ? list
+          : new JsonArray();
     } catch (DecodeException e) {
       return new JsonArray();
     }

@@ -23,7 +23,7 @@ final class WriteRoutes {
   private static final int MAX_BATCH_BYTES = 4 << 20;
 
   /** An element of a dozen bytes, with one attribute, becomes a map of some 300. */
-  private static final int HEAP_PER_XML_BYTE = 32;
+  static final int HEAP_PER_XML_BYTE = 32;
 
   private static final String INSTANCE = "/eureka/apps/{app}/{id}";
 

@@ -2,6 +2,7 @@ package io.mooring.catalogue.store;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.registry.json.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 
@@ -47,7 +48,7 @@ public record StoredKey(
   /** Returns the value as a new object; an empty one if the key is absent or holds no object. */
   public JsonObject json() {
     try {
-      return value.isEmpty() ? new JsonObject() : new JsonObject(text());
+      return value.isEmpty() ? new JsonObject() : JsonText.object(text());
     } catch (DecodeException malformed) {
       return new JsonObject();
     }

@@ -10,12 +10,12 @@ import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Requester;
+import io.mooring.registry.json.JsonText;
 import io.mooring.service.call.CallContext;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -153,16 +153,13 @@ public final class Exchange {
    */
   public @Nullable Object jsonValue() {
     Buffer text = body();
-    if (JsonShape.isWide(text)) {
-      throw invalid("the body is not well-formed JSON");
-    }
     JsonShape shape = JsonShape.of(text);
     if (shape.depth() > Limits.JSON_DEPTH) {
       throw invalid("the body is nested more than " + Limits.JSON_DEPTH + " levels deep");
     }
     reserve(shape.heapBytes());
     try {
-      return Json.decodeValue(text);
+      return JsonText.value(text.getBytes());
     } catch (DecodeException malformed) {
       throw invalid("the body is not well-formed JSON");
     }

@@ -24,12 +24,17 @@ record JsonShape(long heapBytes, int depth) {
     int maxDepth = 0;
     boolean inString = false;
     boolean escaped = false;
-    for (byte next : text.getBytes()) { // a copy costs less than a checked read of each byte
+    byte[] bytes = text.getBytes(); // a copy costs less than a checked read of each byte
+    int at = 0;
+    while (at < bytes.length) {
+      byte next = bytes[at++];
       if (inString) {
         inString = escaped || next != '"';
         escaped = !escaped && next == '\\';
       } else if (next == '"') {
         inString = true;
+      } else if (next == '/') {
+        at = afterComment(bytes, at);
       } else if (next == '{' || next == '[') {
         heapBytes += CONTAINER_BYTES;
         maxDepth = Math.max(maxDepth, ++depth);
@@ -42,16 +47,17 @@ record JsonShape(long heapBytes, int depth) {
     return new JsonShape(heapBytes, maxDepth);
   }
 
-  /**
-   * Returns whether the parser would take a text for UTF-16 or UTF-32, in which the scan would not
-   * find the ends of strings. JSON in UTF-8 has no byte 0.
-   */
-  static boolean isWide(Buffer text) {
-    for (int i = 0; i < Math.min(4, text.length()); i++) {
-      if (text.getByte(i) == 0) {
-        return true;
+  /** The parser allows comments, and a quote or a bracket in one means nothing. */
+  private static int afterComment(byte[] text, int afterSlash) {
+    for (int at = afterSlash + 1; at < text.length; at++) {
+      boolean ends =
+          text[afterSlash] == '*'
+              ? text[at] == '/' && text[at - 1] == '*' && at > afterSlash + 1
+              : text[at] == '\n' || text[at] == '\r';
+      if (ends) {
+        return at + 1;
       }
     }
-    return false;
+    return text.length;
   }
 }

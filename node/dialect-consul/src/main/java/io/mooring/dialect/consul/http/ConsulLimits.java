@@ -27,6 +27,9 @@ public final class ConsulLimits {
   /** Estimated instructions of the regular expressions in a filter, when they are compiled. */
   public static final int FILTER_INSTRUCTIONS = 20_000;
 
+  /** Operators of one expression, with repeats written out. RE2/J may recurse once for each. */
+  public static final int FILTER_OPERATORS = 3_000;
+
   /** The body that creates a session. */
   public static final int SESSION_BYTES = 4 << 10;
 

@@ -64,6 +64,15 @@ public final class Filter {
 
   private static final Pattern UNICODE_CLASS = Pattern.compile("\\\\[pP]");
 
+  private static final String OPERATORS = "?*+|(){^$\\";
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
+
+  /** RE2/J searches the other case of these letters for ever, also within a range. */
+  private static final Pattern UNFOLDABLE =
+      Pattern.compile(
+          "[\\u1c80-\\u1c88]|\\\\x\\{0*1[cC]8[0-8]}"
+              + "|(?s:\\[.*)[\\x00-\\u1c7f]-(?:\\\\?[^\\x00-\\u1c7f]|\\\\x\\{0*+\\p{XDigit}{4})");
+
   private final List<String> tokens = new ArrayList<>();
   private final JsonObject sample;
   private final LongConsumer reserve;
@@ -211,9 +220,17 @@ public final class Filter {
         || expression.chars().filter(c -> c == '(').count() > MAX_DEPTH) {
       throw refuse("the regular expression is too large");
     }
+    if (IGNORES_CASE.matcher(expression).find() && UNFOLDABLE.matcher(expression).find()) {
+      throw refuse("(?i) cannot be combined with U+1C80 to U+1C88, or a range that may have them");
+    }
     reserve.accept(size * INSTRUCTION_BYTES);
     try {
-      return com.google.re2j.Pattern.compile(expression);
+      com.google.re2j.Pattern pattern = com.google.re2j.Pattern.compile(expression);
+      long operators = repeats * expression.chars().filter(c -> OPERATORS.indexOf(c) >= 0).count();
+      if (Math.min(operators, pattern.programSize()) > ConsulLimits.FILTER_OPERATORS) {
+        throw refuse("the regular expression is too large");
+      }
+      return pattern;
     } catch (PatternSyntaxException e) {
       throw refuse(e.getDescription());
     }

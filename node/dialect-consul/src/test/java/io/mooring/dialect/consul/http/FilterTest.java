@@ -118,4 +118,23 @@ class FilterTest {
     Filter.parse(usual, ServiceEntry.SAMPLE.toHealthJson(), reserved::addAndGet);
     assertThat(reserved).hasValueGreaterThan(10_000);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"(a?a?a?a?a?a?a?){1000}", "(^^^^^^^^^^^^^^^^){1000}", "(()()()()){1000}"})
+  void noExpressionOverflowsTheStack(String expression) {
+    assertThatThrownBy(() -> test("Service.Service matches `" + expression + "`"))
+        .hasMessageContaining("too large");
+    assertThat(test("Service.Service matches `" + expression.replace("1000", "100") + "`"))
+        .isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\u1c80", "\\x{01C88}", "[a-\u2000]", "[\\x{ff}-\\x{ffff}]"})
+  void noExpressionCompilesForEver(String letters) {
+    assertThatThrownBy(() -> test("Service.Service matches `(?i)" + letters + "`"))
+        .hasMessageContaining("U+1C80");
+    assertThat(test("Service.Service matches `pay|" + letters + "`")).isTrue();
+    assertThat(test("Service.Service matches `(?i)PAY|a-\u4e00|[\u4e00-\u9fa5\u0430-\u044f\\pL]`"))
+        .isTrue();
+  }
 }

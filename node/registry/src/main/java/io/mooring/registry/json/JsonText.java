@@ -1,0 +1,57 @@
+package io.mooring.registry.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import io.vertx.core.json.jackson.JacksonCodec;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses JSON that a client has written, as Vert.x does. Vert.x's own parser keeps thousands of
+ * field names for ever, each of up to 50,000 characters, so clients could fill the heap with them.
+ *
+ * <p>All methods throw {@link DecodeException} for a malformed text. Any thread.
+ */
+public final class JsonText {
+
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
+          .build();
+
+  private JsonText() {}
+
+  /** Parses any value in UTF-8, with or without a byte order mark. */
+  public static @Nullable Object value(byte[] utf8) {
+    try {
+      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
+      return value(text.startsWith("\uFEFF") ? text.substring(1) : text);
+    } catch (CharacterCodingException e) {
+      throw new DecodeException("the text is not UTF-8", e);
+    }
+  }
+
+  /** Parses any value. */
+  public static @Nullable Object value(String text) {
+    try {
+      return JacksonCodec.fromParser(FACTORY.createParser(text), Object.class);
+    } catch (IOException e) {
+      throw new DecodeException("the text is not JSON", e);
+    }
+  }
+
+  /** Parses an object. */
+  public static JsonObject object(String text) {
+    if (value(text) instanceof JsonObject object) {
+      return object;
+    }
+    throw new DecodeException("the text is not a JSON object");
+  }
+}
