@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.cli.admin.AlarmCommand;
 import io.mooring.cli.admin.CompactCommand;
 import io.mooring.cli.admin.InitCommand;
@@ -212,7 +213,10 @@ public final class Commands {
     String meant = OTHER_NAMES.get(name);
     String hint = meant == null ? Nearest.hint(name, names, "") : Nearest.suggest(meant);
     throw UsageException.invalid(
-        "unknown command " + ConfigException.quote(name) + hint + " (see mooring help)");
+        "unknown command "
+            + ConfigException.quote(Secrets.hideAfterName(name))
+            + hint
+            + " (see mooring help)");
   }
 
   private static String nameOf(Class<?> command) {

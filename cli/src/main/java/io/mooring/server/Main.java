@@ -1,5 +1,6 @@
 package io.mooring.server;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.os.Signals;
 import io.mooring.base.StartException;
 import io.mooring.cli.Commands;
@@ -71,7 +72,9 @@ public final class Main {
   }
 
   private static int fail(RuntimeException failure, int exitCode) {
-    ERR.println("mooring: " + SafeText.message(String.valueOf(failure.getMessage())));
+    ERR.println(
+        "mooring: "
+            + SafeText.message(Secrets.hideInMessage(String.valueOf(failure.getMessage()))));
     return exitCode;
   }
 

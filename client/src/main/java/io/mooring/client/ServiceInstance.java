@@ -1,7 +1,9 @@
 package io.mooring.client;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.client.internal.ControlValue;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -260,12 +262,18 @@ public final class ServiceInstance {
 
     /** Adds a further endpoint: a URL with scheme, host and port. */
     public Builder endpoint(String url) {
-      URI parsed = URI.create(url);
+      URI parsed;
+      try {
+        parsed = new URI(url);
+      } catch (URISyntaxException e) {
+        // The message of the cause has the whole URL.
+        throw new IllegalArgumentException(e.getReason() + ": " + Secrets.hide(url));
+      }
       if (parsed.getScheme() == null || !Authority.of(parsed).isComplete()) {
         throw new IllegalArgumentException(
             "an endpoint needs a scheme, a host name or address, and a port from 1 to 65535,"
                 + " as in http://10.0.0.7:8080: \""
-                + url
+                + Secrets.hide(url)
                 + "\"");
       }
       urls.add(url);

@@ -4,6 +4,7 @@ import static io.mooring.client.BlockingClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.AdminCommand;
@@ -58,7 +59,7 @@ public final class UserCommand {
       return switch (refusal) {
         case USER_NOT_FOUND ->
             "there is no user "
-                + SafeText.of(user)
+                + SafeText.of(user.contains(":") ? Secrets.hideAfterName(user) : user)
                 + Hints.choices(user, cluster.await(cluster.client().auth().users()));
         case USER_EXISTS ->
             "the user %s exists already; to change its password, run: %s"

@@ -1,5 +1,6 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
@@ -98,8 +99,8 @@ public final class ClusterCommand {
         throw new StartException(
             "cluster: the members run with the flags (%s), not (%s); first run: %s"
                 .formatted(
-                    String.join(" ", existing.flags()),
-                    String.join(" ", flags),
+                    Secrets.hideInCommand(existing.flags()),
+                    Secrets.hideInCommand(flags),
                     existing.control("stop")));
       }
     }

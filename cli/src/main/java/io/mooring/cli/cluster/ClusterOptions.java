@@ -119,7 +119,7 @@ final class ClusterOptions {
   static void refuseExtra(List<String> arguments, int expected) {
     if (arguments.size() > expected) {
       throw UsageException.invalid(
-          "unexpected argument " + ConfigException.quote(arguments.get(expected)));
+          ConfigException.unexpectedArgument(arguments.get(expected), /* besideLogin= */ false));
     }
   }
 

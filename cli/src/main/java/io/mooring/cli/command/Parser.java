@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.config.ConfigException;
 import io.mooring.config.Nearest;
 import java.util.ArrayList;
@@ -106,7 +107,9 @@ public final class Parser {
     try {
       spec.root().commandLine().parseArgs(line.toArray(String[]::new));
     } catch (ParameterException e) {
-      throw e.getCause() instanceof UsageException known ? known : refusal(command, describe(e));
+      throw e.getCause() instanceof UsageException known
+          ? known
+          : refusal(command, describe(e, line));
     }
     return leaf;
   }
@@ -164,7 +167,7 @@ public final class Parser {
     return option.substring(option.startsWith("--") ? 2 : 1);
   }
 
-  private static String describe(ParameterException failure) {
+  private static String describe(ParameterException failure, List<String> line) {
     CommandSpec spec = failure.getCommandLine().getCommandSpec();
     // A mistyped option also leaves a required one missing, and is the better hint.
     List<String> unmatched = failure.getCommandLine().getUnmatchedArguments();
@@ -172,7 +175,7 @@ public final class Parser {
       unmatched = e.getUnmatched();
     }
     if (!unmatched.isEmpty()) {
-      return describeUnmatched(spec, unmatched.get(0));
+      return describeUnmatched(spec, unmatched.get(0), line);
     }
     if (failure instanceof MissingParameterException e) {
       return name(spec)
@@ -182,11 +185,12 @@ public final class Parser {
     return String.valueOf(failure.getMessage());
   }
 
-  private static String describeUnmatched(CommandSpec spec, String word) {
+  private static String describeUnmatched(CommandSpec spec, String word, List<String> line) {
     if (!word.startsWith("-")) {
-      return "unexpected argument " + ConfigException.quote(word);
+      return ConfigException.unexpectedArgument(
+          word, Secrets.hasLogin(line) || name(spec).matches("user (add|passwd)"));
     }
-    String typed = word.split("=", 2)[0]; // the value may be a password
+    String typed = Secrets.hideAfterName(word.split("=", 2)[0]); // the value may be a password
     List<String> known =
         spec.options().stream()
             .filter(option -> !option.hidden())

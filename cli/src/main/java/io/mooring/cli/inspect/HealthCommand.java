@@ -1,5 +1,6 @@
 package io.mooring.cli.inspect;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
@@ -75,7 +76,7 @@ public final class HealthCommand implements Command {
       String cause = reached ? TlsDiagnosis.explain(url.getHost(), port, tls) : null;
       throw new StartException(
           "health: "
-              + url
+              + Secrets.hide(url.toString())
               + (cause == null ? " does not answer: " + e.getMessage() : ": " + cause));
     }
   }

@@ -1,5 +1,6 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.error.Secrets;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.Locale;
@@ -42,8 +43,7 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
             tcp.group(1) == null ? secure : !tcp.group(1).isEmpty(), host, port, null);
       }
     }
-    // What stands before an @ may be a password.
-    String shown = text.replaceAll("[^/]*@", "...@").replaceAll("\\p{Cntrl}", "?");
+    String shown = Secrets.hideInAddress(text).replaceAll("\\p{Cntrl}", "?");
     throw new IllegalArgumentException(
         "the endpoint \""
             + shown

@@ -1,5 +1,6 @@
 package io.mooring.auth;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.IoReason;
 import io.mooring.net.tls.CertifiedKey;
@@ -117,7 +118,10 @@ public final class JwtKeys {
       }
       return Buffer.buffer(secret);
     } catch (IOException e) {
-      throw refuse(file, "cannot be read: " + IoReason.of(e));
+      // What is no file may be the secret itself.
+      throw new IllegalArgumentException(
+          "priv-key must name the file with the secret, which cannot be read: "
+              + IoReason.of(e).replace(file.toString(), Secrets.HIDDEN));
     }
   }
 
@@ -270,6 +274,7 @@ public final class JwtKeys {
 
   private static IllegalArgumentException refuse(@Nullable Path file, String rule) {
     // Parsers quote what they have found, which may be anything.
-    return new IllegalArgumentException(file + ": " + rule.replaceAll("\\p{Cc}+", " "));
+    return new IllegalArgumentException(
+        Secrets.hideInMessage(file + ": " + rule.replaceAll("\\p{Cc}+", " ")));
   }
 }

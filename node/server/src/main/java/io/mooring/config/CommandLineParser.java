@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,7 +66,8 @@ public final class CommandLineParser {
     }
     if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
       throw ConfigException.of(
-          "unexpected argument " + ConfigException.quote(word) + "; see mooring --help");
+          ConfigException.unexpectedArgument(word, Secrets.hasLogin(words))
+              + "; see mooring --help");
     }
     String dashes = word.startsWith("--") ? "--" : "-";
     String body = word.substring(dashes.length());
@@ -122,7 +124,7 @@ public final class CommandLineParser {
       String hint = Nearest.flagHint(name, FlagCatalogue.instance().names(), "--");
       throw ConfigException.usage(
           "unknown flag "
-              + ConfigException.quote(dashes + name)
+              + ConfigException.quote(Secrets.hideAfterName(dashes + name))
               + hint
               + " (see mooring help start)");
     }

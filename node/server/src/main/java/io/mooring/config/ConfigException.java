@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import java.util.Locale;
 
 /** An invalid setting. The program prints the message, which is a single line, and ends. */
@@ -31,16 +32,24 @@ public final class ConfigException extends RuntimeException {
     return new ConfigException(message, 2);
   }
 
+  /** Describes a stray word of a command line, and does not quote one beside a login. */
+  public static String unexpectedArgument(String word, boolean besideLogin) {
+    return besideLogin
+        ? "unexpected argument, which is not shown since it may be a password"
+        : "unexpected argument " + quote(Secrets.hideAfterName(word));
+  }
+
   /** The exit code of the process. */
   public int exitCode() {
     return exitCode;
   }
 
   /**
-   * Quotes a text of the user for a message: control characters are escaped, so that the message
-   * stays on one line, and a very long text is cut.
+   * Quotes a text of the user for a message: secrets are hidden, control characters are escaped, so
+   * that the message stays on one line, and a very long text is cut.
    */
-  public static String quote(String text) {
+  public static String quote(String typed) {
+    String text = Secrets.hide(typed);
     StringBuilder out = new StringBuilder("\"");
     int length = Math.min(text.length(), MAX_QUOTED_LENGTH);
     for (int i = 0; i < length; i++) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -85,6 +86,12 @@ final class ConfigFile {
 
   /** What a decoder makes of bytes that are not of its encoding. */
   private static final char MALFORMED = '\ufffd';
+
+  /**
+   * Where the parser repeats a value, such as a password without quotes that begins with * or !.
+   */
+  private static final Pattern QUOTED_VALUE =
+      Pattern.compile("(?<=undefined alias|tag handle) .*|(?:, but found)?: .*");
 
   private final Path path;
   private final Settings settings;
@@ -285,7 +292,7 @@ final class ConfigFile {
       return YamlDocument.parse(text);
     } catch (MarkedYAMLException e) {
       String place = e.getProblemMark() == null ? "" : "line " + (e.getProblemMark().getLine() + 1);
-      throw refuse(place + ": " + firstLine(e.getProblem()));
+      throw refuse(place + ": " + QUOTED_VALUE.matcher(firstLine(e.getProblem())).replaceFirst(""));
     } catch (ReaderException e) {
       throw refuse("must be UTF-8 text without control characters");
     } catch (YAMLException e) {

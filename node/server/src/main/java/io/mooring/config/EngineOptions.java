@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
 import java.util.ArrayList;
@@ -95,7 +96,12 @@ public record EngineOptions(List<Entry> entries, String origin) {
       try {
         find(engine, entry).parse(entry.value());
       } catch (IllegalArgumentException e) {
-        throw refuse(entry, String.valueOf(e.getMessage()).replaceAll("\\p{Cc}+", " "));
+        String rule = String.valueOf(e.getMessage());
+        boolean secret = !entry.text().endsWith(entry.value());
+        throw refuse(
+            entry,
+            (secret ? rule.replace(entry.value(), Secrets.HIDDEN) : rule)
+                .replaceAll("\\p{Cc}+", " "));
       }
       if (engine.name().equals(chosen.name())) {
         values.put(entry.name(), entry.value());

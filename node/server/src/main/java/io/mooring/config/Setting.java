@@ -1,12 +1,15 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.base.Check;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,17 +62,21 @@ public record Setting(
         meant == null ? null : meant + " in " + flag.name());
   }
 
-  /** The value without secrets: those of some flags, and the user and password in a URL. */
+  /** The value without secrets: those of some flags, and what {@link Secrets} finds. */
   public String printable() {
     if (flag.isSecret()) {
-      return "...";
+      return Secrets.HIDDEN;
     }
     if (flag.kind() == Flag.Kind.PAIRS) {
-      return value.replace('\n', ',').replaceAll("://[^\\s,]*@", "://...@");
+      return value.lines().map(Secrets::hide).collect(Collectors.joining(","));
     }
-    return flag.name().equals("discovery-endpoints") && !value.contains("://")
-        ? value.replaceAll("\\S*@", "...@")
-        : value.replaceAll("://\\S*@", "://...@");
+    if (flag.name().equals("auth-token") && value.toUpperCase(Locale.ROOT).contains("=HS")) {
+      // The secret of an HMAC cannot be told from the name of its file.
+      return Secrets.hide(value.replaceAll("(?<=key=)[^,]+", Secrets.HIDDEN));
+    }
+    return flag.name().equals("discovery-endpoints") && value.contains("@")
+        ? Secrets.hideInAddress(value)
+        : Secrets.hide(value);
   }
 
   /** The value without the white space around it; the default if nothing else is left. */

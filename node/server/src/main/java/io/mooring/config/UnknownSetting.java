@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,11 @@ public record UnknownSetting(String warning, @Nullable String meant) {
   static UnknownSetting of(String subject, String written, @Nullable String meant) {
     String hint = meant == null ? "" : Nearest.suggest(meant);
     return new UnknownSetting(
-        subject + " " + ConfigException.quote(written) + " is ignored" + hint, meant);
+        subject
+            + " "
+            + ConfigException.quote(Secrets.hideAfterName(written))
+            + " is ignored"
+            + hint,
+        meant);
   }
 }

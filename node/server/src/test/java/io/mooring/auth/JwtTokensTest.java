@@ -329,6 +329,10 @@ class JwtTokensTest {
     assertRefused("HS256", null, null, "priv-key is missing");
     assertRefused("HS256", null, empty, "must not be empty");
     assertRefused("HS256", null, absent, "no such file");
+    assertThatThrownBy(() -> JwtKeys.read("HS256", null, Path.of("Sesame")))
+        .hasMessageNotContaining("Sesame");
+    assertThatThrownBy(() -> JwtKeys.read("RS256", null, Path.of("-----BEGIN Sesame")))
+        .hasMessageNotContaining("Sesame");
     assertRefused("RS256", null, absent, "no such file");
     assertRefused("RS256", null, text, "must have a private key in PEM form");
     assertRefused("RS256", text, null, "must have a public key or a certificate");

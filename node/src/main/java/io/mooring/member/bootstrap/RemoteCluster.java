@@ -2,6 +2,7 @@ package io.mooring.member.bootstrap;
 
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.Code;
+import io.mooring.api.error.Secrets;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.client.BlockingClient;
@@ -104,7 +105,8 @@ public final class RemoteCluster implements AutoCloseable {
     try {
       return Endpoint.parse(address.replaceFirst("^(https?://[^/]+)/.*", "$1"), false);
     } catch (IllegalArgumentException e) {
-      throw ConfigException.rule("endpoints", address, "must be host:port or a URL with both");
+      throw ConfigException.rule(
+          "endpoints", Secrets.hideInAddress(text), "must be host:port or a URL with both");
     }
   }
 

@@ -1,5 +1,7 @@
 package io.mooring.net.tls;
 
+import io.mooring.api.error.Secrets;
+
 /** A file for TLS cannot be used. */
 public final class TlsException extends RuntimeException {
 
@@ -17,10 +19,10 @@ public final class TlsException extends RuntimeException {
    * @param rule the rule that the file breaks, on one line
    */
   TlsException(String setting, String value, String rule) {
-    super(setting + ": " + value + ": " + rule, null, false, false);
+    super(Secrets.hideInMessage(setting + ": " + value + ": " + rule), null, false, false);
     this.setting = setting;
     this.value = value;
-    this.rule = rule;
+    this.rule = Secrets.hideInMessage(rule);
   }
 
   /** The flag that names the file. */

@@ -1,0 +1,111 @@
+package io.mooring.api.error;
+
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Takes secrets out of what a user has typed, before an error, the log or a report repeats it. An
+ * error repeats just those texts that could not be parsed, so nothing here relies on their syntax:
+ * in doubt it hides too much.
+ */
+public final class Secrets {
+
+  /** What stands in the place of a secret. */
+  public static final String HIDDEN = "...";
+
+  private static final String SECRET_NAME =
+      "(?:password|passwd|passphrase|secret|credentials?"
+          + "|(?<!auth[-_]|cluster[-_])token|(?:secret|access|api)[-_.]?key)";
+
+  /** What a secret follows. A key in PEM form is often given in the place of its file. */
+  private static final Pattern BEFORE_SECRET =
+      Pattern.compile("(?i)" + SECRET_NAME + " ?=|-user=[^:]{0,256}+:|-----BEGIN ");
+
+  private static final Pattern SECRET_OPTION = Pattern.compile("(?i)-[\\w.-]*" + SECRET_NAME);
+  private static final Pattern USER_OPTION = Pattern.compile("-[\\w-]*user");
+  private static final Pattern BEFORE_LOGIN = Pattern.compile("(?:[\\w.-]++=){0,3}+[\\w+.-]++://");
+  private static final Pattern BEFORE_VALUE = Pattern.compile("[=:\\s](?=.)", Pattern.DOTALL);
+
+  /** What a list leaves of a URL whose password has a comma: a port that is no number. */
+  private static final Pattern CUT_LOGIN =
+      Pattern.compile("(?:\\w++://)?+[\\w.-]++:(?!\\d*+(?:/|$))");
+
+  private Secrets() {}
+
+  /**
+   * Returns a value without the login of a URL, a key, and all after a name such as "password=".
+   */
+  public static String hide(String value) {
+    Matcher secret = BEFORE_SECRET.matcher(value);
+    int end = secret.find() ? secret.end() : value.length();
+    String rest = end < value.length() ? HIDDEN : "";
+    int at = value.lastIndexOf('@');
+    if (value.lastIndexOf(':', Math.min(at, end - 2)) < 0) {
+      return value.substring(0, end) + rest;
+    }
+    // A password may have any character, so the login ends only at the last @.
+    Matcher scheme = BEFORE_LOGIN.matcher(value).region(0, end);
+    return (scheme.lookingAt() ? scheme.group() : "")
+        + HIDDEN
+        + (at < end ? value.substring(at, end) + rest : "");
+  }
+
+  /** Like {@link #hide}, for one address of a list that was split at its commas. */
+  public static String hideInAddress(String address) {
+    int at = address.lastIndexOf('@');
+    if (at >= 0) {
+      return hide(address.contains("://") ? address : HIDDEN + address.substring(at));
+    }
+    Matcher cut = CUT_LOGIN.matcher(address);
+    return cut.lookingAt() ? cut.group() + HIDDEN : hide(address);
+  }
+
+  /** Returns an unknown name without a value that sticks to it, as in {@code ann:password}. */
+  public static String hideAfterName(String word) {
+    Matcher value = BEFORE_VALUE.matcher(word);
+    return hide(
+        value.find() && !word.startsWith("://", value.start())
+            ? word.substring(0, value.end()) + HIDDEN
+            : word);
+  }
+
+  /** Joins the words of a command line, without their secrets. */
+  public static String hideInCommand(List<String> words) {
+    StringJoiner line = new StringJoiner(" ");
+    String previous = "";
+    for (String word : words) {
+      if (SECRET_OPTION.matcher(previous).matches()) {
+        line.add(HIDDEN);
+      } else {
+        line.add(
+            USER_OPTION.matcher(previous).matches()
+                ? word.replaceFirst("(?s):.*", ":" + HIDDEN)
+                : hide(word));
+      }
+      previous = word;
+    }
+    return line.toString();
+  }
+
+  /**
+   * Whether a command line has an option for a user or a secret. A stray word in it may then be a
+   * password, or the part of one after a space.
+   */
+  public static boolean hasLogin(List<String> words) {
+    return words.stream()
+        .map(word -> word.split("=", 2)[0])
+        .anyMatch(
+            name -> SECRET_OPTION.matcher(name).matches() || USER_OPTION.matcher(name).matches());
+  }
+
+  /**
+   * Returns a whole message without keys and the logins of URLs, and keeps what it says of them.
+   */
+  public static String hideInMessage(String message) {
+    return message
+        .replaceAll("-----BEGIN [^:\"]*+", "-----BEGIN " + HIDDEN)
+        .replaceAll("://(?!USER:PASSWORD@)[^\\s/@:]*+:\\S{0,1024}@", "://" + HIDDEN + "@");
+  }
+}
