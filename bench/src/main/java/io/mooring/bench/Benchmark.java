@@ -35,7 +35,7 @@ public final class Benchmark {
     this.program = program;
     this.out = out;
     this.progress = progress;
-    this.results = new Results(plan, commandLine);
+    this.results = new Results(plan, commandLine, program.commit());
     this.interruption = Interruption.watch(out, progress);
   }
 

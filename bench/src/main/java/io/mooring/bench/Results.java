@@ -36,6 +36,7 @@ final class Results {
 
   private final Plan plan;
   private final String commandLine;
+  private final String commit;
   private final Machine machine;
 
   /** Only the first step's is needed: all steps have the same backup, if they have one. */
@@ -52,9 +53,10 @@ final class Results {
   /** What the load generator reaches against a server that does nothing. */
   double ceilingPerSecond;
 
-  Results(Plan plan, String commandLine) {
+  Results(Plan plan, String commandLine, String commit) {
     this.plan = plan;
     this.commandLine = commandLine;
+    this.commit = commit;
     Path directory = plan.run.dataDirectory();
     this.machine = Machine.describe(directory);
     this.data = plan.steps.get(0).setup().store().data();
@@ -136,6 +138,7 @@ final class Results {
         TIME.format(Instant.now()),
         complete,
         commandLine,
+        commit,
         machine,
         ceilingPerSecond,
         List.copyOf(targets.values()),

@@ -50,6 +50,11 @@ class PlanTest {
     }
 
     @Override
+    public String commit() {
+      return "unknown";
+    }
+
+    @Override
     public List<String> command() {
       return List.of();
     }
@@ -228,7 +233,7 @@ class PlanTest {
 
   private static JsonArray doubtsAfterLosing(String target, String cause) {
     Plan plan = parse("put");
-    Results results = new Results(plan, "");
+    Results results = new Results(plan, "", "");
     MixBench load = (MixBench) plan.steps.get(0).workloads().get(0);
     load.throughput.add("lmdb", 100).add("rocksdb", 100);
     results.lost(target, cause);

@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.bench.Benchmark;
 import io.mooring.bench.Usage;
@@ -59,7 +60,7 @@ final class BenchCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     ParseResult parsed = spec.commandLine().getParseResult();
-    String line = "./mooring " + String.join(" ", parsed.originalArgs());
+    String line = "./mooring " + Secrets.hideInCommand(parsed.originalArgs());
     try {
       Benchmark.run(
           loads, usage.arguments(parsed), line, program, invocation.out(), invocation::noteIgnored);

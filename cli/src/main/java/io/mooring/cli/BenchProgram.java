@@ -37,6 +37,11 @@ final class BenchProgram implements io.mooring.bench.options.Program {
   }
 
   @Override
+  public String commit() {
+    return Program.commit();
+  }
+
+  @Override
   public List<String> command() {
     return Program.javaCommand();
   }

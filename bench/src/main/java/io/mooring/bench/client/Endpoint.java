@@ -1,5 +1,6 @@
 package io.mooring.bench.client;
 
+import io.mooring.api.error.Secrets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,7 +27,8 @@ public record Endpoint(String host, int port, boolean tls) {
   public static Endpoint parse(String text) {
     Matcher url = FORM.matcher(text);
     if (!url.matches()) {
-      throw new IllegalArgumentException("not an address like http://127.0.0.1:2379: " + text);
+      throw new IllegalArgumentException(
+          "not an address like http://127.0.0.1:2379: " + Secrets.hideInAddress(text));
     }
     int port = url.group(3) == null ? DEFAULT_PORT : Integer.parseInt(url.group(3));
     return new Endpoint(url.group(2), port, "https".equals(url.group(1)));

@@ -1,5 +1,6 @@
 package io.mooring.bench.options;
 
+import io.mooring.api.error.Secrets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -22,14 +23,17 @@ public record EngineChoice(String engine, List<String> settings) {
         parts.length == 1 ? List.of() : List.of(parts[1].split(":(?=[\\w-]+=)", -1));
     if (!settings.stream().allMatch(setting -> setting.matches("[\\w-]+=.+"))) {
       throw new IllegalArgumentException(
-          "write settings as in rocksdb:compression=zstd:background-jobs=4, not " + text);
+          "write settings as in rocksdb:compression=zstd:background-jobs=4, not "
+              + Secrets.hide(text));
     }
     return new EngineChoice(parts[0].toLowerCase(Locale.ROOT), settings);
   }
 
   /** Returns the name of the target in the report. */
   public String name() {
-    return settings.isEmpty() ? engine : engine + ":" + String.join(":", settings);
+    return settings.isEmpty()
+        ? engine
+        : engine + ":" + String.join(":", settings.stream().map(Secrets::hide).toList());
   }
 
   /** Returns the values of a member's {@code --engine-option}. Its own come last, and so win. */

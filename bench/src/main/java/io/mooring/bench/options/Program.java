@@ -17,6 +17,9 @@ public interface Program {
   /** Returns the version of Mooring. */
   String version();
 
+  /** Returns the commit that the program was built from, or {@code unknown}. */
+  String commit();
+
   /** Returns the command that starts a member, without flags. */
   List<String> command();
 

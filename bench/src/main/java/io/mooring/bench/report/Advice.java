@@ -1,5 +1,6 @@
 package io.mooring.bench.report;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.bench.support.Text;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -121,7 +122,12 @@ public record Advice(Candidate choice, boolean decided, String text) {
       yaml.append("engine-option:\n");
       new TreeMap<>(choice.settings)
           .forEach(
-              (name, value) -> yaml.append("  %s.%s: %s\n".formatted(choice.engine, name, value)));
+              (name, value) ->
+                  yaml.append(
+                      "  %s.%s\n"
+                          .formatted(
+                              choice.engine,
+                              Secrets.hide(name + "=" + value).replaceFirst("=", ": "))));
     }
     return yaml.toString();
   }

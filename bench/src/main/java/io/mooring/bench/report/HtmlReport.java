@@ -282,6 +282,7 @@ public final class HtmlReport {
     out.append("<details><summary>Machine, versions and commands</summary><dl>\n");
     fact("Machine", report.machine().hardware());
     fact("System", report.machine().system());
+    fact("Commit", report.commit());
     if (!report.machine().fileSystem().isEmpty()) {
       fact("Data on", report.machine().fileSystem());
     }

@@ -22,6 +22,7 @@ public final class JsonReport {
         .put("finished", report.finished())
         .put("complete", report.complete())
         .put("command", report.command())
+        .put("commit", report.commit())
         .put(
             "machine",
             new JsonObject()

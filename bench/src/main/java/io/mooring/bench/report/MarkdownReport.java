@@ -65,6 +65,7 @@ public final class MarkdownReport {
             + " itself reaches "
             + Unit.PER_SECOND.format(report.ceilingPerSecond())
             + " against a server that does nothing.");
+    out.append("- commit: ").append(report.commit()).append('\n');
     report.targets().forEach(it -> out.append("- " + it.name() + ": " + it.version() + "\n"));
     out.append("\nThe same again:\n\n    ").append(report.command()).append('\n');
     return out.toString();

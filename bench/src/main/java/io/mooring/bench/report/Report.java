@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param finished when it ended, as {@code 2026-12-18 18:30 UTC}
  * @param complete false if it was interrupted, or has lost all its targets
- * @param command the command line that repeats it
+ * @param command the command line that repeats it, without its secrets
+ * @param commit of the program that has measured, and of the members that it has started
  * @param machine where it ran
  * @param ceilingPerSecond what the load generator reaches against a server that does nothing
  * @param targets what was measured
@@ -28,6 +29,7 @@ public record Report(
     String finished,
     boolean complete,
     String command,
+    String commit,
     Machine machine,
     double ceilingPerSecond,
     List<TargetFacts> targets,

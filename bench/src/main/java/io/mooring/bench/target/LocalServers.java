@@ -1,5 +1,6 @@
 package io.mooring.bench.target;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.bench.client.Endpoint;
@@ -314,7 +315,7 @@ public final class LocalServers implements Target {
 
   @Override
   public String command() {
-    return String.join(" ", members.get(0).command);
+    return Secrets.hideInCommand(members.get(0).command);
   }
 
   /** Measures the data directory of one member. */

@@ -54,6 +54,7 @@ class ReportTest {
         "2026-12-18 18:30 UTC",
         true,
         "./mooring bench put",
+        "0a1b2c3d",
         new Machine(2, "Some CPU", 24_000, "Linux 6", "ext4"),
         200_000,
         List.of(
@@ -238,5 +239,12 @@ class ReportTest {
     assertThat(shown.headline()).isEqualTo(section(RATE).headline());
     assertThat(section(unknown).snapshot(text -> text).headline())
         .isEqualTo("No target could be measured.");
+  }
+
+  @Test
+  void eachFormNamesTheCommit() throws Exception {
+    assertThat(HtmlReport.of(report())).contains(">0a1b2c3d<");
+    assertThat(MarkdownReport.of(report())).contains("- commit: 0a1b2c3d");
+    assertThat(JsonReport.of(report())).contains("\"commit\":\"0a1b2c3d\"");
   }
 }

@@ -58,7 +58,7 @@ public final class Program {
   }
 
   /** The commit of the build, followed by {@code -dirty} if the sources differed from it. */
-  private static String commit() {
+  public static String commit() {
     try (InputStream in = Program.class.getResourceAsStream("commit")) {
       String commit = in == null ? "" : new String(in.readAllBytes(), UTF_8).strip();
       return commit.isEmpty() ? "unknown" : commit;
