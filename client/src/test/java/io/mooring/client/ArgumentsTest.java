@@ -2,8 +2,10 @@ package io.mooring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.client.internal.Endpoint;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -63,5 +65,14 @@ class ArgumentsTest {
     KeyRange last = KeyRange.prefix(Bytes.of(new byte[] {-1}));
     assertThat(last.contains(Bytes.of(new byte[] {-1, -1}))).isTrue();
     assertThat(last.contains(Bytes.of("a"))).isFalse();
+  }
+
+  @Test
+  void aKeyInThePlaceOfItsFileIsNotQuoted() {
+    Path key = Path.of("-----BEGIN PRIVATE KEY-----c2VjcmV0");
+    assertThatThrownBy(
+            () -> Tls.trusting(Path.of("ca.pem")).withCertificate(Path.of("cert.pem"), key))
+        .hasMessage("TLS needs the name of a PEM file, and has got its contents")
+        .hasNoCause();
   }
 }

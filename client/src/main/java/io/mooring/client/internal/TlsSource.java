@@ -14,6 +14,7 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -35,6 +36,18 @@ public record TlsSource(
   public static final TlsSource SYSTEM = new TlsSource(null, null, null, null, true);
 
   private static final int MAX_FILE_BYTES = 4 << 20;
+
+  public TlsSource {
+    Stream.of(caFile, certFile, keyFile).forEach(file -> requireFileName(String.valueOf(file)));
+  }
+
+  /** Refuses PEM text in the place of its file, before another error can quote a private key. */
+  public static void requireFileName(String name) {
+    if (name.contains("-----BEGIN ")) {
+      throw new IllegalArgumentException(
+          "TLS needs the name of a PEM file, and has got its contents");
+    }
+  }
 
   /** A context, and the contents of the files that it was made of. */
   record Loaded(SSLContext context, List<Buffer> files) {}

@@ -1,5 +1,6 @@
 package io.mooring.client.spring;
 
+import io.mooring.client.internal.TlsSource;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.FileSystemAlreadyExistsException;
@@ -21,6 +22,7 @@ final class PemFiles {
 
   /** Takes a path, or a location that begins with {@code file:} or {@code classpath:}. */
   static Path find(String location) {
+    TlsSource.requireFileName(location);
     if (!location.startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
       PathEditor editor = new PathEditor();
       editor.setAsText(location);
