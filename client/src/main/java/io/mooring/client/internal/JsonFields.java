@@ -47,7 +47,7 @@ public final class JsonFields {
    */
   public static JsonObject object(String value) {
     try {
-      return new JsonObject(value);
+      return JsonText.object(value);
     } catch (DecodeException e) {
       throw new IllegalArgumentException("the value is not a JSON object", e);
     }

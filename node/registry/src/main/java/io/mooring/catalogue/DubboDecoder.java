@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.catalogue.Instance.Registration;
 import io.mooring.client.internal.JsonFields;
+import io.mooring.client.internal.JsonText;
 import io.mooring.config.catalogue.Layout;
-import io.mooring.registry.json.JsonText;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,7 +1,9 @@
 package io.mooring.catalogue;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.mooring.client.internal.InstanceRecord;
-import io.vertx.core.buffer.Buffer;
+import io.mooring.client.internal.JsonText;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
 import java.util.function.Function;
@@ -48,7 +50,7 @@ public final class Origin {
 
   /** Returns what the API keeps; parsed at each call. */
   public JsonObject details() {
-    return json.length == 0 ? new JsonObject() : new JsonObject(Buffer.buffer(json));
+    return json.length == 0 ? new JsonObject() : JsonText.object(new String(json, UTF_8));
   }
 
   /** Returns a small, immutable part of the {@link #details}, and keeps it for the next call. */

@@ -10,7 +10,7 @@ import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Requester;
-import io.mooring.registry.json.JsonText;
+import io.mooring.client.internal.JsonText;
 import io.mooring.service.call.CallContext;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.buffer.Buffer;

@@ -1,4 +1,4 @@
-package io.mooring.registry.json;
+package io.mooring.client.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
