@@ -45,6 +45,9 @@ public final class ClientShares {
       List.of(
           MemoryUse.CONNECTIONS, MemoryUse.CALLS, MemoryUse.WATCHERS, MemoryUse.WAITING_QUERIES);
 
+  /** The most of its headroom that a lone address can leave to reads, and still get its share. */
+  private static final int READS_HEADROOM_PART = 4;
+
   /** From here on the log names the largest holder. The alert has the same threshold. */
   private static final double WARNING_FRACTION = 0.8;
 
@@ -198,8 +201,18 @@ public final class ClientShares {
             bytes,
             headroomBytes ->
                 account.requestCapacity(headroomBytes)
-                    ? account.tryAcquire(bytes, fraction)
+                    ? account.tryAcquire(bytes, fraction - keptForReads(account, headroomBytes))
                     : refuse(account));
+  }
+
+  /**
+   * Returns the fraction of an account that a reader leaves to other reads. Otherwise the headroom
+   * of several large readers would lie wholly in the part that only writes may use.
+   */
+  private static double keptForReads(MemoryAccount account, long headroomBytes) {
+    return headroomBytes == 0
+        ? 0
+        : (double) headroomBytes / READS_HEADROOM_PART / account.capacityBytes();
   }
 
   private static boolean refuse(MemoryAccount account) {

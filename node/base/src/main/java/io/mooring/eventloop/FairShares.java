@@ -14,9 +14,18 @@ import java.util.function.LongPredicate;
  * multiple. A connection that leaks therefore stops before its address does, and leaves space for
  * the other connections from there.
  *
+ * <p>A leak must not lock out the other hosts of its user or namespace. So a host that holds little
+ * may use a part of the headroom of those scopes. The rest stays for other teams (G9).
+ *
  * <p>Any thread.
  */
 final class FairShares {
+
+  /** A host holds little while this multiple of what it holds is free. */
+  private static final int SMALL_HOST_MULTIPLE = 16;
+
+  /** Even a host that holds nothing leaves this part of the headroom of its user and namespace. */
+  private static final int OTHER_TEAMS_PART = 4;
 
   /** A level at which clients are told apart. Alone, a holder gets multiple / (multiple + 1). */
   enum Scope {
@@ -70,15 +79,7 @@ final class FairShares {
    * @param tryTake takes the amount, if more than the given headroom of the client is free
    */
   synchronized boolean tryAdd(Holder holder, long amount, LongPredicate tryTake) {
-    long headroom = 0;
-    for (ShareKey key : holder.keys()) {
-      Share share = shares.get(key);
-      if (share != null) {
-        headroom = Math.max(headroom, share.headroom());
-        noteIfLargest(share);
-      }
-    }
-    if (!tryTake.test(headroom)) {
+    if (!tryTake.test(headroomOf(holder))) {
       return false;
     }
     for (ShareKey key : holder.keys()) {
@@ -88,6 +89,29 @@ final class FairShares {
     }
     total += amount;
     return true;
+  }
+
+  private long headroomOf(Holder holder) {
+    long hostHeld = 0;
+    long hostHeadroom = 0;
+    long teamHeadroom = 0;
+    for (ShareKey key : holder.keys()) {
+      Share share = shares.get(key);
+      if (share == null) {
+        continue;
+      }
+      noteIfLargest(share);
+      switch (key.scope) {
+        case CLIENT, ADDRESS -> {
+          hostHeld = Math.max(hostHeld, share.held);
+          hostHeadroom = Math.max(hostHeadroom, share.headroom());
+        }
+        case USER, NAMESPACE -> teamHeadroom = Math.max(teamHeadroom, share.headroom());
+      }
+    }
+    long forOtherTeams = (teamHeadroom + OTHER_TEAMS_PART - 1) / OTHER_TEAMS_PART;
+    long forSmallerHosts = Math.min(teamHeadroom, SMALL_HOST_MULTIPLE * hostHeld);
+    return Math.max(hostHeadroom, Math.max(forOtherTeams, forSmallerHosts));
   }
 
   private void noteIfLargest(Share share) {

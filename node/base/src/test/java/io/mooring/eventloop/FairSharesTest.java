@@ -15,9 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Beside a small store, clients may hold 96 MiB, and 110 connections. */
 @Covers("O24")
@@ -87,6 +91,74 @@ class FairSharesTest {
     return Offset.offset(2 * STEP_BYTES);
   }
 
+  /** Has hosts repeat a request in turns, until all of them are refused. */
+  private void leakTogether(int hosts, Predicate<Holder> request) {
+    List<Holder> leaking = new ArrayList<>();
+    for (int i = 0; i < hosts; i++) {
+      leaking.add(from("leak" + i).as("shop"));
+    }
+    while (!leaking.isEmpty()) {
+      leaking.removeIf(request.negate());
+    }
+  }
+
+  private void assertSmallHostsAndOtherUsersGetWatchers() {
+    for (int i = 0; i < 20; i++) {
+      Holder small = from("small" + i).as("shop");
+      for (int watcher = 0; watcher < 10; watcher++) {
+        assertThat(small.tryAcquire(watchers, STEP_BYTES)).isTrue();
+      }
+    }
+    assertThat(from("other").as("pay").tryAcquire(watchers, MIB)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 30, 500})
+  void smallHostsAreAdmittedUnderTheUserOfReplicasThatLeak(int replicas) {
+    leakTogether(replicas, leak -> leak.tryAcquire(watchers, 8 * STEP_BYTES));
+
+    assertSmallHostsAndOtherUsersGetWatchers();
+  }
+
+  @Test
+  void smallHostsAreAdmittedAfterReplicasHaveLeakedOneByOne() {
+    for (int i = 0; i < 20; i++) {
+      fill(from("leak" + i).as("shop"));
+    }
+
+    assertSmallHostsAndOtherUsersGetWatchers();
+  }
+
+  @Test
+  @Covers("G9")
+  void anyNumberOfSmallHostsLeavesMemoryToOtherUsers() {
+    AtomicLong hosts = new AtomicLong();
+    untilRefused(
+        () -> from("a" + hosts.incrementAndGet()).as("shop").tryAcquire(watchers, 32 << 10));
+
+    assertThat(from("b").as("pay").tryAcquire(watchers, MIB)).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"WAITING_QUERIES", "CATALOGUE_STREAMS"})
+  @Covers("G9")
+  void aSmallHostGetsAPlaceInTheNamespaceOfALeak(Resource resource) {
+    leakTogether(3, leak -> leak.in("blue").tryAcquire(resource));
+
+    assertThat(shares.held(resource)).isEqualTo(shares.capacity(resource));
+    assertThat(from("small").as("shop").in("blue").tryAcquire(resource)).isTrue();
+    assertThat(from("other").as("pay").in("green").tryAcquire(resource)).isTrue();
+  }
+
+  @Test
+  void unreadRepliesOfSeveralHostsLeaveMemoryWithinThePartForReads() {
+    double forReads = 15.0 / 16;
+    leakTogether(3, leak -> leak.tryAcquireReply(replies, 8 * STEP_BYTES, forReads));
+
+    assertThat(from("small").as("shop").tryAcquireReply(replies, 100_000, forReads)).isTrue();
+    assertThat(from("other").as("pay").tryAcquireReply(replies, 100_000, forReads)).isTrue();
+  }
+
   @Test
   void aLargeHolderStillGrowsBesideALeak() {
     Holder apiServer = from("b");
@@ -148,7 +220,8 @@ class FairSharesTest {
         blue.add(next);
         next = from("a" + blue.size() % hosts).in("blue");
       }
-      assertThat(blue).hasSize((int) shares.capacity(queries));
+      // Small hosts get a part of the five places that the namespace leaves free.
+      assertThat(blue).hasSize((int) shares.capacity(queries) + (hosts == 1 ? 0 : 3));
 
       Holder shop = from("a0").in("shop");
       assertThat(shop.tryAcquire(queries)).isTrue();
@@ -208,7 +281,7 @@ class FairSharesTest {
     long capacity = shares.capacity(Resource.MEMORY);
 
     ledger.reclaim(false, TimeUnit.SECONDS.toNanos(3));
-    assertThat(shares.capacity(Resource.MEMORY)).as("in an election").isEqualTo(capacity);
+    assertThat(shares.capacity(Resource.MEMORY)).as("in a burst of writes").isEqualTo(capacity);
     ledger.reclaim(false, TimeUnit.SECONDS.toNanos(30));
     assertThat(shares.capacity(Resource.MEMORY)).isCloseTo(64 * MIB, aStep());
     ledger.reclaim(true, TimeUnit.SECONDS.toNanos(31));
