@@ -103,8 +103,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   private void checkMemory(long nowNs) {
     RaftStatus raft = core.raft().status();
     boolean followsLog =
-        raft.leaderId() != 0
-            && raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
+        raft.commitIndex() - raft.appliedIndex() <= Limits.UNAPPLIED_WRITES
             && !core.replica().snapshots().isReplacingState();
     opened.ledger.reclaim(followsLog, nowNs);
     opened.shares.check(nowNs);

@@ -53,7 +53,7 @@ public final class MemoryLedger {
   /** One client can always hold the smaller of the pool and this part of the heap. */
   private static final int LONE_CLIENT_HEAP_PART = 4;
 
-  /** Outlasts an election, after which the clients of a failed leader arrive all at once. */
+  /** Outlasts a burst of writes, and the catching up after a restart. */
   private static final long LAG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NEVER = Long.MIN_VALUE;
@@ -213,8 +213,9 @@ public final class MemoryLedger {
    * Follows the lenders, several times a second: renews the promise to the clients, and takes
    * memory back from caches and slow readers if the pool has shrunk below its loans. One thread.
    *
-   * @param followsLog whether the member applies what the cluster commits. One that has not for a
-   *     while cannot know what its store will need when it catches up, and lends no more
+   * @param followsLog false while the member knows of many committed writes that it lacks. After a
+   *     while it lends no more, since its store may need the memory when it catches up. The lack of
+   *     a leader does not count: the survivor of an outage gets the clients of all members
    */
   public void reclaim(boolean followsLog, long nowNs) {
     if (followsLog || followedNs == NEVER) {
