@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * How large a command every member can apply. Each member reports its own capacity to the others
  * with its pings, and the smallest heap and the fullest disk set the limits. A member that is away
- * still counts with its heap, since it will apply the log; its disk is unknown.
+ * still counts with the size of its heap and its quota, since it will apply the log. What it has
+ * reported of its disk and its clients ends.
  *
  * <p>A disk shows a command only when the engine has committed it. Until then the command holds a
  * reservation, so that several commands cannot count on the same space.
@@ -39,7 +40,7 @@ public final class ClusterCapacity {
   /** The size of what has no limit; sums of it do not overflow. */
   public static final long UNLIMITED = Long.MAX_VALUE / 8;
 
-  /** Measurements of this member after which the disk of a silent one no longer counts. */
+  /** Measurements of this member after which a silent one counts as away. */
   static final long REPORT_LIFETIME = TimeUnit.SECONDS.toNanos(10) / DiskSpace.CHECK_INTERVAL_NS;
 
   /**
@@ -220,6 +221,8 @@ public final class ClusterCapacity {
             .setDiskFull(full)
             .setDiskIndex(appliedIndex)
             .setQuotaLimitBytes(Math.max(1, quotaLimitBytes()))
+            .setIdleQuotaLimitBytes(Math.max(1, quota.withoutLoans().limitBytes(view.get())))
+            .setIdleHeapResident(engine.heapResident())
             .setDiskLimitBytes(Math.max(1, diskLimitBytes))
             .setCopiesBelow(engine.copiesVersionsBelow());
     return new Report(own.build(), measurements.get());
@@ -272,7 +275,7 @@ public final class ClusterCapacity {
     long deleteId = memberId;
     boolean limitsDeletes = false;
     for (Map.Entry<Long, Report> each : reports.entrySet()) {
-      MemberCapacity capacity = each.getValue().capacity;
+      MemberCapacity capacity = inForce(each.getValue());
       limitsDeletes |= !capacity.getHeapResident();
       long limitBytes = Math.max(capacity.getRevisionLimitBytes(), capacity.getRevisionBytes());
       if (limitBytes < heapBytes) {
@@ -314,6 +317,20 @@ public final class ClusterCapacity {
         shownIndex);
   }
 
+  /** Returns a recent report whole, and of an older one what outlasts its member's process. */
+  private MemberCapacity inForce(Report report) {
+    MemberCapacity last = report.capacity;
+    if (isRecent(report)) {
+      return last;
+    }
+    return MemberCapacity.newBuilder()
+        .setRevisionBytes(Math.max(last.getRevisionLimitBytes(), last.getRevisionBytes()))
+        .setHeapResident(last.getIdleHeapResident() || last.getHeapResident())
+        .setQuotaLimitBytes(Math.max(last.getIdleQuotaLimitBytes(), last.getQuotaLimitBytes()))
+        .setDiskLimitBytes(UNLIMITED)
+        .build();
+  }
+
   private boolean isRecent(Report report) {
     return measurements.get() - report.atMeasurement < REPORT_LIFETIME;
   }
@@ -341,8 +358,8 @@ public final class ClusterCapacity {
     long bytes;
     if (report != null && report.capacity.getQuotaLimitBytes() != 0) {
       fullAt.remove(id);
-      long diskBytes = isRecent(report) ? report.capacity.getDiskLimitBytes() : UNLIMITED;
-      bytes = Math.min(report.capacity.getQuotaLimitBytes(), diskBytes);
+      MemberCapacity capacity = inForce(report);
+      bytes = Math.min(capacity.getQuotaLimitBytes(), capacity.getDiskLimitBytes());
     } else {
       bytes = report == null ? UNLIMITED : limitByAlarm(id, raised, now);
     }

@@ -49,6 +49,11 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return new SpaceQuota(liveBytes, heapBytes, borrowers);
   }
 
+  /** Returns this quota as it is while clients have borrowed nothing. */
+  SpaceQuota withoutLoans() {
+    return new SpaceQuota(liveBytes, heapBytes);
+  }
+
   /** Returns the lower of the limits; 0 if there is none. */
   public long bytes() {
     return liveBytes == 0 || heapBytes == 0

@@ -93,6 +93,13 @@ abstract class AdmissionFixture implements Consensus {
     return true;
   }
 
+  /** Lets so much time pass without a report that the other member counts as away. */
+  void outliveReports() {
+    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
+      capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
+    }
+  }
+
   Future<Outcome> send(Command command) {
     Future<Outcome> outcome = admission.propose(loop, command, Long.MAX_VALUE);
     scheduler.runReady();

@@ -126,13 +126,11 @@ class HeapAdmissionTest extends AdmissionFixture {
   @Covers("M16")
   void theSmallestHeapCountsWhileItsMemberBelongsToTheCluster() {
     fill("a/", LIMIT_KEYS, 10, 0);
-    MemberCapacity small = capacity.own().toBuilder().setRevisionBytes(LIMIT_BYTES / 2).build();
+    MemberCapacity small = new ClusterCapacity(OTHER_MEMBER, LIMIT_BYTES / 2, this::view).own();
     capacity.reported(OTHER_MEMBER + 1, small);
     assertThat(check(deletePrefix("a/"))).as("a stranger").isEqualTo(ALLOWED);
     capacity.reported(OTHER_MEMBER, small);
-    for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
-      capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
-    }
+    outliveReports();
     assertThat(check(deletePrefix("a/")))
         .contains("at most " + LIMIT_KEYS / 2 + " keys", "the limit is that of member 2");
   }
@@ -182,6 +180,23 @@ class HeapAdmissionTest extends AdmissionFixture {
 
     capacity.reported(OTHER_MEMBER, capacity.own());
     assertThat(check(expiry(7))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  @Covers({"M16", "O24"})
+  void whatClientsHaveBorrowedEndsWhenTheirMemberIsGone() {
+    apply(grant(7, 60));
+    fill("a/", (int) LEASED_KEYS / 2, 10, 7);
+    reportBorrowed();
+    assertThat(check(deletePrefix("a/"))).contains("clients or the store hold");
+    assertThat(check(expiry(7))).isNotEqualTo(ALLOWED);
+
+    outliveReports();
+
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+    assertThat(check(expiry(7))).isEqualTo(ALLOWED);
+    reportBorrowed();
+    assertThat(check(deletePrefix("a/"))).as("it is back").contains("clients or the store hold");
   }
 
   private static Command expiry(long leaseId) {

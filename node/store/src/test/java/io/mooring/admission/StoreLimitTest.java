@@ -8,8 +8,17 @@ import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineListener;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
+import io.mooring.eventloop.ClientShares;
+import io.mooring.storage.memory.MemoryEngineProvider;
+import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The size of the store at which the first member is full. */
 class StoreLimitTest extends AdmissionFixture {
@@ -94,5 +103,31 @@ class StoreLimitTest extends AdmissionFixture {
     apply(SpaceAlarms.command(77, AlarmAction.ACTIVATE));
     capacity.measured(UNLIMITED, false, 0);
     assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+  }
+
+  @Test
+  void whatClientsHaveBorrowedOfAStoreOnTheHeapEndsWhenTheirMemberIsGone(@TempDir Path directory) {
+    close();
+    EngineListener listener =
+        cause -> {
+          throw cause;
+        };
+    open(
+        new MemoryEngineProvider().open(EngineConfig.of(directory, listener, new PinRegistry())),
+        64 * MIB);
+    MemoryLedger ledger = new MemoryLedger(256 * MIB);
+    SpaceQuota quota = new SpaceQuota(0, 64 * MIB, new ClientShares(ledger, () -> 100));
+    long idleLimitBytes = quota.limitBytes(view());
+    ledger.account(MemoryUse.WATCHERS).acquire(ledger.poolBytes() + 16 * MIB);
+    capacity.reported(
+        OTHER_MEMBER,
+        new ClusterCapacity(OTHER_MEMBER, 64 * MIB, () -> 8 * MIB, quota, this::view).own());
+    assertThat(capacity.storeLimitBytes(0)).isLessThan(idleLimitBytes);
+    assertThat(capacity.smallest().limitsDeletes()).isTrue();
+
+    outliveReports();
+
+    assertThat(capacity.storeLimitBytes(0)).isEqualTo(idleLimitBytes);
+    assertThat(capacity.smallest().limitsDeletes()).isFalse();
   }
 }
