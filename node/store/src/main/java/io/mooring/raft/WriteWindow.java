@@ -20,6 +20,10 @@ import java.util.concurrent.TimeUnit;
  * <p>The window then admits as many writes as the member completes in a quarter of the timeout
  * (Little's law). It opens again when it has refused none for a while.
  *
+ * <p>Refusals do not prove that the overload lasts: an ordinary load may need a longer queue than
+ * that. So the window <i>probes</i>: it slowly permits a longer wait, and returns to the quarter
+ * when deadlines are missed, or just before they would be.
+ *
  * <p>Confined to the raft loop, except for {@link #admits}.
  */
 final class WriteWindow {
@@ -32,12 +36,30 @@ final class WriteWindow {
   private static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long CALM_NS = TimeUnit.SECONDS.toNanos(3);
 
+  /** A probe ends at this fraction of the timeout. */
+  private static final double MAX_WAIT_FRACTION = 7.0 / 8;
+
+  /** The length of a probe: so long that the first missed deadlines end it before many follow. */
+  private static final long PROBE_NS = TimeUnit.SECONDS.toNanos(60);
+
+  /** Its length while writes with other timeouts make up the whole queue. */
+  private static final long STARVED_PROBE_NS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A probe outlasts the loss of this part of the writes, since some clients cancel at will. */
+  private static final int TOLERATED_MISSES_PART = 64;
+
   private volatile int limit = OPEN;
 
-  /** When writes were last late or refused. */
+  /** When the member was last overloaded, or a write was refused. */
   private volatile long overloadedNs;
 
   private long targetNs;
+
+  /** The timeout of the last slow write. */
+  private long lastTimeoutNs;
+
+  /** How far the probe has come, from 0 to 1. */
+  private double probeProgress;
 
   /** The longest queue since writes have begun to be slow, before the current interval. */
   private int formerMostPending;
@@ -51,7 +73,7 @@ final class WriteWindow {
   private int expired;
   private int slow;
   private boolean anyLate;
-  private boolean anyMissed;
+  private int missed;
   private long slowTimeoutsNs;
 
   /** Returns whether a further write may follow so many. */
@@ -75,7 +97,8 @@ final class WriteWindow {
     if (isSlow) {
       slow++;
       slowTimeoutsNs += allowedNs;
-      anyMissed |= abandoned;
+      lastTimeoutNs = timeoutNs;
+      missed += abandoned ? 1 : 0;
       anyLate |= abandoned || tookNs > timeoutNs / 2;
     }
     return isSlow;
@@ -86,7 +109,8 @@ final class WriteWindow {
     expired++;
     slow++;
     anyLate = true;
-    anyMissed = true;
+    missed++;
+    lastTimeoutNs = timeoutNs;
     slowTimeoutsNs += timeoutNs;
   }
 
@@ -120,17 +144,26 @@ final class WriteWindow {
       limit = OPEN;
       return;
     }
-    double fitting = (double) completedOfAll * targetNs / elapsedNs;
+    double fitting = completedOfAll * probe(elapsedNs) / elapsedNs;
     // Fewer writes with none late mean a lack of CPU time or of demand, and no long queue.
     if (limit == OPEN || anyLate || fitting > limit) {
       limit = (int) Math.max(MIN_WRITES, limit == OPEN ? fitting : (limit + fitting) / 2);
     }
   }
 
+  /** Advances the probe by an interval, and returns the wait that it permits, in nanoseconds. */
+  private double probe(long elapsedNs) {
+    probeProgress += (double) elapsedNs / (completed == 0 ? STARVED_PROBE_NS : PROBE_NS);
+    if (limit == OPEN || missed > completed / TOLERATED_MISSES_PART || probeProgress > 1) {
+      probeProgress = 0;
+    }
+    return targetNs + probeProgress * Math.max(0, MAX_WAIT_FRACTION * lastTimeoutNs - targetNs);
+  }
+
   private boolean isOverloaded(int pending, long elapsedNs) {
     long queued = (long) pending + expired; // an expired write stays in the log
     double waitNs = (double) queued * elapsedNs / Math.max(1, completedOfAll);
-    return (limit != OPEN || anyMissed || mostPending > formerMostPending + MIN_WRITES)
+    return (missed > 0 || mostPending > formerMostPending + MIN_WRITES)
         && 2 * slow > completed + expired
         && queued > MIN_WRITES
         && waitNs > slowTimeoutsNs / 2.0 / slow;
@@ -146,7 +179,7 @@ final class WriteWindow {
     expired = 0;
     slow = 0;
     anyLate = false;
-    anyMissed = false;
+    missed = 0;
     slowTimeoutsNs = 0;
   }
 }

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The window before a simulated log that applies 100 writes every 10 ms. */
 @Covers({"O14", "O15"})
@@ -17,6 +20,7 @@ class WriteWindowTest {
   private static final class Client {
     final long timeoutNs;
     long leavesAfterNs = Long.MAX_VALUE;
+    int underWay;
     int answered;
     int refused;
 
@@ -32,11 +36,15 @@ class WriteWindowTest {
   private final Client client = new Client(SECOND_NS);
   private long nowNs;
 
+  /** The least time that a write takes, as behind a slow link. */
+  private long delayNs;
+
   private void apply(int capacity) {
     nowNs += TICK_NS;
     int completed = 0;
-    for (; completed < capacity && !log.isEmpty(); completed++) {
+    for (; completed < capacity && hasCommitted(); completed++) {
       Write write = log.remove();
+      write.client.underWay--;
       long tookNs = nowNs - write.arrivedNs;
       long timeoutNs = write.client.timeoutNs;
       boolean abandoned = tookNs > write.client.leavesAfterNs;
@@ -53,9 +61,14 @@ class WriteWindowTest {
     window.setPending(log.size());
   }
 
+  private boolean hasCommitted() {
+    return !log.isEmpty() && nowNs - log.element().arrivedNs >= delayNs;
+  }
+
   private void send(Client sender, int writes) {
     for (int i = 0; i < writes; i++) {
       if (window.admits(0, sender.timeoutNs, nowNs)) {
+        sender.underWay++;
         log.add(new Write(sender, nowNs));
         window.setPending(log.size());
       } else {
@@ -155,5 +168,61 @@ class WriteWindowTest {
     run(80, 0, 0);
     run(100, CAPACITY, CAPACITY);
     assertThat(client.refused).isZero();
+  }
+
+  /** An import has 120 writes under way, and another client sends five a second. */
+  private void importFor(int seconds, long delayMs, Client importer, Client other) {
+    delayNs = TimeUnit.MILLISECONDS.toNanos(delayMs);
+    importer.refused = 0;
+    other.refused = 0;
+    for (int tick = 0; tick < 100 * seconds; tick++) {
+      apply(1);
+      send(importer, 120 - importer.underWay);
+      send(other, tick % 20 == 0 ? 1 : 0);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1_600, 2_400, 3_500})
+  void theRefusalEndsWithItsCauseBehindTheSteadyQueueOfOthers(long usualDelayMs) {
+    Client importer = new Client(20 * SECOND_NS);
+    Client other = new Client(5 * SECOND_NS);
+    importFor(20, usualDelayMs, importer, other);
+    importFor(20, 5_400, importer, other);
+    assertThat(other.refused).isPositive();
+
+    importFor(20, usualDelayMs, importer, other);
+    importFor(120, usualDelayMs, importer, other);
+
+    assertThat(other.refused + importer.refused).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1_600, 2_400})
+  void theRefusalEndsWithItsCauseInASteadyQueueOfTheSameTimeout(long usualDelayMs) {
+    Client importer = new Client(5 * SECOND_NS);
+    importFor(20, 5_400, importer, importer);
+    assertThat(importer.refused).isPositive();
+
+    importFor(60, usualDelayMs, importer, importer);
+    importFor(120, usualDelayMs, importer, importer);
+
+    assertThat(importer.refused).isZero();
+  }
+
+  @Test
+  void noProbeOfALastingOverloadMissesADeadline() {
+    run(15_000, 2 * CAPACITY, CAPACITY);
+
+    assertThat(client.answered).isEqualTo(14_999 * CAPACITY);
+  }
+
+  @Test
+  void probesCostLittleWhenClientsHaveLessTimeThanTheMemberSees() {
+    client.leavesAfterNs = 2 * SECOND_NS / 5;
+
+    run(15_000, 2 * CAPACITY, CAPACITY);
+
+    assertThat(client.answered).isGreaterThan(15_000 * CAPACITY * 95 / 100);
   }
 }
