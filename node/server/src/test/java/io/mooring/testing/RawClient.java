@@ -78,7 +78,11 @@ public final class RawClient implements AutoCloseable {
           }
         };
     return new RawClient(
-        NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().localSocketPicker(source),
+        NettyChannelBuilder.forAddress("127.0.0.1", port)
+            .usePlaintext()
+            .localSocketPicker(source)
+            // A window that grows by itself would buffer the replies that a test leaves unread.
+            .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW),
         timeoutMs);
   }
 

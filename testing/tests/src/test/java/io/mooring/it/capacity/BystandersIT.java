@@ -38,8 +38,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each {@link Offender} beside four bystanders, on a member with a small heap. No bystander loses
- * anything, and its new requests are served unless they count for the offender's own share.
+ * Each {@link Offender} on one host and on several, beside bystanders on a member with a small
+ * heap. No bystander loses anything, and a host that holds little is always served. A host that has
+ * used up a share together with the offender is refused more of that kind, until the offender is
+ * gone.
  */
 @Covers({"O24", "G9"})
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several addresses on loopback")
@@ -70,21 +72,30 @@ class BystandersIT {
                 ? List.of("lmdb", "rocksdb")
                 : List.of("lmdb", "rocksdb", "memory");
         String engine = engines.get((offender.ordinal() + place.ordinal()) % engines.size());
-        cases.add(Arguments.of(offender, place, engine));
+        cases.add(Arguments.of(offender, 1, place, engine));
+        cases.add(Arguments.of(offender, 3, place, engine));
       }
     }
     return cases;
   }
 
   @Test
-  void aNeighbourThatLeaksConnectionsTakesNothing() throws Exception {
-    noBystanderLosesAnything(Offender.LEAKS_CONNECTIONS, Place.SAME_ADDRESS, "lmdb");
+  @Tag("gate")
+  void replicasThatLeakWatchersLockOutNoOtherHostOfTheirUser() throws Exception {
+    noBystanderLosesAnything(Offender.LEAKS_WATCHERS, 3, Place.SAME_USER, "rocksdb");
   }
 
+  @Test
   @Tag("gate")
-  @ParameterizedTest(name = "{0} {1} {2}")
+  void aNeighbourThatLeaksConnectionsTakesNothing() throws Exception {
+    noBystanderLosesAnything(Offender.LEAKS_CONNECTIONS, 1, Place.SAME_ADDRESS, "lmdb");
+  }
+
+  @Tag("capacity")
+  @ParameterizedTest(name = "{0} on {1} hosts, {2}, {3}")
   @MethodSource("table")
-  void noBystanderLosesAnything(Offender offender, Place place, String engine) throws Exception {
+  void noBystanderLosesAnything(Offender offender, int hosts, Place place, String engine)
+      throws Exception {
     try (ServerProcess member =
         Stores.start(
             temp,
@@ -95,7 +106,8 @@ class BystandersIT {
             "--listen-consul=" + HOME + ":" + consulPort)) {
       int port = member.clientPort();
       String token = place == Place.SAME_USER ? enableUsers(port) : null;
-      String address = place == Place.SAME_ADDRESS ? HOME : "127.0.0.2";
+      String first = place == Place.SAME_ADDRESS ? HOME : "127.0.0.2";
+      List<String> addresses = List.of(first, "127.0.0.3", "127.0.0.4").subList(0, hosts);
       try (Host home = new Host(HOME, port, token);
           LockHolder lockHolder = new LockHolder(port, token != null)) {
         RenewingInstance instance = new RenewingInstance(home.client());
@@ -106,7 +118,9 @@ class BystandersIT {
         RawClient occasional = home.client();
         Calls.put(occasional, "/document", "x".repeat(100_000)).value();
 
-        try (Host offending = new Host(address, port, token)) {
+        List<Host> offending =
+            addresses.stream().map(address -> new Host(address, port, token)).toList();
+        try (Host small = new Host("127.0.0.9", port, token)) {
           FutureTask<Offender> offence =
               new FutureTask<>(
                   () -> {
@@ -125,14 +139,21 @@ class BystandersIT {
                   });
           offence.get();
 
-          assertNewRequestsAreServed(home, occasional, offender, place);
+          assertSmallHostIsServed(small);
+          assertServedWithinItsShares(home, occasional, offender, place);
           lockHolder.assertUnharmed(occasional);
           instance.assertUnharmed(occasional);
           assertUnharmed(largeWatcher, watchers, occasional);
+        } finally {
+          for (Host host : offending) {
+            host.close();
+          }
         }
+        Stores.await().until(home::connect);
+        Stores.await().until(() -> new Watchers(occasional).create(100) == 100);
       }
       if (!offender.reason.isEmpty()) {
-        assertRefusalIsShown(member, offender.reason, address);
+        assertRefusalIsShown(member, offender.reason, "(" + String.join("|", addresses) + ")");
       }
     }
   }
@@ -154,14 +175,29 @@ class BystandersIT {
     return lease;
   }
 
-  private void assertNewRequestsAreServed(
+  private void assertSmallHostIsServed(Host small) throws IOException {
+    RawClient client = small.client();
+    register(client);
+    assertThat(Calls.get(client, "/document")).hasSize(100_000);
+    assertThat(new Watchers(client).create(50)).isEqualTo(50);
+    assertThat(small.canWait(consulPort, Offender.NAMESPACE)).isTrue();
+  }
+
+  private void assertServedWithinItsShares(
       Host home, RawClient connected, Offender offender, Place place) throws IOException {
     assertThat(Calls.get(connected, "/document")).hasSize(100_000);
-    // Together with the large watcher, the offender has the share of their address or user.
-    if (offender != Offender.LEAKS_WATCHERS || place == Place.OTHER_ADDRESS) {
+    if (offender == Offender.LEAKS_WATCHERS && place != Place.OTHER_ADDRESS) {
+      // Together with the large watcher, the offender has the share of their address or user.
+      assertThat(new Watchers(connected).create(2_000)).isLessThan(2_000);
+    } else {
       assertThat(new Watchers(connected).create(100)).isEqualTo(100);
     }
-    if (offender != Offender.LEAKS_CONNECTIONS || place != Place.SAME_ADDRESS) {
+    if (offender == Offender.LEAKS_CONNECTIONS && place == Place.SAME_ADDRESS) {
+      // A new connection shows nothing but its address.
+      for (int served = 0; home.connect(); served++) {
+        assertThat(served).isLessThan(100);
+      }
+    } else {
       register(home.client());
       Socket query = home.query(consulPort, "shop");
       JsonClient consul = new JsonClient(consulPort);
@@ -183,8 +219,9 @@ class BystandersIT {
     assertThat(stream.failure).isNull();
   }
 
-  private static void assertRefusalIsShown(ServerProcess member, String reason, String address) {
-    String line = "\\(" + reason + "\\): .* came from .*" + address;
+  private static void assertRefusalIsShown(
+      ServerProcess member, String reason, String addressPattern) {
+    String line = "\\(" + reason + "\\): .* came from .*" + addressPattern;
     Stores.await().untilAsserted(() -> assertThat(member.output()).containsPattern(line));
     Stores.await()
         .ignoreExceptions() // until the member has seen that the offender's connections are closed
@@ -194,7 +231,7 @@ class BystandersIT {
               assertThat(page.value("mooring_refusals_total{reason=\"" + reason + "\"}"))
                   .isPositive();
               assertThat(MetricsPage.get(member.clientPort(), "/metrics"))
-                  .containsPattern("mooring_refused_client.*address=\"" + address + "\"");
+                  .containsPattern("mooring_refused_client.*address=\"" + addressPattern + "\"");
             });
   }
 

@@ -59,6 +59,11 @@ final class Host implements AutoCloseable {
     return get(consulPort, "/v1/kv/flag?index=1&ns=" + namespace);
   }
 
+  /** Returns whether a blocking query gets a place, in which it waits for a moment. */
+  boolean canWait(int consulPort, String namespace) throws IOException {
+    return status(get(consulPort, "/v1/kv/absent?index=1&wait=20ms&ns=" + namespace)).equals("404");
+  }
+
   Socket get(int toPort, String path) throws IOException {
     Socket socket = socket(toPort);
     String login = token == null ? "" : "X-Consul-Token: " + USER + ":" + PASSWORD + "\r\n";
@@ -77,7 +82,7 @@ final class Host implements AutoCloseable {
     }
   }
 
-  private Socket socket(int toPort) throws IOException {
+  Socket socket(int toPort) throws IOException {
     Socket socket =
         new Socket(
             InetAddress.getLoopbackAddress(), toPort, InetAddress.getAllByName(address)[0], 0);
