@@ -132,6 +132,26 @@ class LoginPoolTest {
   }
 
   @Test
+  void theRefusalEndsWithItsCause() {
+    List<Future<String>> flood = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      flood.add(run("root", "guess " + i));
+    }
+    assertRefused(flood.get(99), EtcdError.TOO_MANY_REQUESTS);
+    for (int i = 0; i <= MAX_CALLERS; i++) {
+      flood.add(run("user " + i, ""));
+    }
+    assertRefused(flood.get(flood.size() - 1), EtcdError.TOO_MANY_REQUESTS);
+
+    released.countDown();
+    flood.forEach(login -> await(login.otherwise("refused")));
+
+    for (int i = 0; i < 100; i++) {
+      assertThat(await(run("root", "right " + i))).isEqualTo("result right " + i);
+    }
+  }
+
+  @Test
   void callersThatAreTooLateAreDroppedBeforeTheirTaskRuns() {
     Future<String> late = run(loop.nowNs() - 1, "alice", "late");
     Future<String> shared = run("bob", "shared");

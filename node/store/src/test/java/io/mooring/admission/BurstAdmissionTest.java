@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.BackPressure.Reason;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.vertx.core.Future;
@@ -18,8 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Many writes arrive before the first of them is applied. */
 class BurstAdmissionTest extends AdmissionFixture {
@@ -105,5 +109,20 @@ class BurstAdmissionTest extends AdmissionFixture {
     applyAll();
     burst(20, 128, 0);
     assertThat(proposed).hasSize(6);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TRANSACTIONS, 128, 0", "LARGE_LEASE, 16, " + LEASE})
+  void theRefusalEndsWithItsCause(Reason reason, int putsEach, long leaseId) {
+    List<Future<Outcome>> stalled = burst(20, putsEach, leaseId);
+    scheduler.advance(TimeUnit.SECONDS.toNanos(6));
+    applyAll();
+    assertThat(stalled.get(19).cause()).isSameAs(reason.exception());
+
+    for (int round = 0; round < 10; round++) {
+      List<Future<Outcome>> ordinary = burst(5, putsEach, leaseId);
+      applyAll();
+      assertThat(ordinary).allMatch(Future::succeeded);
+    }
   }
 }

@@ -11,6 +11,8 @@ import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.backup.bolt.BoltReader;
+import io.mooring.base.BackPressure.Reason;
+import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
 import io.mooring.machine.Commands;
@@ -25,8 +27,10 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -181,5 +185,35 @@ class StoreScansTest {
   private void read() {
     reads.remove().run();
     scheduler.runReady();
+  }
+
+  @Test
+  void theRefusalEndsWithItsCause(@TempDir Path directory) throws Exception {
+    try (DirectConsensus member = new DirectConsensus(directory)) {
+      StoreScans scans =
+          new StoreScans(
+              Resources.PROCESS,
+              new MemoryAccount(128 << 20),
+              reads::add,
+              member.pins(),
+              directory);
+      for (int round = 0; round < 6; round++) {
+        boolean abandoned = round % 2 == 0;
+        List<Future<KvHash>> hashes = new ArrayList<>();
+        AtomicBoolean ended = new AtomicBoolean();
+        for (int i = 0; i < Limits.STORE_SCANS; i++) {
+          hashes.add(scans.hash(loop, member.view(), 0, ended::get));
+        }
+        assertThat(hashes).noneMatch(Future::failed);
+        assertThat(scans.hash(loop, member.view(), 0, ended::get).cause())
+            .isSameAs(Reason.STORE_SCANS.exception());
+
+        ended.set(abandoned);
+        while (!reads.isEmpty()) {
+          read();
+        }
+        assertThat(hashes).allMatch(abandoned ? Future::isComplete : Future::succeeded);
+      }
+    }
   }
 }

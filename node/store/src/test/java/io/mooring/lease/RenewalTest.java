@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.BackPressure.Reason;
 import io.mooring.base.Check;
 import io.mooring.machine.Commands;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -131,5 +135,34 @@ class RenewalTest {
     Future<long[]> repeated = renew(OTHER);
     world.sim.advance(SECOND);
     assertThat(repeated.result()).containsExactly(3);
+  }
+
+  @Test
+  void theRefusalEndsWithItsCause() {
+    start(100 * MS);
+    grant(OTHER, 60);
+    world.holdProofs(true);
+    List<Future<long[]>> stalled = new ArrayList<>();
+    for (int round = 0; round < 30; round++) {
+      stalled.addAll(renewOften());
+    }
+    assertThat(stalled).map(Future::cause).contains(Reason.RENEWALS.exception());
+
+    world.holdProofs(false);
+    for (int round = 0; round < 10; round++) {
+      renewOften();
+    }
+    List<Future<long[]>> ordinary = new ArrayList<>();
+    for (int round = 0; round < 30; round++) {
+      ordinary.addAll(renewOften());
+    }
+    world.sim.advance(SECOND);
+    assertThat(ordinary).allMatch(Future::succeeded);
+  }
+
+  private List<Future<long[]>> renewOften() {
+    List<Future<long[]>> renewals = Stream.generate(() -> renew(OTHER)).limit(100).toList();
+    world.sim.advance(100 * MS);
+    return renewals;
   }
 }

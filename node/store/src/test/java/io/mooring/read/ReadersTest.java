@@ -2,8 +2,13 @@ package io.mooring.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.base.BackPressure.Reason;
 import io.mooring.base.MemoryAccount;
+import io.mooring.eventloop.Loop;
+import io.mooring.simulated.SimScheduler;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -46,5 +51,34 @@ class ReadersTest {
       assertThat(accepted).isEqualTo(Readers.FREE_READS + 3);
     }
     assertThat(memory.usedBytes()).isZero();
+  }
+
+  @Test
+  void theRefusalEndsWithItsCause() throws InterruptedException {
+    Loop loop = new SimScheduler(1).loop("client");
+    try (Readers readers = new Readers(1, new MemoryAccount(3L * Readers.WAITING_READ_BYTES))) {
+      for (int round = 0; round < 3; round++) {
+        Semaphore ran = new Semaphore(0);
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        Runnable read =
+            () -> {
+              ran.release();
+              disk.join();
+            };
+        assertThat(readers.offer(read)).isTrue();
+        ran.acquire();
+        int accepted = 0;
+        while (readers.offer(read)) {
+          accepted++;
+        }
+        Throwable refusal = readers.submit(loop, () -> "", EtcdError.TOO_MANY_REQUESTS).cause();
+
+        disk.complete(null);
+        ran.acquire(accepted);
+
+        assertThat(refusal).isSameAs(Reason.READERS.exception());
+        assertThat(accepted).isEqualTo(Readers.FREE_READS + 3);
+      }
+    }
   }
 }
