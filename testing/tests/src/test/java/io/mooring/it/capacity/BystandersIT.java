@@ -140,7 +140,7 @@ class BystandersIT {
           offence.get();
 
           assertSmallHostIsServed(small);
-          assertServedWithinItsShares(home, occasional, offender, place);
+          assertServedWithinItsShares(home, occasional, offender, hosts, place);
           lockHolder.assertUnharmed(occasional);
           instance.assertUnharmed(occasional);
           assertUnharmed(largeWatcher, watchers, occasional);
@@ -184,10 +184,11 @@ class BystandersIT {
   }
 
   private void assertServedWithinItsShares(
-      Host home, RawClient connected, Offender offender, Place place) throws IOException {
+      Host home, RawClient connected, Offender offender, int hosts, Place place)
+      throws IOException {
     assertThat(Calls.get(connected, "/document")).hasSize(100_000);
-    if (offender == Offender.LEAKS_WATCHERS && place != Place.OTHER_ADDRESS) {
-      // Together with the large watcher, the offender has the share of their address or user.
+    if (offender == Offender.LEAKS_WATCHERS && hosts > 1 && place != Place.OTHER_ADDRESS) {
+      // Together with the large watcher, the replicas have the share of their address or user.
       assertThat(new Watchers(connected).create(2_000)).isLessThan(2_000);
     } else {
       assertThat(new Watchers(connected).create(100)).isEqualTo(100);
