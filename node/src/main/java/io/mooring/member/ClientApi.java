@@ -64,6 +64,7 @@ import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
+import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
@@ -130,6 +131,7 @@ final class ClientApi {
       BackgroundTasks background,
       GrpcStats grpcStats,
       Logins logins,
+      PasswordLogins passwords,
       Catalogue catalogue,
       @Nullable DnsServer dns,
       Auditor.@Nullable Log auditLog) {
@@ -166,10 +168,10 @@ final class ClientApi {
     this.consoleFiles = new Assets(readers);
     ServiceFactory.Memory memory = memory();
     this.services = factory(memory, logins, serviceStats, auditLog);
-    this.administration = administration(logins);
+    this.administration = administration(logins, passwords);
     this.registry =
         new RegistryParts(
-            core, catalogue, services, logins, readers, () -> clusterParts().inquiries());
+            core, catalogue, services, passwords, readers, () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop));
     delays.add(LoopDelay.of("log", opened.loops.log()));
@@ -373,7 +375,7 @@ final class ClientApi {
         ledger.account(MemoryUse.WATCH_RESPONSES));
   }
 
-  private ServiceFactory.Administration administration(Logins logins) {
+  private ServiceFactory.Administration administration(Logins logins, PasswordLogins passwords) {
     Resources resources = opened.host.resources();
     NodeConfig.Rules rules = opened.config.rules();
     return new ServiceFactory.Administration(
@@ -389,6 +391,7 @@ final class ClientApi {
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),
         logins.passwords(),
+        passwords,
         () -> Instant.now().getEpochSecond(),
         this::isDisputed);
   }

@@ -1,6 +1,7 @@
 package io.mooring.member;
 
 import io.mooring.api.error.EtcdException;
+import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.PublishMember;
 import io.mooring.audit.AuditFile;
@@ -17,6 +18,7 @@ import io.mooring.config.CatalogueSettings;
 import io.mooring.config.DialectSettings;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.Futures;
+import io.mooring.eventloop.Periodic;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.member.datadir.DataDirectory;
@@ -24,6 +26,7 @@ import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.metrics.AuditMetrics;
 import io.mooring.metrics.DnsMetrics;
+import io.mooring.metrics.LoginMetrics;
 import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.http.ClientListener;
 import io.mooring.net.http.ClientListener.Traffic;
@@ -31,6 +34,8 @@ import io.mooring.net.http.ClientServer;
 import io.mooring.net.http.OptionalTls;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.registry.dns.LabelFile;
+import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.PasswordSync;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.net.SocketAddress;
@@ -60,6 +65,7 @@ import org.slf4j.LoggerFactory;
  *   <li>a member that has joined by itself waits until it votes;
  *   <li>the lease clock and the other {@link BackgroundTasks} start;
  *   <li>the member answers requests of other members to the leader;
+ *   <li>{@link PasswordSync} begins to fetch the passwords that they have verified;
  *   <li>{@link ClientServer}: it listens for clients;
  *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
  * </ol>
@@ -128,9 +134,12 @@ final class MemberStart {
 
     Logins logins = startLogins(tokenKeys);
     parts.add("ending the threads for logins", logins::close);
+    PasswordLogins passwords = new PasswordLogins(core.raft(), logins.passwords());
+    LoginMetrics.register(opened.metrics, logins, passwords);
     parts.add("closing the catalogue", catalogue::close);
     DnsServer dns = servesDns() ? startDns(catalogue) : null;
-    ClientApi api = new ClientApi(core, background, calls, logins, catalogue, dns, auditLog);
+    ClientApi api =
+        new ClientApi(core, background, calls, logins, passwords, catalogue, dns, auditLog);
     InternalListeners metrics =
         OpenedMember.listenForMonitors(
             background.loop, config, opened.tls, api.metricsHandler(background.loop));
@@ -140,6 +149,7 @@ final class MemberStart {
     if (hasRegistryListeners() && MissingQuorum.await(core)) {
       LOG.warn("no leader yet: the registry's lists are served from this member's own state");
       startCatalogue(catalogue);
+      sharePasswords(passwords);
       clientPorts = listenForClients(api);
       awaitReplay(logins);
       joinCluster(background, api);
@@ -147,6 +157,7 @@ final class MemberStart {
       awaitReplay(logins);
       startCatalogue(catalogue);
       joinCluster(background, api);
+      sharePasswords(passwords);
       opened.host.hooks().beforeClients(core.raft()::othersServe);
       clientPorts = listenForClients(api);
     }
@@ -286,19 +297,35 @@ final class MemberStart {
 
   private Logins startLogins(@Nullable JwtKeys tokenKeys) {
     Logins.Clocks clocks = new Logins.Clocks(opened.clock::nowNs, opened.clock::unixMs);
-    Logins logins =
-        Logins.start(
-            config.auth(),
-            tokenKeys,
-            opened.host.resources(),
-            opened.ledger,
-            core.raft(),
-            opened.readers,
-            clocks,
-            opened.fatal);
-    opened.metrics.gauge(
-        "mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
-    return logins;
+    return Logins.start(
+        config.auth(),
+        tokenKeys,
+        opened.host.resources(),
+        opened.ledger,
+        core.raft(),
+        opened.readers,
+        clocks,
+        opened.fatal);
+  }
+
+  private void sharePasswords(PasswordLogins passwords) {
+    core.network().leaderRequests().openPasswords(passwords);
+    PasswordSync sync =
+        new PasswordSync(
+            passwords,
+            () -> core.raft().view().auth(),
+            this::connectedMembers,
+            core.network()::passwords);
+    Periodic rounds = new Periodic(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
+    rounds.start();
+    parts.add("ending the requests for verified passwords", rounds::stop);
+  }
+
+  private List<Long> connectedMembers() {
+    return core.raft().view().members().list().stream()
+        .map(Member::getID)
+        .filter(memberId -> core.network().connectedNs(memberId) >= 0)
+        .toList();
   }
 
   private List<ClientListener> clientListeners() {

@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import io.mooring.auth.Logins;
 import io.mooring.base.Dangers;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
@@ -71,7 +70,7 @@ final class RegistryParts {
       MemberCore core,
       Catalogue catalogue,
       ServiceFactory services,
-      Logins logins,
+      PasswordLogins logins,
       ReaderPool readers,
       Supplier<Inquiries> inquiries) {
     this.catalogue = catalogue;
@@ -85,7 +84,7 @@ final class RegistryParts {
             ListenAddresses.ports(opened.config),
             () -> core.apply().view().members(),
             HostResolver.ofSystem()); // so that silent names of instances delay no peer
-    this.logins = new PasswordLogins(core.raft(), logins.passwords());
+    this.logins = logins;
     this.budget = new HttpMemory(opened.ledger);
     this.duties = new Duties(opened.info.memberId(), core.raft()::status);
     CheckMeter meter = new CheckMeter();

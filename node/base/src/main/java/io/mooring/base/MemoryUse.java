@@ -59,8 +59,11 @@ public enum MemoryUse {
   /** Decoded requests of etcd's API, with their messages unless another account has those. */
   DECODED_REQUESTS(Kind.TRANSIENT, 1024, 8, 0),
 
-  /** Logins that wait for a hash or a signature. */
-  WAITING_LOGINS(Kind.TRANSIENT, 1024, 16, 0),
+  /** Logins that wait for a hash. */
+  WAITING_LOGINS(Kind.TRANSIENT, 2048, 16, 0),
+
+  /** Logins with a right password that wait for the signature of their token. */
+  WAITING_SIGNATURES(Kind.TRANSIENT, 2048, 16, 0),
 
   /** Reads that wait for a disk. */
   WAITING_READS(Kind.TRANSIENT, 1024, 8, 0),

@@ -8,6 +8,8 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
@@ -73,6 +75,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     server.callHandler(PeerGrpc.inquireServer(), this::inquire);
     server.callHandler(PeerGrpc.compareServer(), this::compare);
     server.callHandler(PeerGrpc.repairServer(), this::repair);
+    server.callHandler(PeerGrpc.passwordsServer(), this::passwords);
   }
 
   /** See {@link PeerNetwork#receiveSnapshots}. */
@@ -207,6 +210,19 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
             .setObstacle(welcome.getText())
             .setRemoved(welcome.getRefusal() == Refusal.REMOVED)
             .build());
+  }
+
+  private void passwords(GrpcServerRequest<PasswordsRequest, PasswordsAnswer> request) {
+    // A member with certificates may have a plain listener, too.
+    boolean mutualTls = request.connection().isSsl() && network.self().tls().isMutual();
+    request
+        .last()
+        .compose(
+            asked ->
+                mutualTls && network.addresses().urls().containsKey(asked.getGreeting().getFrom())
+                    ? admit(asked.getGreeting(), () -> requests.passwords(asked))
+                    : Future.failedFuture("only for members, over mutual TLS"))
+        .onComplete(answer -> respond(request, answer));
   }
 
   /** Answers a request if its greeting is accepted. */

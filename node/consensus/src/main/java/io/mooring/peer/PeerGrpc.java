@@ -13,6 +13,8 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.api.internalpb.TransferAnswer;
@@ -154,6 +156,16 @@ final class PeerGrpc {
   /** The request of a damaged member, as its server declares it. */
   static ServiceMethod<RepairRequest, RepairAnswer> repairServer() {
     return server("Repair", RepairRequest.parser(), RepairRequest.getDefaultInstance());
+  }
+
+  /** The request for verified passwords, as its client declares it. */
+  static ServiceMethod<PasswordsAnswer, PasswordsRequest> passwordsClient() {
+    return client("Passwords", PasswordsAnswer.parser());
+  }
+
+  /** The request for verified passwords, as its server declares it. */
+  static ServiceMethod<PasswordsRequest, PasswordsAnswer> passwordsServer() {
+    return server("Passwords", PasswordsRequest.parser(), PasswordsRequest.getDefaultInstance());
   }
 
   /** The stream of a snapshot, as its client declares it. */

@@ -5,12 +5,15 @@ import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
@@ -256,6 +259,26 @@ public final class PeerNetwork {
         caller,
         memberId,
         (own, urls) -> own.request(memberId, urls, PeerGrpc.repairClient(), greeted, timeoutNs));
+  }
+
+  /**
+   * Asks a member for the passwords that it has verified. Any thread.
+   *
+   * @return fails as {@link #ask} does, and without mutual TLS: whoever could forge the answer
+   *     could choose the password of any user
+   */
+  public Future<PasswordsAnswer> passwords(
+      Loop caller, long memberId, PasswordsRequest request, long timeoutNs) {
+    PasswordsRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
+    return call(
+        caller,
+        memberId,
+        (own, urls) -> {
+          List<URI> secure = urls.stream().filter(MemberUrl::isSecure).toList();
+          return self.tls().isMutual() && !secure.isEmpty()
+              ? own.request(memberId, secure, PeerGrpc.passwordsClient(), greeted, timeoutNs)
+              : Future.failedFuture(new PeerUnavailableException("no mutual TLS"));
+        });
   }
 
   private <T> Future<T> call(

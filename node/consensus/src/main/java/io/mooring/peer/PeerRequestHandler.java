@@ -7,6 +7,8 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.vertx.core.Future;
@@ -56,5 +58,12 @@ public interface PeerRequestHandler {
   /** Answers a damaged member, as {@link #inquire} does. */
   default Future<RepairAnswer> repair(RepairRequest request, long deadlineNs) {
     return Future.failedFuture("this member helps with no repairs");
+  }
+
+  /**
+   * Answers a member that asks for verified passwords over mutual TLS, as {@link #inquire} does.
+   */
+  default Future<PasswordsAnswer> passwords(PasswordsRequest request) {
+    return Future.failedFuture("this member shares no passwords");
   }
 }

@@ -4,6 +4,8 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
@@ -239,6 +241,11 @@ public final class PeerCluster implements AutoCloseable {
     @Override
     public Future<String> inquire(String question, long deadlineNs) {
       return Future.succeededFuture("about " + question);
+    }
+
+    @Override
+    public Future<PasswordsAnswer> passwords(PasswordsRequest request) {
+      return Future.succeededFuture(PasswordsAnswer.newBuilder().setVersion(1).build());
     }
   }
 

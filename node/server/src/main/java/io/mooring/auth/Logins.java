@@ -1,5 +1,6 @@
 package io.mooring.auth;
 
+import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Resources;
@@ -8,6 +9,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +27,12 @@ public final class Logins implements AutoCloseable {
    */
   public record Clocks(LongSupplier nowNs, LongSupplier unixMs) {}
 
-  private final LoginPool pool;
+  private final List<LoginPool> pools;
   private final PasswordHasher passwords;
   private final Tokens tokens;
 
-  private Logins(LoginPool pool, PasswordHasher passwords, Tokens tokens) {
-    this.pool = pool;
+  private Logins(List<LoginPool> pools, PasswordHasher passwords, Tokens tokens) {
+    this.pools = pools;
     this.passwords = passwords;
     this.tokens = tokens;
   }
@@ -69,25 +71,23 @@ public final class Logins implements AutoCloseable {
       Clocks clocks,
       FatalHandler fatal) {
     NodeConfig.Jwt jwt = settings.jwt();
-    LoginPool pool = LoginPool.of(resources, ledger.account(MemoryUse.WAITING_LOGINS), fatal);
-    return new Logins(
-        pool,
-        new PasswordHasher(pool, settings.bcryptCost()),
-        jwt == null || keys == null
-            ? new SimpleTokens(
-                ledger.account(MemoryUse.TOKENS), consensus, settings.tokenTtlNs(), clocks.nowNs())
-            : new JwtTokens(
-                keys,
-                jwt.ttlNs(),
-                pool,
-                readers,
-                clocks.unixMs(),
-                ledger.account(MemoryUse.TOKENS)));
+    LoginPool hashers = LoginPool.of(resources, ledger.account(MemoryUse.WAITING_LOGINS), fatal);
+    PasswordHasher passwords = new PasswordHasher(hashers, settings.bcryptCost());
+    MemoryAccount memory = ledger.account(MemoryUse.TOKENS);
+    if (jwt == null || keys == null) {
+      Tokens simple = new SimpleTokens(memory, consensus, settings.tokenTtlNs(), clocks.nowNs());
+      return new Logins(List.of(hashers), passwords, simple);
+    }
+    // Threads and memory of their own, so that wrong passwords neither delay nor displace a token.
+    LoginPool signers =
+        LoginPool.of(resources, ledger.account(MemoryUse.WAITING_SIGNATURES), fatal);
+    Tokens signed = new JwtTokens(keys, jwt.ttlNs(), signers, readers, clocks.unixMs(), memory);
+    return new Logins(List.of(hashers, signers), passwords, signed);
   }
 
   /** Logins that wait for a computation. */
   public int waiting() {
-    return pool.waiting();
+    return pools.stream().mapToInt(LoginPool::waiting).sum();
   }
 
   public PasswordHasher passwords() {
@@ -101,6 +101,6 @@ public final class Logins implements AutoCloseable {
   /** Ends the threads. To be called when no client is served any more. */
   @Override
   public void close() {
-    pool.close();
+    pools.forEach(LoginPool::close);
   }
 }

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * those of etcd: {@code $2a$}, the cost, and 53 characters for salt and digest.
  *
  * <p>Clients that send the same password for the same hash at the same time share one computation.
- * The password is in memory until that ends, and no result is kept: the next client starts anew.
+ * The password is in memory until that ends.
  *
  * <p>Any thread.
  */
@@ -31,6 +32,14 @@ public final class PasswordHasher {
   /** Bcrypt uses no more bytes of a password. */
   private static final int MAX_BYTES = 72;
 
+  /** The passwords that are known to match one hash, as the bytes that bcrypt uses. Any thread. */
+  public interface Matches {
+    boolean contains(byte[] password);
+
+    void add(byte[] password);
+  }
+
+  private final LongAdder checks = new LongAdder();
   private final LoginPool pool;
   private final int cost;
 
@@ -89,24 +98,47 @@ public final class PasswordHasher {
    * @param deadlineNs on that loop's clock
    * @param hash null if there is no such user, empty if it has no password. Both take as long as a
    *     wrong password, so that the time does not tell which users exist
+   * @param known a password in it is accepted at once, and a right one is added
    * @return whether the password is right; fails when too many clients wait
    */
   public Future<Boolean> verify(
-      Loop loop, long deadlineNs, String user, String password, @Nullable String hash) {
+      Loop loop,
+      long deadlineNs,
+      String user,
+      String password,
+      @Nullable String hash,
+      Matches known) {
     String expected = hash == null || hash.isEmpty() ? decoy : hash;
-    Future<Boolean> asItIs = attempt(loop, deadlineNs, user, password, expected);
-    String unmarked = ByteOrderMark.removeFromLine(password);
-    if (unmarked.length() == password.length()) {
-      return asItIs;
+    Attempt asItIs = new Attempt(expected, firstBytes(password, MAX_BYTES));
+    Attempt unmarked =
+        new Attempt(expected, firstBytes(ByteOrderMark.removeFromLine(password), MAX_BYTES));
+    if (known.contains(asItIs.password) || known.contains(unmarked.password)) {
+      return Future.succeededFuture(true);
     }
-    return asItIs.compose(
-        right -> right ? asItIs : attempt(loop, deadlineNs, user, unmarked, expected));
+    return pool.run(loop, deadlineNs, user, asItIs, () -> check(asItIs, known))
+        .compose(
+            right ->
+                right || unmarked.equals(asItIs)
+                    ? Future.succeededFuture(right)
+                    : pool.run(loop, deadlineNs, user, unmarked, () -> check(unmarked, known)));
   }
 
-  private Future<Boolean> attempt(
-      Loop loop, long deadlineNs, String user, String password, String hash) {
-    Attempt attempt = new Attempt(hash, firstBytes(password, MAX_BYTES));
-    return pool.run(loop, deadlineNs, user, attempt, attempt::matches);
+  /** Runs on a thread of the pool. */
+  private boolean check(Attempt attempt, Matches known) {
+    if (known.contains(attempt.password)) {
+      return true; // another member has verified it while it waited here
+    }
+    checks.increment();
+    boolean right = attempt.matches();
+    if (right) {
+      known.add(attempt.password);
+    }
+    return right;
+  }
+
+  /** Number of hashes that were computed to check a password, right or wrong. */
+  public long checks() {
+    return checks.sum();
   }
 
   /** Returns the password in UTF-8, cut after some bytes. It may be as long as a request. */

@@ -21,6 +21,7 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
+import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -44,19 +45,22 @@ public final class AuthService {
   private final AccessControl access;
   private final Proposer proposer;
   private final PasswordHasher passwords;
+  private final PasswordLogins logins;
   private final Tokens tokens;
 
-  /** Creates the service of a loop; the hasher and the tokens are shared by all loops. */
+  /** Creates the service of a loop; hasher, logins and tokens are shared by all loops. */
   public AuthService(
       Consensus consensus,
       AccessControl access,
       Proposer proposer,
       PasswordHasher passwords,
+      PasswordLogins logins,
       Tokens tokens) {
     this.consensus = consensus;
     this.access = access;
     this.proposer = proposer;
     this.passwords = passwords;
+    this.logins = logins;
     this.tokens = tokens;
   }
 
@@ -90,18 +94,10 @@ public final class AuthService {
     if (user != null && user.getOptions().getNoPassword()) {
       return Future.failedFuture(EtcdError.NO_PASSWORD_USER.exception());
     }
-    return passwords
-        .verify(
-            context.loop(),
-            context.deadlineNs(),
-            request.getName(),
-            request.getPassword(),
-            user == null ? null : user.getPassword().toStringUtf8())
-        .compose(
-            right ->
-                right
-                    ? tokens.issue(context.loop(), context.deadlineNs(), request.getName(), view)
-                    : Future.failedFuture(EtcdError.AUTH_FAILED.exception()))
+    String name = request.getName();
+    return logins
+        .verify(context.loop(), context.deadlineNs(), view.auth(), name, request.getPassword())
+        .compose(right -> tokens.issue(context.loop(), context.deadlineNs(), name, view))
         .map(
             token ->
                 proposer.reply(

@@ -24,6 +24,7 @@ import io.mooring.read.LeaseReader;
 import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.service.leader.LeaseClient;
@@ -103,6 +104,7 @@ public final class ServiceFactory {
       MemberLinks links,
       ReconfigCheck.Rules reconfigRules,
       PasswordHasher passwords,
+      PasswordLogins logins,
       LongSupplier unixSeconds,
       BooleanSupplier disputed) {}
 
@@ -191,7 +193,13 @@ public final class ServiceFactory {
         new ElectionService(consensus, client, queue, proposer, settings.electionTimeoutNs()),
         maintenanceService(core, administration),
         clusterService(core, administration),
-        new AuthService(consensus, access, proposer, administration.passwords(), tokens),
+        new AuthService(
+            consensus,
+            access,
+            proposer,
+            administration.passwords(),
+            administration.logins(),
+            tokens),
         new HealthService(),
         core.auditor());
   }

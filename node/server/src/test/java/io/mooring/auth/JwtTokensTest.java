@@ -9,6 +9,10 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.base.MemoryAccount;
+import io.mooring.base.MemoryLedger;
+import io.mooring.base.MemoryUse;
+import io.mooring.base.Resources;
+import io.mooring.config.NodeConfig;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.net.tls.CertifiedKey;
@@ -167,6 +171,32 @@ class JwtTokensTest {
     int at = token.lastIndexOf('.') + (token.length() - token.lastIndexOf('.')) / 2;
     char other = token.charAt(at) == 'A' ? 'B' : 'A';
     return token.substring(0, at) + other + token.substring(at + 1);
+  }
+
+  @Test
+  void aTokenIsSignedWhileWrongPasswordsFillTheirQueue() throws Exception {
+    NodeConfig.Jwt jwt =
+        new NodeConfig.Jwt(
+            "HS256", null, files.secret("a key"), TimeUnit.SECONDS.toNanos(TTL_SECONDS));
+    NodeConfig.Auth settings = new NodeConfig.Auth(4, 0, jwt);
+    Resources resources = new Resources(64L << 20, 1);
+    MemoryLedger ledger = new MemoryLedger(resources.heapBytes());
+    MemoryAccount queue = ledger.account(MemoryUse.WAITING_LOGINS);
+    queue.acquire(queue.capacityBytes());
+    Logins.Clocks clocks = new Logins.Clocks(() -> 0, nowMs::get);
+    try (Logins logins =
+        Logins.start(
+            settings,
+            Logins.readKeys(settings),
+            resources,
+            ledger,
+            accounts.consensus,
+            task -> false,
+            clocks,
+            Accounts::fatal)) {
+      assertThat(logins.passwords().hash(accounts.loop, NO_DEADLINE, "bob", "x").failed()).isTrue();
+      assertThat(issue((JwtTokens) logins.tokens())).isNotEmpty();
+    }
   }
 
   @Test

@@ -22,6 +22,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PasswordHasherTest {
 
+  private static final PasswordHasher.Matches NONE_KNOWN =
+      new PasswordHasher.Matches() {
+        @Override
+        public boolean contains(byte[] password) {
+          return false;
+        }
+
+        @Override
+        public void add(byte[] password) {}
+      };
+
   /** A hash that etcd 3.7.1 has written, without its version. */
   private static final String GO_HASH = "05$qDM8XPNX0Grw1mQxJNQjouLO6ikOw0LU29eEgROjvlyTtTd646WUi";
 
@@ -43,7 +54,7 @@ class PasswordHasherTest {
   }
 
   private boolean verify(String password, @Nullable String hash) {
-    return await(hasher.verify(loop, NO_DEADLINE, "alice", password, hash));
+    return await(hasher.verify(loop, NO_DEADLINE, "alice", password, hash, NONE_KNOWN));
   }
 
   @Test
@@ -112,7 +123,8 @@ class PasswordHasherTest {
     long shortest = Long.MAX_VALUE;
     for (int i = 0; i < 8; i++) {
       long began = loginCpuNs();
-      assertThat(await(slow.verify(loop, NO_DEADLINE, "bob", "wrong " + i, hash))).isFalse();
+      assertThat(await(slow.verify(loop, NO_DEADLINE, "bob", "wrong " + i, hash, NONE_KNOWN)))
+          .isFalse();
       shortest = Math.min(shortest, loginCpuNs() - began);
     }
     return shortest;

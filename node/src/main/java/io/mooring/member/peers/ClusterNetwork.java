@@ -6,6 +6,8 @@ import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
@@ -296,6 +298,12 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   @Override
   public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
     return network.compare(peerLoop, memberId, request, timeoutNs);
+  }
+
+  /** See {@link PeerNetwork#passwords}; on the peer loop. */
+  public Future<PasswordsAnswer> passwords(
+      long memberId, PasswordsRequest request, long timeoutNs) {
+    return network.passwords(peerLoop, memberId, request, timeoutNs);
   }
 
   /** See {@link PeerNetwork#sendForRepair}. */

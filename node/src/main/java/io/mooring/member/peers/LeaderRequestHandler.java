@@ -11,6 +11,8 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PasswordsAnswer;
+import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.MemberInfo;
@@ -27,6 +29,7 @@ import io.mooring.service.ClusterService;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
+import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -53,6 +56,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   // Null until Raft has started. They need no leader.
   private volatile @Nullable StateComparison comparison;
   private volatile @Nullable RepairService repairs;
+  private volatile @Nullable PasswordLogins logins;
 
   private record Services(
       Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {}
@@ -78,6 +82,19 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   public void openForDamage(StateComparison states, RepairService service) {
     comparison = states;
     repairs = service;
+  }
+
+  /** Shares the verified passwords from now on. Any thread. */
+  public void openPasswords(PasswordLogins passwords) {
+    logins = passwords;
+  }
+
+  @Override
+  public Future<PasswordsAnswer> passwords(PasswordsRequest request) {
+    PasswordLogins passwords = logins;
+    return passwords == null
+        ? Future.failedFuture("this member is starting")
+        : Future.succeededFuture(passwords.page(request));
   }
 
   @Override

@@ -180,6 +180,11 @@ public final class Tls implements AutoCloseable {
     }
   }
 
+  /** Whether listeners and connections with TLS both show a certificate, and verify the other's. */
+  public boolean isMutual() {
+    return config.listener() != null && trustManager != null;
+  }
+
   /** Turns on TLS in the options of a listener. There must be a certificate. */
   public HttpServerOptions secure(HttpServerOptions options) {
     if (listenerKey == null) {

@@ -38,6 +38,7 @@ import io.mooring.service.ReconfigCheck;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.ServiceLimits;
 import io.mooring.service.WatchService;
+import io.mooring.service.call.PasswordLogins;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchLimits;
 import io.vertx.core.Future;
@@ -137,6 +138,7 @@ public final class MemberFixture implements AutoCloseable {
             memory(),
             tokens,
             stats);
+    PasswordHasher passwords = new PasswordHasher(logins, 4);
     this.administration =
         new ServiceFactory.Administration(
             new StoreCapacity(quota, () -> 1L << 30, RESOURCES),
@@ -149,7 +151,8 @@ public final class MemberFixture implements AutoCloseable {
             peers,
             peers,
             ReconfigCheck.Rules.DEFAULT,
-            new PasswordHasher(logins, 4),
+            passwords,
+            new PasswordLogins(consensus, passwords),
             () -> 1_700_000_000L,
             () -> false);
     this.wire = new WireFixture(RESOURCES.processors(), this::routes, this::pages);

@@ -26,6 +26,7 @@ import io.mooring.service.ServiceLimits;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
@@ -126,6 +127,7 @@ class LoginStormIT {
                     () -> false),
                 1),
             null);
-    return new AuthService(accounts.consensus, access, proposer, passwords, tokens);
+    PasswordLogins logins = new PasswordLogins(accounts.consensus, passwords);
+    return new AuthService(accounts.consensus, access, proposer, passwords, logins, tokens);
   }
 }
