@@ -2,6 +2,7 @@ package io.mooring.auth;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.IssueToken;
@@ -126,8 +127,20 @@ public final class SimpleTokens implements Tokens {
     String index = token.substring(token.lastIndexOf('.') + 1);
     boolean toCome = index.matches("[0-9]{1,18}") && Long.parseLong(index) > view.appliedIndex();
     return toCome
-        ? consensus.linearizable(loop, deadlineNs).map(newer -> verify(token, newer))
+        ? currentView(loop, deadlineNs).map(newer -> verify(token, newer))
         : Future.succeededFuture(null);
+  }
+
+  /** Outlasts a change of leader, which would otherwise cancel the watch that brings the token. */
+  private Future<View> currentView(Loop loop, long deadlineNs) {
+    return consensus
+        .linearizable(loop, deadlineNs)
+        .recover(
+            cause ->
+                cause instanceof EtcdException refused
+                        && refused.error() == EtcdError.LEADER_CHANGED
+                    ? currentView(loop, deadlineNs)
+                    : Future.failedFuture(cause));
   }
 
   @Override

@@ -32,7 +32,7 @@ import java.util.Base64;
  */
 public final class AuthService {
 
-  /** Attempts to log in while the user's password is being changed. */
+  /** Attempts to log in while the leader or the user's password changes. */
   private static final int MAX_ATTEMPTS = 5;
 
   private static final WireError NAME_TOO_LONG =
@@ -76,14 +76,19 @@ public final class AuthService {
         .compose(view -> login(context, request, view))
         .recover(
             cause ->
-                // The password was right, and has been changed before the token was issued.
-                isOutdated(cause) && attempt < MAX_ATTEMPTS
+                isTransient(cause) && attempt < MAX_ATTEMPTS
                     ? authenticate(context, request, attempt + 1)
                     : Future.failedFuture(cause));
   }
 
-  private static boolean isOutdated(Throwable cause) {
-    return cause instanceof EtcdException refused && refused.error() == EtcdError.OLD_AUTH_REVISION;
+  /**
+   * Whether the password has changed before the token was issued, or the leader has. Clients log in
+   * just when a member stops, and etcd's Go client ends all its watches if that login fails.
+   */
+  private static boolean isTransient(Throwable cause) {
+    return cause instanceof EtcdException refused
+        && (refused.error() == EtcdError.OLD_AUTH_REVISION
+            || refused.error() == EtcdError.LEADER_CHANGED);
   }
 
   private Future<ReplyBuffer> login(CallContext context, AuthenticateRequest request, View view) {

@@ -65,6 +65,14 @@ class SimpleTokensTest {
   }
 
   @Test
+  void aChangeOfLeaderDoesNotFailANewToken() {
+    View before = accounts.view();
+    String token = await(tokens.issue(accounts.loop, NO_DEADLINE, "alice", before));
+    accounts.consensus.changeLeaderInNextRead();
+    assertThat(await(tokens.verifyNew(accounts.loop, NO_DEADLINE, token, before))).isNotNull();
+  }
+
+  @Test
   void aTokenHasTheFormOfEtcdAndTheCurrentRevision() {
     String token = issue("alice");
     assertThat(token).matches("[A-Za-z]{24}\\.[1-9][0-9]*");

@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.storage.EngineConfig;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** A real machine over a real memory engine, which applies each command at once, without a log. */
@@ -43,6 +45,7 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
   private volatile boolean backlogged;
   private volatile View view;
   private volatile @Nullable WireError fault;
+  private final AtomicBoolean leaderChanges = new AtomicBoolean();
   private volatile long leader = 0x10;
 
   public DirectConsensus(Path directory) throws IOException {
@@ -96,6 +99,11 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
   /** Sets the error of all further proposals and linearizable reads; null for none. */
   public void fault(@Nullable WireError error) {
     fault = error;
+  }
+
+  /** Makes the next linearizable read fail, as a change of leader does. */
+  public void changeLeaderInNextRead() {
+    leaderChanges.set(true);
   }
 
   /** Sets whether this member has too many committed entries to apply. */
@@ -160,7 +168,7 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
   @Override
   public Future<View> linearizable(Loop loop, long deadlineNs) {
     Promise<View> promise = loop.promise();
-    WireError error = fault;
+    WireError error = leaderChanges.getAndSet(false) ? EtcdError.LEADER_CHANGED : fault;
     if (error != null) {
       promise.fail(error.exception());
     } else {

@@ -70,6 +70,7 @@ class LoginStormIT {
       accounts.consensus.sendTokensTo(tokens::issued);
       AuthService service = service(accounts, passwords, tokens);
 
+      accounts.consensus.changeLeaderInNextRead(); // the member that has stopped was the leader
       Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
       CountDownLatch open = new CountDownLatch(CLIENTS);
 
