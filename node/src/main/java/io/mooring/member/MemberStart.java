@@ -65,7 +65,7 @@ import org.slf4j.LoggerFactory;
  *   <li>a member that has joined by itself waits until it votes;
  *   <li>the lease clock and the other {@link BackgroundTasks} start;
  *   <li>the member answers requests of other members to the leader;
- *   <li>{@link PasswordSync} begins to fetch the passwords that they have verified;
+ *   <li>{@link PasswordSync} fetches the passwords that they have verified;
  *   <li>{@link ClientServer}: it listens for clients;
  *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
  * </ol>
@@ -308,6 +308,9 @@ final class MemberStart {
         opened.fatal);
   }
 
+  /**
+   * Waits for the first answers, or their timeout: the next member may stop once this one is ready.
+   */
   private void sharePasswords(PasswordLogins passwords) {
     core.network().leaderRequests().openPasswords(passwords);
     PasswordSync sync =
@@ -316,6 +319,9 @@ final class MemberStart {
             () -> core.raft().view().auth(),
             this::connectedMembers,
             core.network()::passwords);
+    Future<Void> fetched =
+        Future.future(done -> loops.peer().execute(() -> sync.run().onComplete(done)));
+    Futures.awaitWithoutLimit(opened.fatal.or(fetched), "fetching the verified passwords");
     Periodic rounds = new Periodic(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
     rounds.start();
     parts.add("ending the requests for verified passwords", rounds::stop);

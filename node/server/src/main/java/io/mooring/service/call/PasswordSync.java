@@ -64,28 +64,30 @@ public final class PasswordSync {
     this.network = network;
   }
 
-  /** To be called once in each {@link #PERIOD_NS}. */
-  public void run() {
+  /**
+   * To be called once in each {@link #PERIOD_NS}.
+   *
+   * @return succeeds when each member that this call asks has answered or failed
+   */
+  public Future<Void> run() {
     AuthTable auth = users.get();
     if (auth.revision() != authRevision) {
       authRevision = auth.revision();
       logins.forgetOutdated();
       versions.clear(); // this member has ignored the passwords that it had not applied yet
     }
-    if (auth.enabled()) {
-      List<Long> connected = peers.get();
-      versions.keySet().retainAll(connected);
-      connected.forEach(this::fetch);
-    }
+    List<Long> connected = auth.enabled() ? peers.get() : List.of();
+    versions.keySet().retainAll(connected);
+    return Future.join(connected.stream().map(this::fetch).toList()).otherwiseEmpty().mapEmpty();
   }
 
-  private void fetch(long memberId) {
+  private Future<Long> fetch(long memberId) {
     if (!fetching.add(memberId)) {
-      return;
+      return Future.succeededFuture();
     }
     long revisionAtStart = authRevision;
     long known = versions.getOrDefault(memberId, 0L);
-    fetchPages(memberId, PasswordsRequest.newBuilder().setKnownVersion(known).build())
+    return fetchPages(memberId, PasswordsRequest.newBuilder().setKnownVersion(known).build())
         .onComplete(
             version -> {
               fetching.remove(memberId);
