@@ -12,6 +12,7 @@ import io.mooring.peer.PeerCluster.Peer;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
 import io.vertx.grpc.client.InvalidStatusException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -82,6 +83,21 @@ class PeerPasswordsTest {
     cluster.connect(a, b);
     assertThatThrownBy(() -> ask(a, b)).hasMessageContaining("no mutual TLS");
     assertNotAnswered(a, b, b.url());
+  }
+
+  /** It is asked each second, on a connection that has 100 streams for all kinds of calls. */
+  @Test
+  void aReleaseWithoutTheMethodUsesUpNoStreams() {
+    Tls tls = new PeerCertificates(directory).verifying(HOST);
+    Peer a = cluster.member(1, tls, null);
+    Peer b = cluster.member(2, tls, null);
+    HttpServer older = cluster.vertx.createHttpServer(tls.secure(new HttpServerOptions()));
+    on(b, () -> older.requestHandler(b.network.newServer()).listen(0, HOST));
+    URI url = URI.create("https://" + HOST + ":" + older.actualPort());
+    a.network.update(new PeerAddresses(Map.of(b.id, List.of(url)), Set.of()));
+    for (int i = 0; i < 120; i++) {
+      assertThatThrownBy(() -> ask(a, b)).hasMessageContaining("UNIMPLEMENTED");
+    }
   }
 
   private static void assertNotAnswered(Peer from, Peer to, URI url) {
