@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No command repeats a secret, wherever a user has typed it by mistake. */
+@Tag("gate")
 class CommandSecretsTest {
   private static final String SECRET = "Sesame";
   private final Terminal terminal = new Terminal();
@@ -75,7 +76,6 @@ class CommandSecretsTest {
   }
 
   @Test
-  @Tag("gate")
   void theReportsOfTheBenchmarkHaveTheCommitAndNoPassword() throws Exception {
     try (TestNode member = TestNode.start(temp.resolve("data"), "memory")) {
       String endpoints = "--endpoints=127.0.0.1:" + member.clientPort();

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>ann may read and write the keys from {@code k} ({@code aw==}) to {@code l}, and bob none. The
  * lease 2 has the key {@code k2}, and the lease 9 has {@code z9}.
  */
+@Tag("gate")
 public class ConsoleAccessTest {
 
   private static final String EMPTY = "etcdserver: user name is empty";

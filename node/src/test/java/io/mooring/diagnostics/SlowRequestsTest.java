@@ -24,9 +24,11 @@ import io.mooring.testing.TestNode;
 import io.vertx.core.Future;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("gate")
 class SlowRequestsTest {
 
   private static final ByteString KEY = ByteString.copyFromUtf8("/a \"b\"\n");

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Probes are off, so the member connects to no address in a request.
  */
 @Covers("G7")
+@Tag("gate")
 class CatalogueApiFuzzTest {
 
   private static final String NAME = "'namespace':'test','service':'db','id':'a'";

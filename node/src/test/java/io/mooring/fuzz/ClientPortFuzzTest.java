@@ -23,11 +23,13 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damaged input at the port for clients: each protocol and every RPC. */
+@Tag("gate")
 class ClientPortFuzzTest {
 
   /** Calls that may rightly keep the member from serving. */

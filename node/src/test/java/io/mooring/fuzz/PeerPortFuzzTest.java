@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Damaged input at the port for other members. The stranger knows the ids of cluster and member,
  * which anyone can ask for, but is no member itself.
  */
+@Tag("gate")
 class PeerPortFuzzTest {
 
   private static final long STRANGER = 0x5712a46e12L;

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writes whose clients give up while their member has no leader. */
+@Tag("gate")
 class AbandonedWritesTest {
 
   @TempDir Path directory;
 
   @Test
   @Covers("P7")
-  @Tag("gate")
   void areNotAppliedWhenTheQuorumReturns() throws IOException {
     try (TestCluster cluster = TestCluster.quick(directory)) {
       cluster.found("a", "b");

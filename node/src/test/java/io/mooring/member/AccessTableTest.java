@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * token, as a user without permissions, as a user with permissions for the keys from {@code k} to
  * {@code l}, and as root. An RPC without a row fails the test.
  */
+@Tag("gate")
 public class AccessTableTest {
 
   private static final String EMPTY = "etcdserver: user name is empty";
@@ -245,7 +246,6 @@ public class AccessTableTest {
 
   /** The calls follow each other, so a put between two rows separates their lines. */
   @Test
-  @Tag("gate")
   void eachChangingCallOfAUserLeavesOneLineInTheAuditLog() throws IOException {
     Map<String, MethodDescriptor> rpcs = rpcs();
     Path log = directory.resolve("audit.log");

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The defragmentation of a member on LMDB, which changes to a copy of its store. */
 @SuppressWarnings("NullAway.Init") // set before each
+@Tag("gate")
 class DefragmentTest {
 
   private static final int MIB = 1 << 20;
@@ -222,7 +223,6 @@ class DefragmentTest {
   }
 
   @Test
-  @Tag("gate")
   @Covers("O12")
   void theClusterServesWhileItsLeaderDefragments() {
     cluster.found("a", "b", "c");

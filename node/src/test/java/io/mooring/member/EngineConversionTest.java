@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A start with another engine converts the store. {@code ConversionCrashIT} interrupts it. */
+@Tag("gate")
 class EngineConversionTest {
 
   private static final long MEBIBYTE = 1 << 20;
@@ -59,7 +60,6 @@ class EngineConversionTest {
   }
 
   @Test
-  @Tag("gate")
   @Covers("F24")
   void aMemberKeepsAllItHasInEachOfTheSixDirections() {
     StoreContent before = null;
@@ -95,7 +95,6 @@ class EngineConversionTest {
   /** So it is with {@code memory} after a kill, until its first checkpoint. */
   @ParameterizedTest
   @ValueSource(strings = {"lmdb", "rocksdb"})
-  @Tag("gate")
   void aStoreThatIsOnlyInTheLogIsConverted(String engine) {
     StoreContent before = fill("memory", 1);
     assertThat(data.resolve("member/engine-1").toFile().listFiles())
@@ -151,7 +150,6 @@ class EngineConversionTest {
   }
 
   @Test
-  @Tag("gate")
   void aStoreThatFitsTheDiskOnlyWhenCompressedIsConverted() {
     StoreContent before = fill("lmdb", 40);
     File copy = data.resolve("member/engine-2").toFile();

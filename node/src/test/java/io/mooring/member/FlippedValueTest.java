@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A bit flips in a value of the engine {@code memory}. It spreads nowhere, and a restart ends it.
  */
+@Tag("gate")
 class FlippedValueTest {
 
   private static final String KEY = "key";
@@ -59,7 +60,6 @@ class FlippedValueTest {
   }
 
   @Test
-  @Tag("gate")
   void noRepairTakesIt() throws Exception {
     Machine b = machines.add("b");
     b.flags.put("storage-engine", "lmdb");

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a plain call of Maintenance.Snapshot gets from a follower that lags. */
+@Tag("gate")
 class FollowerBackupTest {
 
   private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -31,7 +32,6 @@ class FollowerBackupTest {
   }
 
   @Test
-  @Tag("gate")
   void aBackupWaitsForAcknowledgedWritesAndIsStillMadeIfTheyDoNotCome(@TempDir Path directory)
       throws Exception {
     Path file = directory.resolve("backup.db");

@@ -8,11 +8,13 @@ import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --force-new-cluster} on members that are not ordinary voters, and growth afterwards. */
 @SuppressWarnings("NullAway.Init") // set before each test
+@Tag("gate")
 class ForceNewClusterTest {
 
   private static final String FORCE = "--force-new-cluster";

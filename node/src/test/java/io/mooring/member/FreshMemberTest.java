@@ -16,12 +16,14 @@ import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a new member reports before the first write. */
+@Tag("gate")
 class FreshMemberTest {
 
   private static final String QUOTA = "etcd_server_quota_backend_bytes";

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compares hashes of fixed histories with those that etcd 3.7.1 has computed for them. {@code
  * HashKvIT} compares etcd itself with the same numbers.
  */
+@Tag("gate")
 public class HashKvTest {
 
   private static final int SEEDS = 3;
@@ -41,7 +42,6 @@ public class HashKvTest {
 
   @ParameterizedTest
   @MethodSource("engines")
-  @Tag("gate")
   void fixedHistoriesHaveTheHashesOfEtcd(String engine) throws IOException {
     List<String> ours = new ArrayList<>();
     for (int seed = 1; seed <= SEEDS; seed++) {

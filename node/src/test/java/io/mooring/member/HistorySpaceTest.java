@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** History that is bounded by space, on whole members. */
 @SuppressWarnings("NullAway.Init") // set before each
+@Tag("gate")
 class HistorySpaceTest {
 
   private static final int MIB = 1 << 20;
@@ -116,7 +117,6 @@ class HistorySpaceTest {
   }
 
   @Test
-  @Tag("gate")
   void theHeapOfAFollowerCounts() {
     cluster.flags().put("preset", "registry");
     String members = cluster.initialCluster("a", "b", "c");
@@ -135,7 +135,6 @@ class HistorySpaceTest {
   }
 
   @Test
-  @Tag("gate")
   void theMapOfLmdbCounts() {
     cluster.flags().putAll(Map.of("preset", "registry", "storage-engine", "lmdb"));
     cluster.flags().put("engine-option", "lmdb.map-bytes=1GiB");

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A revision that is sent in parts, from each engine to a real gRPC client. */
+@Tag("gate")
 class LargeRevisionTest {
 
   /** Enough for a delete in the background, whose events are read from its preview at first. */
@@ -40,7 +41,6 @@ class LargeRevisionTest {
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
   @Covers({"P12", "P15"})
-  @Tag("gate")
   void watchersOfOneStreamGetALargeDeleteWholeOrInFragments(
       String engine, @TempDir Path directory) {
     try (TestNode node = TestNode.start(directory.resolve(engine), engine);

@@ -26,10 +26,12 @@ import org.apache.logging.log4j.core.Logger;
 import org.apache.logging.log4j.core.appender.AbstractAppender;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.apache.logging.log4j.core.config.Property;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Passwords and tokens are neither in the files of a member nor in its log. */
+@Tag("gate")
 class LoginSecretsTest {
 
   private static final String FIRST = "first-Password-7531";

@@ -16,10 +16,12 @@ import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A service registry's client often has all its watches on one stream. */
+@Tag("gate")
 class ManyWatchersTest {
 
   private static final int WATCHERS = 20_000;

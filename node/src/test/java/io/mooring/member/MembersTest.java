@@ -18,12 +18,14 @@ import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What a member reports about its cluster after restarts with the same flags and with other flags.
  */
+@Tag("gate")
 class MembersTest {
 
   @TempDir Path directory;

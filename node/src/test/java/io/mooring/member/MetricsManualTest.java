@@ -34,6 +34,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * date.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class) // the page is rewritten before it is read
+@Tag("gate")
 class MetricsManualTest {
 
   private static final Path MANUAL = Sources.root().resolve("docs/reference/metrics.md");

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that the metrics page contains every series of the operational contract, and that the
  * values change when the member does something.
  */
+@Tag("gate")
 class MetricsPageTest {
 
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

@@ -11,10 +11,12 @@ import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics URL calls a member ready only while its client URL accepts connections. */
+@Tag("gate")
 class ReadinessTest {
 
   private final int clientPort = Tools.freePort();

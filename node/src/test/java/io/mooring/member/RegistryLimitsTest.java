@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The registry of a whole member whose catalogue or store is full, or which runs for long. */
+@Tag("gate")
 class RegistryLimitsTest {
 
   private static final String ENDPOINTS = "'endpoints':['tcp://h:1']";

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A damaged member beside others: the transitions of the package {@code damage}. */
 @Covers("P24")
+@Tag("gate")
 class RepairTest {
 
   @TempDir Path directory;
@@ -87,7 +88,6 @@ class RepairTest {
   /** Of the running members only the damaged one has the last write, so no other can lead. */
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
-  @Tag("gate")
   void aRepairNeedsNoLeaderAndKeepsTheLog(String engine) throws Exception {
     a.flags.put("storage-engine", engine);
     found(a, b, c);
@@ -110,7 +110,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void aRepairWorksOverTlsWithoutTheFoundersAndBeforeAConversion() throws Exception {
     prepare("https");
     machines.flag("peer-auto-tls", "true");
@@ -127,7 +126,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void aStoreGoesOnlyToTheAddressThatTheClusterLists() throws Exception {
     found(a, b, c);
     a.damageStore();
@@ -152,7 +150,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void aRemovedMemberIsNotRepaired() throws Exception {
     found(a, b, c);
     long id = a.id();
@@ -167,7 +164,6 @@ class RepairTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("gate")
   void aMemberWithADamagedLogReplacesItselfOnceTheOthersHaveALeader(boolean walDir)
       throws Exception {
     machines.flag("initial-cluster-state", "auto");
@@ -195,7 +191,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void anOutvotedLeaderStopsAloneAndItsStoreIsKept() throws Exception {
     found(a, b, c);
     diverge(a);
@@ -223,7 +218,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void twoVerifiedVotersThatDisagreeRaiseTheAlarm() throws Exception {
     found(a, b);
     diverge(a);
@@ -235,7 +229,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void aDisputeOutlastsRestartsAndRaisesTheAlarmOnceTheThirdVoterIsMarked() throws Exception {
     found(a, b, c);
     diverge(a);
@@ -268,7 +261,6 @@ class RepairTest {
   }
 
   @Test
-  @Tag("gate")
   void aDisputeEndsWhenTheSilentVoterReturns() throws Exception {
     found(a, b, c);
     diverge(a);

@@ -25,10 +25,12 @@ import java.time.Duration;
 import javax.net.SocketFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One client port with both {@code http} and {@code https}. */
+@Tag("gate")
 class SharedPortTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -46,6 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Snapshots between members with real engines, over real connections. */
+@Tag("gate")
 class SnapshotTransferTest {
 
   @TempDir private Path directory;
@@ -117,7 +118,6 @@ class SnapshotTransferTest {
     "rocksdb,memory"
   })
   @Covers({"R24", "S15", "F11"})
-  @Tag("gate")
   void everyEngineLoadsTheSnapshotsOfEveryOther(String from, String to) throws IOException {
     SnapshotMember one = member(1, from);
     SnapshotMember two = member(2, to);
@@ -201,7 +201,6 @@ class SnapshotTransferTest {
   @ParameterizedTest
   @CsvSource({"lmdb", "rocksdb", "memory"})
   @Covers("R24")
-  @Tag("gate")
   void aSnapshotIsResumedAfterBrokenConnections(String engine) throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, engine);
@@ -266,7 +265,6 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("B92")
-  @Tag("gate")
   void aMemberReceivesOneSnapshotAtATime() throws IOException {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");
@@ -299,7 +297,6 @@ class SnapshotTransferTest {
 
   @Test
   @Covers("R28")
-  @Tag("gate")
   void aSlowDiskOfTheReceiverSlowsTheSender() throws Exception {
     SnapshotMember one = member(1, "memory");
     SnapshotMember two = member(2, "memory");

@@ -13,10 +13,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With {@code --listen-client-http-urls}, gRPC and HTTP have ports of their own. */
+@Tag("gate")
 class SplitListenersTest {
 
   private static boolean servesGrpc(int port) {

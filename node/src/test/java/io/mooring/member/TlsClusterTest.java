@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three members that talk TLS with each other and with a client, while all certificates change. */
+@Tag("gate")
 class TlsClusterTest {
 
   private static final List<String> MEMBERS = List.of("a", "b", "c");
@@ -97,7 +98,6 @@ class TlsClusterTest {
 
   @Test
   @Covers({"X9", "X10"})
-  @Tag("gate")
   void certificatesAndAuthoritiesChangeWhileAClientWrites() throws Exception {
     TestAuthority oldClients = new TestAuthority(directory, "old clients");
     TestAuthority oldPeers = new TestAuthority(directory, "old peers");

@@ -10,10 +10,12 @@ import io.mooring.testing.JsonClient.Answer;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The JSON gateway on a port with TLS, over HTTP/2. */
+@Tag("gate")
 class TlsGatewayTest {
 
   private static final String PUT = "{\"key\":\"" + JsonClient.base64("a") + "\"}";

@@ -9,10 +9,12 @@ import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New members find each other in a running cluster, as etcd's v3 discovery does. */
+@Tag("gate")
 class TokenDiscoveryTest {
 
   private static final String SIZE = "/_etcd/registry/t1/_config/size";

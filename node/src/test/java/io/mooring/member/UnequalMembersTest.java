@@ -8,10 +8,12 @@ import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members with different settings, as during a rolling change of them. */
+@Tag("gate")
 class UnequalMembersTest {
 
   @TempDir Path directory;

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two members that reach each other, and are reached by clients, over Unix sockets alone. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a URL cannot name a path with a drive")
+@Tag("gate")
 class UnixSocketTest {
 
   @TempDir Path directory;

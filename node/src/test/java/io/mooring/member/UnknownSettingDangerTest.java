@@ -6,10 +6,12 @@ import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member with a misspelt setting serves, and reports a danger. */
+@Tag("gate")
 class UnknownSettingDangerTest {
 
   private static final String METRIC = "mooring_danger{danger=\"unknown-setting\"} ";

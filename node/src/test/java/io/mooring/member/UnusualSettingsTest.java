@@ -10,12 +10,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members serve with the extreme values that etcd accepts. */
+@Tag("gate")
 class UnusualSettingsTest {
 
   private static final String KEY = "{\"key\":\"" + JsonClient.base64("a") + "\"}";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands member, move-leader, alarm and compact. They all go to the member a. */
+@Tag("gate")
 class AdminCommandsTest {
 
   private final Terminal terminal = new Terminal();
@@ -68,7 +69,6 @@ class AdminCommandsTest {
   }
 
   @Test
-  @Tag("gate")
   void aClusterGrowsAndLosesAMemberByNames() {
     startFirst("--strict-reconfig-check=true");
     grow("b");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("gate")
 class InitCommandTest {
 
   /** Nothing listens there, so the command gives up after its first attempt. */
@@ -40,7 +41,6 @@ class InitCommandTest {
   }
 
   @Test
-  @Tag("gate")
   void initReadsTheSettingsOfAMemberAndFoundsOnce(@TempDir Path directory) throws Exception {
     String url = "http://127.0.0.1:" + Tools.freePort();
     String settings = "initial-cluster: a=%s\ninitial-cluster-token: own\n".formatted(url);

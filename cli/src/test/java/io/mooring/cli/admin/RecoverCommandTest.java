@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("gate")
 class RecoverCommandTest {
 
   @TempDir Path directory;
@@ -28,7 +29,6 @@ class RecoverCommandTest {
 
   @ParameterizedTest
   @MethodSource("engines")
-  @Tag("gate")
   void showsASurvivorAndRecoversItOnlyWhenItIsNamed(String engine) {
     try (TestNode node = TestNode.start(directory, engine, "--name=a")) {
       terminal.output("put key value", endpoint(node));

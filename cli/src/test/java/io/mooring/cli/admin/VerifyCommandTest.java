@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("gate")
 class VerifyCommandTest {
 
   private static final String VALUE = "find-this-value";
@@ -32,7 +33,6 @@ class VerifyCommandTest {
 
   @ParameterizedTest
   @CsvSource({"engine-1, a record of, STORE", "log, .seg is damaged, LOG"})
-  @Tag("gate")
   void findsDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding, Damage.Kind kind)
       throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb")) {
@@ -66,7 +66,6 @@ class VerifyCommandTest {
   /** A kill right after the first start may leave so little. */
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
-  @Tag("gate")
   void aStoreWithoutFilesIsSoundIfTheLogIsWhole(String engine) throws IOException {
     try (TestNode node = TestNode.start(directory, engine)) {
       terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());

@@ -15,10 +15,12 @@ import io.mooring.testing.TestNode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code mooring auth who-can}, against a member in this process. */
+@Tag("gate")
 class WhoCanTest {
 
   @TempDir Path directory;

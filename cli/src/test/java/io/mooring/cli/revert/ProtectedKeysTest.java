@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code mooring revert} leaves alone, on a member that serves Consul's API. */
+@Tag("gate")
 class ProtectedKeysTest {
 
   @TempDir Path directory;

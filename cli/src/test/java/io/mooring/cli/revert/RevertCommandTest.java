@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring revert} against one member with small limits. Each test has its own keys. */
+@Tag("gate")
 class RevertCommandTest {
 
   private static final int TXN_OPS = 8;
@@ -198,7 +199,6 @@ class RevertCommandTest {
    * survives. Without the other client, one more run gives exactly the earlier state.
    */
   @Test
-  @Tag("gate")
   void itAgreesWithAModelWhileAnotherClientWrites() {
     Random random = new Random(Seed.of("mooring.seed"));
     for (int round = 0; round < 20; round++) {

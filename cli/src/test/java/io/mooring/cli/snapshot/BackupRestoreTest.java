@@ -58,6 +58,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code mooring snapshot restore} with a small database as etcd stores it. */
+@Tag("gate")
 class BackupRestoreTest {
 
   private static final long LEASE = 0x77;
@@ -307,7 +308,6 @@ class BackupRestoreTest {
 
   /** The member that lacked space is not in the new cluster, so it could never end its alarm. */
   @Test
-  @Tag("gate")
   void onlyAlarmsAboutDamageComeAlong() throws Exception {
     AlarmMember space = AlarmMember.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE).build();
     AlarmMember damage =

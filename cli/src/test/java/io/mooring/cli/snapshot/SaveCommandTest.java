@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mooring snapshot save} into a directory, from real members. */
+@Tag("gate")
 class SaveCommandTest {
 
   private final Terminal terminal = new Terminal();
@@ -132,7 +133,6 @@ class SaveCommandTest {
   }
 
   @Test
-  @Tag("gate")
   void aBackupThatABalancerFetchesFromALaggingMemberDisplacesNone(@TempDir Path elsewhere)
       throws IOException {
     cluster.start("a");
@@ -179,7 +179,6 @@ class SaveCommandTest {
   }
 
   @Test
-  @Tag("gate")
   void withoutALeaderABackupIsMadeButDisplacesNone() throws IOException {
     cluster.found("a", "b");
     save(1, 1);

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections that are not from members, or break the protocol, are refused and harm no other. */
+@Tag("gate")
 class BadPeersTest {
 
   private final CapturedLog errors = CapturedLog.errors();
@@ -224,7 +225,6 @@ class BadPeersTest {
 
   @Test
   @Covers("B95")
-  @Tag("gate")
   void aStreamWithoutAGreetingTimesOut() throws IOException {
     cluster.close();
     cluster = new PeerCluster(PeerCluster.QUICK);

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Member 1 reaches member 2, but its own URL in the member table leads nowhere. */
+@Tag("gate")
 class OneWayPeersTest {
 
   private static final URI NOWHERE = URI.create("http://127.0.0.1:1");

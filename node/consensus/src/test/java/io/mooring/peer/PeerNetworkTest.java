@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class PeerNetworkTest {
 
   private static final long SECOND_NS = 1_000_000_000;
@@ -352,7 +353,6 @@ class PeerNetworkTest {
 
   /** Otherwise every crash of a machine and every partition would leave one more open stream. */
   @Test
-  @Tag("gate")
   void theStreamOfAVanishedMemberIsClosed() {
     useQuickTimeouts();
     Peer one = cluster.member(1);

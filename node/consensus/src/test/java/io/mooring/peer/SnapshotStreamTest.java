@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Streams that carry snapshots, whatever their content. */
+@Tag("gate")
 class SnapshotStreamTest {
 
   /** The delay after a failure follows the link timeout, so that one is short. */
@@ -53,7 +54,6 @@ class SnapshotStreamTest {
 
   /** After a power cut of the leader, the next leader must be able to send a snapshot. */
   @Test
-  @Tag("gate")
   void theSnapshotOfAVanishedSenderIsAbandoned() {
     useQuickTimeouts();
     StuckSink sink = receive(0);
@@ -105,7 +105,6 @@ class SnapshotStreamTest {
 
   /** The receiver answers pings, so only the lack of progress shows that its disk is stuck. */
   @Test
-  @Tag("gate")
   void theSenderGivesUpAfterATimeWithoutProgress() {
     useQuickTimeouts();
     StuckSink sink = receive(0);
@@ -143,7 +142,6 @@ class SnapshotStreamTest {
 
   /** A member whose disk is full refuses each time; every attempt costs both ends and log lines. */
   @Test
-  @Tag("gate")
   void repeatedRefusalsAreReportedAfterGrowingDelays() {
     receive(Integer.MAX_VALUE);
     connect(one, two.url());
@@ -191,7 +189,6 @@ class SnapshotStreamTest {
   }
 
   @Test
-  @Tag("gate")
   void theSenderGivesUpWhenItCannotResume() {
     useQuickTimeouts();
     StuckSink sink = receive(0);

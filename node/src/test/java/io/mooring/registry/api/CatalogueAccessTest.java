@@ -19,6 +19,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * permissions, rita may read the instances of pay, and ann may also read and write their control
  * keys, and the namespace test. A route without a row fails the test.
  */
+@Tag("gate")
 class CatalogueAccessTest {
 
   private static final String CONTROL = "/mooring/registry/control/";

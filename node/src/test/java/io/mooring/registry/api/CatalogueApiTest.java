@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The JSON API on one real member. Each test has services of its own. */
+@Tag("gate")
 class CatalogueApiTest {
 
   private static TestNode node;
@@ -155,7 +156,6 @@ class CatalogueApiTest {
   }
 
   @Test
-  @Tag("gate")
   void theJavaClientObeysADrain() {
     String target = "{'service':'own','id':'10.0.0.7:9000'";
     try (MooringClient client =

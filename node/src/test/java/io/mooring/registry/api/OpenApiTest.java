@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** {@code docs/openapi.yml} is valid, has exactly the API's routes, and fits a member's answers. */
+@Tag("gate")
 class OpenApiTest {
 
   private static final String PREFIX = "/catalogue/v1/";
@@ -90,7 +91,6 @@ class OpenApiTest {
   }
 
   @Test
-  @Tag("gate")
   void theAnswersOfAMemberFitTheirSchemas(@TempDir Path directory) throws IOException {
     forbidUndescribedFields(document);
     try (TestNode node = TestNode.start(directory, "memory", "--catalogue-prefixes=go-zero=/rpc")) {

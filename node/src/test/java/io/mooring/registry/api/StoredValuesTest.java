@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The keys and values of instances, byte for byte as released versions write them. Clients and
  * members of different versions compare these bytes, and programs in other languages read them.
  */
+@Tag("gate")
 class StoredValuesTest {
 
   private static TestNode node;

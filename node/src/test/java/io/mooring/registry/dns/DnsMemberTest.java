@@ -36,6 +36,7 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** DNS in a whole member, and its settings. */
+@Tag("gate")
 class DnsMemberTest {
 
   @Test
@@ -75,7 +76,6 @@ class DnsMemberTest {
   }
 
   @Test
-  @Tag("gate")
   void aLabelKeepsItsOwnerOverARestartUntilAFlagNamesAnother(@TempDir Path data) {
     try (MooringMember member = start(data)) {
       ask(member, "other", Type.A); // from now on DNS sees each change, however short-lived

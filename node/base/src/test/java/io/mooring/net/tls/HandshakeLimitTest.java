@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that connect and never finish their handshake. */
+@Tag("gate")
 class HandshakeLimitTest {
 
   private static final int LIMIT = 10;
@@ -98,7 +99,6 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
-  @Tag("gate")
   void anUnfinishedHandshakeEnds() throws Exception {
     listen(new HandshakeLimit(LIMIT, 0), 1);
     try (Socket client = new Socket("127.0.0.1", port)) {
@@ -110,7 +110,6 @@ class HandshakeLimitTest {
 
   @Test
   @Covers("O23")
-  @Tag("gate")
   void aNewConnectionIsClosedIfTheOthersMayFinish() throws Exception {
     listen(new HandshakeLimit(LIMIT, Long.MAX_VALUE), TIMEOUT_MS);
     connect(LIMIT);

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
  * Each attack by HTTP/2 frames ends the connection it comes from. Meanwhile another client, on the
  * same event loop, gets all its answers.
  */
+@Tag("gate")
 class AbusiveClientsTest {
 
   private static final String PUT = "/etcdserverpb.KV/Put";
@@ -274,7 +275,6 @@ class AbusiveClientsTest {
   /** A server that cannot keep up must not lose its connections, too. */
   @Test
   @Covers("O17")
-  @Tag("gate")
   void busyClientsWhoseCallsTimeOutStayConnected() throws Exception {
     int clients = 8;
     int calls = 2_000;

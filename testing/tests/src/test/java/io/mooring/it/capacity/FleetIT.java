@@ -54,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>This JVM computes the TLS handshakes of all programs, so on two processors it needs the
  * optimizing compiler: {@code -Dtest.jvm.speed=-XX:+UseParallelGC}.
  */
-@Tag("capacity")
 @Tag("alone")
+@Tag("soak")
 class FleetIT {
 
   private static final int PROGRAMS = Integer.getInteger("fleet.programs", 1_000);

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the client connects and proves itself. */
-@Tag("gate")
 @SuppressWarnings("try") // a member is only kept open
+@Tag("gate")
 class ClientSecurityIT {
 
   @Test
@@ -82,7 +82,6 @@ class ClientSecurityIT {
   }
 
   @Test
-  @Tag("gate")
   void aLockOutlastsTheFailureOfItsWatch() {
     try (MooringCluster cluster =
             MooringCluster.builder().user("root", "secret").user("app", "pw", "/app/").start();

@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Errors of the operating system are recognized when the C library speaks German. */
+@Tag("gate")
 class TranslatedErrorsTest {
 
   private static final Path FULL_DEVICE = Path.of("/dev/full");
