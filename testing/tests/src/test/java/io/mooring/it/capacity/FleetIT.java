@@ -263,7 +263,8 @@ class FleetIT {
               .map(one -> one.name + "=" + url(one.peerPort))
               .collect(Collectors.joining(","));
       List<String> command = new ArrayList<>(ServerProcess.javaCommand());
-      command.addAll(command.indexOf("-jar"), List.of("-Xmx1g", "-XX:TieredStopAtLevel=4"));
+      // Three more optimizing compilers would take a third of two processors.
+      command.addAll(command.indexOf("-jar"), List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"));
       command.addAll(
           List.of(
               "--name=" + name,
