@@ -52,7 +52,9 @@ import org.junit.jupiter.api.io.TempDir;
  * restart and die. {@code PasswordSharingTest} is the short form.
  *
  * <p>This JVM computes the TLS handshakes of all programs, so on two processors it needs the
- * optimizing compiler: {@code -Dtest.jvm.speed=-XX:+UseParallelGC}.
+ * optimizing compiler: {@code -Dtest.jvm.speed=-XX:+UseParallelGC}. {@code
+ * -Dfleet.plainClients=true} leaves those handshakes out, to tell their cost from that of the
+ * logins.
  */
 @Tag("alone")
 @Tag("soak")
@@ -60,6 +62,7 @@ class FleetIT {
 
   private static final int PROGRAMS = Integer.getInteger("fleet.programs", 1_000);
   private static final int USERS = PROGRAMS * 3 / 10;
+  private static final boolean PLAIN_CLIENTS = Boolean.getBoolean("fleet.plainClients");
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String TICK = "/config/tick";
@@ -162,7 +165,9 @@ class FleetIT {
     members.forEach(Member::start);
     members.forEach(Member::awaitReady);
 
-    JsonClient gateway = new JsonClient(members.get(0).clientPort, clientCa.client());
+    int port = members.get(0).clientPort;
+    JsonClient gateway =
+        PLAIN_CLIENTS ? new JsonClient(port) : new JsonClient(port, clientCa.client());
     try (MooringClient admin = client().build()) {
       admin.auth().addRole("app").join();
       Permission all = Permission.of(Permission.Access.READ_WRITE, KeyRange.prefix("/"));
@@ -193,10 +198,11 @@ class FleetIT {
    * in each handshake.
    */
   private ClientBuilder client() {
-    return VertxClients.runOn(vertx, MooringClient.builder())
-        .endpoints(members.stream().map(member -> url(member.clientPort)).toList())
-        .tls(Tls.trusting(directory.resolve("server.crt")))
-        .executor(callbacks);
+    ClientBuilder builder =
+        VertxClients.runOn(vertx, MooringClient.builder())
+            .endpoints(members.stream().map(Member::clientUrl).toList())
+            .executor(callbacks);
+    return PLAIN_CLIENTS ? builder : builder.tls(Tls.trusting(directory.resolve("server.crt")));
   }
 
   private Stream<Member> running() {
@@ -257,6 +263,10 @@ class FleetIT {
       this.name = name;
     }
 
+    String clientUrl() {
+      return PLAIN_CLIENTS ? ServerProcess.url(clientPort) : url(clientPort);
+    }
+
     void start() {
       String founders =
           members.stream()
@@ -269,8 +279,8 @@ class FleetIT {
           List.of(
               "--name=" + name,
               "--data-dir=" + directory.resolve(name),
-              "--listen-client-urls=" + url(clientPort),
-              "--advertise-client-urls=" + url(clientPort),
+              "--listen-client-urls=" + clientUrl(),
+              "--advertise-client-urls=" + clientUrl(),
               "--listen-peer-urls=" + url(peerPort),
               "--initial-advertise-peer-urls=" + url(peerPort),
               "--listen-metrics-urls=" + ServerProcess.url(metricsPort),
