@@ -9,7 +9,6 @@ import io.mooring.eventloop.VertxLoop;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.net.http.ConnectionAcceptor;
-import io.mooring.net.tls.HandshakeLimit;
 import io.mooring.net.vertx.VerticleLoops;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.RaftVerticle;
@@ -117,8 +116,7 @@ public final class Loops {
    */
   static Loops start(ClientConnections connections, boolean probes, Host host, FatalHandler fatal) {
     int clientLoops = host.resources().processors();
-    ConnectionAcceptor acceptor =
-        new ConnectionAcceptor(connections, HandshakeLimit.ofProcessors(host.resources()));
+    ConnectionAcceptor acceptor = new ConnectionAcceptor(connections, host.resources());
     Vertx vertx =
         Vertx.builder()
             .with(

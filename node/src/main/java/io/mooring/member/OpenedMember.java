@@ -227,8 +227,8 @@ final class OpenedMember {
       storage.closeLogAndEngine(closing);
     }
     closing
-        .then("ending the check of certificates", tls::close)
         .then("ending the threads", loops::close)
+        .then("ending the threads of TLS", tls::close)
         .then("releasing the data directory", storage::release)
         .end();
   }

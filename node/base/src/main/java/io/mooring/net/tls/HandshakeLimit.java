@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the TLS handshakes that are in progress on all listeners of a member, and logs why some
+ * Limits the TLS handshakes that are in progress on some listeners of a member, and logs why some
  * fail. Any thread.
  *
  * <p>A handshake takes a few milliseconds of computing. If thousands of clients connect at once and

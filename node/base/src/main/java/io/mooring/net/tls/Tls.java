@@ -7,14 +7,15 @@ import io.mooring.eventloop.ThreadLoop;
 import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
+import io.mooring.net.vertx.PooledHandshakes;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.net.JdkSSLEngineOptions;
 import io.vertx.core.net.KeyCertOptions;
 import io.vertx.core.net.TCPSSLOptions;
 import io.vertx.core.net.TrustOptions;
@@ -37,6 +38,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
@@ -73,6 +77,8 @@ public final class Tls implements AutoCloseable {
   /** The same as in etcd. */
   private static final int HANDSHAKE_SECONDS = 10;
 
+  static final int HANDSHAKE_THREADS = 2;
+
   /** Files of a self-signed certificate, the same as in etcd. */
   private static final String CERTIFICATE_FILE = "cert.pem";
 
@@ -87,6 +93,8 @@ public final class Tls implements AutoCloseable {
   private final @Nullable ReloadableKeyManager connectionKey;
   private final @Nullable ReloadableTrustManager trustManager;
   private final TrustOptions trustOptions;
+  private final ExecutorService handshakes =
+      Executors.newFixedThreadPool(HANDSHAKE_THREADS, new DefaultThreadFactory("handshake", true));
 
   /** A self-signed certificate that is not in its files yet. */
   private @Nullable CertifiedKey unsaved;
@@ -175,9 +183,19 @@ public final class Tls implements AutoCloseable {
 
   @Override
   public void close() {
+    handshakes.shutdown();
     if (thread != null) {
       thread.close();
     }
+  }
+
+  /**
+   * Returns the threads that compute the handshakes of this side. Each takes some milliseconds, so
+   * a thousand clients that connect at once would keep an event loop or another member waiting for
+   * seconds. {@link HandshakeLimit} bounds the queue.
+   */
+  public Executor handshakes() {
+    return handshakes;
   }
 
   /** Whether listeners and connections with TLS both show a certificate, and verify the other's. */
@@ -207,8 +225,7 @@ public final class Tls implements AutoCloseable {
         .setUseAlpn(true)
         .setSslHandshakeTimeout(HANDSHAKE_SECONDS)
         .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
-        // A handshake takes a few milliseconds of computing, which would delay other requests.
-        .setSslEngineOptions(new JdkSSLEngineOptions().setUseWorkerThread(true))
+        .setSslEngineOptions(new PooledHandshakes(handshakes))
         .setEnabledSecureTransportProtocols(new LinkedHashSet<>(config.protocols().versions()));
     config.protocols().cipherSuites().forEach(options::addEnabledCipherSuite);
     if (key != null) {

@@ -9,7 +9,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -36,11 +35,6 @@ public final class VertxContext {
   /** Returns a promise whose future completes on the context of the caller. */
   public static <T> Promise<T> promiseOfCaller(Vertx vertx) {
     return ((VertxInternal) vertx).promise();
-  }
-
-  /** Returns the pool on which Vert.x computes TLS handshakes. */
-  public static Executor handshakePool(Vertx vertx) {
-    return ((VertxInternal) vertx).internalWorkerPool().executor();
   }
 
   /** Completes when the deployment of this context ends, also if it has never succeeded. */

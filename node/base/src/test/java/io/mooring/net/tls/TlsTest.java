@@ -40,11 +40,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
+import org.awaitility.Awaitility;
 import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.cert.X509CertificateHolder;
@@ -155,6 +159,32 @@ class TlsTest {
 
   private static void assertRefused(SSLContext client, int port, String... protocols) {
     assertThatThrownBy(() -> ask(client, port, protocols)).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void handshakesThatWaitOnOneSideDelayNoneOnTheOther() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    CompletableFuture<Void> crowdIsServed = new CompletableFuture<>();
+    try (Tls clients = tls(ANYBODY);
+        Tls peers = tls(ANYBODY)) {
+      int clientPort = listen(clients);
+      ThreadPoolExecutor pool = (ThreadPoolExecutor) clients.handshakes();
+      for (int i = 0; i < Tls.HANDSHAKE_THREADS; i++) {
+        pool.execute(crowdIsServed::join);
+      }
+      FutureTask<String> last = new FutureTask<>(() -> ask(authority.client(), clientPort));
+      new Thread(last).start();
+      Awaitility.await()
+          .atMost(LIMIT_MS, TimeUnit.MILLISECONDS)
+          .until(() -> !pool.getQueue().isEmpty());
+
+      assertThat(ask(authority.client(), listen(peers))).isEqualTo("null");
+
+      assertThat(last.isDone()).isFalse();
+      crowdIsServed.complete(null);
+      assertThat(last.get()).isEqualTo("null");
+    }
   }
 
   @Test

@@ -220,7 +220,7 @@ public final class ClientConnections {
    * @return false if the connection was closed
    */
   boolean admit(Channel accepted) {
-    if (!ports.contains(portOf(accepted.parent().localAddress()))) {
+    if (!isOfClient(accepted)) {
       return true;
     }
     Holder holder =
@@ -248,6 +248,11 @@ public final class ClientConnections {
             });
     accepted.pipeline().addFirst(FIRST_REQUEST, new FirstRequestTimeout());
     return true;
+  }
+
+  /** Returns whether a listener for clients has accepted a connection. */
+  boolean isOfClient(Channel accepted) {
+    return ports.contains(portOf(accepted.parent().localAddress()));
   }
 
   /** Acquires a place and memory for a connection; nothing unless it gets both. */

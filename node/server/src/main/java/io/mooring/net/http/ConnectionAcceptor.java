@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.base.Resources;
 import io.mooring.net.tls.HandshakeLimit;
 import io.mooring.net.vertx.AcceptingTransport;
 import io.mooring.net.vertx.PrefaceSplitter;
@@ -42,7 +43,11 @@ public final class ConnectionAcceptor {
   /** Content type of a TLS record that carries a handshake; no HTTP request begins with it. */
   private static final byte HANDSHAKE = 0x16;
 
-  private final HandshakeLimit handshakes;
+  private final HandshakeLimit clientHandshakes;
+
+  /** Apart from those of clients, so that a crowd of clients keeps no member out. */
+  private final HandshakeLimit otherHandshakes;
+
   private final ClientConnections connections;
   private final List<OptionalTls> optional = new CopyOnWriteArrayList<>();
   private final LongAdder tlsOnPlaintext = new LongAdder();
@@ -51,11 +56,12 @@ public final class ConnectionAcceptor {
    * Creates the acceptor of a member.
    *
    * @param connections decides whether a connection is admitted
-   * @param handshakes limits those of connections with TLS
+   * @param resources size the limits of TLS handshakes
    */
-  public ConnectionAcceptor(ClientConnections connections, HandshakeLimit handshakes) {
+  public ConnectionAcceptor(ClientConnections connections, Resources resources) {
     this.connections = connections;
-    this.handshakes = handshakes;
+    this.clientHandshakes = HandshakeLimit.ofProcessors(resources);
+    this.otherHandshakes = HandshakeLimit.ofProcessors(resources);
   }
 
   /** Returns a transport that checks each accepted connection before the given one serves it. */
@@ -71,6 +77,11 @@ public final class ConnectionAcceptor {
   /** Returns how many connections were closed for a TLS handshake on a plaintext port. */
   public long tlsOnPlaintext() {
     return tlsOnPlaintext.sum();
+  }
+
+  private void handshakeStarted(Channel connection, SslHandler tls) {
+    HandshakeLimit limit = connections.isOfClient(connection) ? clientHandshakes : otherHandshakes;
+    limit.started(connection, tls);
   }
 
   private void report(@Nullable SocketAddress from) {
@@ -99,7 +110,7 @@ public final class ConnectionAcceptor {
     public void channelActive(ChannelHandlerContext context) {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       if (tls != null) {
-        handshakes.started(context.channel(), tls);
+        handshakeStarted(context.channel(), tls);
       }
       context.fireChannelActive();
     }
@@ -130,7 +141,7 @@ public final class ConnectionAcceptor {
         if (offered.isFor(context.channel().parent())) {
           SslHandler tls = offered.handler(context.channel());
           context.pipeline().addAfter(context.name(), null, tls);
-          handshakes.started(context.channel(), tls);
+          handshakeStarted(context.channel(), tls);
           return true;
         }
       }

@@ -1,7 +1,6 @@
 package io.mooring.net.http;
 
 import io.mooring.net.tls.Tls;
-import io.mooring.net.vertx.VertxContext;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -29,9 +28,7 @@ import java.util.concurrent.Executor;
  */
 public final class OptionalTls {
 
-  /** The pool on which Vert.x computes the handshakes of all other addresses. */
   private final Executor handshakes;
-
   private final SocketAddress address;
   private final SslContext context;
   private final long handshakeTimeoutMs;
@@ -39,7 +36,7 @@ public final class OptionalTls {
   /** Prepares TLS with the same keys, CAs and rules as on addresses that have nothing else. */
   public OptionalTls(Vertx vertx, SocketAddress address, Tls tls) {
     HttpServerOptions options = tls.secure(new HttpServerOptions());
-    this.handshakes = VertxContext.handshakePool(vertx);
+    this.handshakes = tls.handshakes();
     this.address =
         address.isDomainSocket()
             ? address

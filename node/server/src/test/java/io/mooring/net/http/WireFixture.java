@@ -19,7 +19,6 @@ import io.mooring.net.grpc.GrpcStats;
 import io.mooring.net.grpc.LargeRequests;
 import io.mooring.net.grpc.LeaderGate;
 import io.mooring.net.grpc.LearnerGuard;
-import io.mooring.net.tls.HandshakeLimit;
 import io.vertx.core.Vertx;
 import io.vertx.core.transport.Transport;
 import io.vertx.ext.web.Router;
@@ -81,8 +80,7 @@ public final class WireFixture implements AutoCloseable {
       ClientConnections.Settings settings)
       throws Exception {
     connections = new ClientConnections(settings);
-    ConnectionAcceptor acceptor =
-        new ConnectionAcceptor(connections, HandshakeLimit.ofProcessors(Resources.PROCESS));
+    ConnectionAcceptor acceptor = new ConnectionAcceptor(connections, Resources.PROCESS);
     vertx = Vertx.builder().withTransport(acceptor.over(Transport.NIO)).build();
     server =
         ClientServer.start(
