@@ -18,17 +18,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Reads the keys of leases on a reader thread, for the expiry guard. */
 public final class LeaseKeysReader implements LeaseKeys {
 
+  /** Returns the kind of a lease that has only one key, on a reader thread. */
+  @FunctionalInterface
+  public interface KindOfKey {
+    Kind of(Snapshot store, ByteString key);
+  }
+
   private final Loop loop;
   private final ReaderPool readers;
   private final Supplier<View> view;
   private final List<GuardedPrefix> prefixes;
-  private final BiFunction<Snapshot, ByteString, Kind> kindOfKey;
+  private final KindOfKey kindOfKey;
 
   /** Creates a reader that knows no keys of the registry. */
   public LeaseKeysReader(
@@ -36,17 +41,13 @@ public final class LeaseKeysReader implements LeaseKeys {
     this(loop, readers, view, prefixes, (snapshot, key) -> Kind.LEASE);
   }
 
-  /**
-   * Creates the reader of the lease clock's loop, where its futures complete.
-   *
-   * @param kindOfKey returns the kind of a lease that has only this key, on a reader thread
-   */
+  /** Creates the reader of the lease clock's loop, where its futures complete. */
   public LeaseKeysReader(
       Loop loop,
       ReaderPool readers,
       Supplier<View> view,
       List<GuardedPrefix> prefixes,
-      BiFunction<Snapshot, ByteString, Kind> kindOfKey) {
+      KindOfKey kindOfKey) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
@@ -77,7 +78,7 @@ public final class LeaseKeysReader implements LeaseKeys {
     try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
-        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : kindOfKey.apply(snapshot, key));
+        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : kindOfKey.of(snapshot, key));
         for (GuardedPrefix rule : prefixes) {
           ByteString prefix = rule.groupOf(key);
           if (prefix != null) {

@@ -1,12 +1,10 @@
 package io.mooring.replica;
 
-import com.google.protobuf.ByteString;
 import io.mooring.admission.Admission;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.DiskSpace;
 import io.mooring.admission.SpaceAlarms;
 import io.mooring.admission.SpaceQuota;
-import io.mooring.api.storage.Snapshot;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.background.AutoCompaction;
 import io.mooring.background.HistoryBudget;
@@ -24,14 +22,12 @@ import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.outage.GuardedPrefix;
-import io.mooring.outage.HoldPolicy.Kind;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.LeaseKeysReader;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,16 +128,12 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
   }
 
-  /**
-   * Turns the expiry guard on, with the limits of {@link GuardSettings}. Before {@link #serve}.
-   *
-   * @param kindOfKey returns the kind of a lease that has only this key, on a reader thread
-   */
+  /** Turns the expiry guard on, with the limits of {@link GuardSettings}. Before {@link #serve}. */
   public void enableGuard(
       int percent,
       int minLeases,
       List<GuardedPrefix> prefixes,
-      BiFunction<Snapshot, ByteString, Kind> kindOfKey) {
+      LeaseKeysReader.KindOfKey kindOfKey) {
     LeaseKeys keys = new LeaseKeysReader(loop, readers, replica.raft()::view, prefixes, kindOfKey);
     leases.enableGuard(new GuardSettings(percent, minLeases, keys, replica.outages()));
   }
