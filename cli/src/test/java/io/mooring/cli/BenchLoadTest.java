@@ -59,7 +59,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Runs every operation of {@code mooring bench} against a member, which must answer all rightly.
  */
-@Tag("gate")
+@Tag("benchmarks")
 class BenchLoadTest {
 
   private static final KeySpace SPACE = KeySpace.of(1_200, 300, 8);

@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** History that is bounded by space, on whole members. */
 @SuppressWarnings("NullAway.Init") // set before each
-@Tag("gate")
 class HistorySpaceTest {
 
   private static final int MIB = 1 << 20;
@@ -88,6 +87,7 @@ class HistorySpaceTest {
 
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
+  @Tag("gate")
   void aStoreThatIsFullOfHistoryRecoversWithTheFlagAndStaysWritable(String engine) {
     cluster.flags().putAll(Map.of("storage-engine", engine, "quota-backend-bytes", "8MiB"));
     cluster.found("a");
@@ -108,6 +108,7 @@ class HistorySpaceTest {
   }
 
   @Test
+  @Tag("gate")
   void liveDataThatDoesNotFitIsStillRefused() {
     cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "4MiB"));
     cluster.found("a");
@@ -117,6 +118,7 @@ class HistorySpaceTest {
   }
 
   @Test
+  @Tag("gate")
   void theHeapOfAFollowerCounts() {
     cluster.flags().put("preset", "registry");
     String members = cluster.initialCluster("a", "b", "c");
@@ -135,6 +137,7 @@ class HistorySpaceTest {
   }
 
   @Test
+  @Tag("faults")
   void theMapOfLmdbCounts() {
     cluster.flags().putAll(Map.of("preset", "registry", "storage-engine", "lmdb"));
     cluster.flags().put("engine-option", "lmdb.map-bytes=1GiB");
@@ -144,6 +147,7 @@ class HistorySpaceTest {
   }
 
   @Test
+  @Tag("gate")
   void aReaderKeepsCompactedHistoryOnlyWhileThereIsRoom() {
     cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "8MiB"));
     cluster.found("a");

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster changes from one storage engine to another under load, one member at a time. */
-@Tag("gate")
 class EngineChangeIT {
 
   private static final int MEMBERS = 3;
@@ -24,11 +23,13 @@ class EngineChangeIT {
 
   @Test
   @Covers("F24")
+  @Tag("gate")
   void aRollingRestartChangesTheEngineWithoutEffectOnClients(TestReporter reporter) {
     changeEachMember(EngineChangeIT::restart, reporter);
   }
 
   @Test
+  @Tag("faults")
   void replacingTheMembersChangesTheEngineWithoutEffectOnClients(TestReporter reporter) {
     changeEachMember(EngineChangeIT::replace, reporter);
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members that change their address, members that need several attempts to join, and a copy of a
  * member.
  */
-@Tag("gate")
+@Tag("faults")
 class MoveIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

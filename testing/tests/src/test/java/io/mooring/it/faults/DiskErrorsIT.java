@@ -8,12 +8,12 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Syncs and writes that fail under load, in the log and in the files of each engine. */
-@Tag("gate")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
 class DiskErrorsIT extends ProcessFaults {
 
   @Test
   @Covers({"F15", "S2", "S12"})
+  @Tag("gate")
   void aFailedSyncEndsTheMember() {
     for (int member = 0; member < MEMBERS; member++) {
       failSync(member, SEGMENTS);
@@ -27,6 +27,7 @@ class DiskErrorsIT extends ProcessFaults {
 
   @Test
   @Covers({"F16", "S3"})
+  @Tag("faults")
   void aBadWriteIsCompletedOrEndsTheMember() {
     for (int member = 0; member < MEMBERS; member++) {
       for (WriteFault fault : WriteFault.values()) {

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * clean-up. If another program takes the last space, its last message says so. The test mounts a
  * disk of its own, and is skipped where Linux does not allow that.
  */
-@Tag("gate")
+@Tag("faults")
 class FullDiskIT {
 
   private static final int VALUE_BYTES = 1 << 20;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code mooring cluster} and {@code mooring demo} as a new user would. */
-@Tag("gate")
+@Tag("deployments")
 class LocalClusterIT {
 
   private static final int DNS_PORT = 8600;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher hides a training that fails; members would only start and warm up more slowly. */
-@Tag("gate")
+@Tag("deployments")
 class StartTrainingIT {
 
   @TempDir Path directory;

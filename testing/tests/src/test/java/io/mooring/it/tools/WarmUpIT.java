@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A warm-up leaves no trace in the member, so the JVM's list of classes tells whether it ran. */
-@Tag("gate")
+@Tag("deployments")
 class WarmUpIT {
 
   private static final String WARMED_UP =
