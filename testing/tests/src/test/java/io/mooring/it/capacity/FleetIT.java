@@ -23,6 +23,7 @@ import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
+import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -57,7 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
  * logins.
  */
 @Tag("alone")
-@Tag("soak")
+@Tag("fleet")
 class FleetIT {
 
   private static final int PROGRAMS = Integer.getInteger("fleet.programs", 1_000);
@@ -272,9 +273,8 @@ class FleetIT {
           members.stream()
               .map(one -> one.name + "=" + url(one.peerPort))
               .collect(Collectors.joining(","));
-      List<String> command = new ArrayList<>(ServerProcess.javaCommand());
-      // Three more optimizing compilers would take a third of two processors.
-      command.addAll(command.indexOf("-jar"), List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"));
+      // The launcher, since its training and warm-up decide what the first handshakes cost.
+      List<String> command = new ArrayList<>(List.of(Sources.root().resolve("mooring").toString()));
       command.addAll(
           List.of(
               "--name=" + name,
@@ -292,7 +292,15 @@ class FleetIT {
               "--audit-log=" + directory.resolve(name + ".audit"),
               "--auth-token=" + tokens,
               "--bcrypt-cost=4")); // only for the empty passwords that HASH replaces
-      process = ServerProcess.run(command, Map.of(), clientPort);
+      Map<String, String> environment =
+          Map.of(
+              "JAVA_HOME",
+              System.getProperty("java.home"),
+              "MOORING_JAVA_OPTS",
+              "-Xmx1g",
+              "MOORING_TRAINING",
+              "wait");
+      process = ServerProcess.run(command, environment, clientPort);
     }
 
     void awaitReady() {
