@@ -86,7 +86,7 @@ final class OverloadBench extends RoundsWorkload {
         RetryStorm.run(
             subject.connector,
             subject.recipients(),
-            subject.space,
+            Mix.parse("put", subject.space),
             rates,
             retriesRefused,
             subject.compacting(rates.length, Load.Progress.NONE));

@@ -67,7 +67,8 @@ public final class TrainingLoad {
       fill(connector, members);
       load.prepare(1);
       // Deadlines and refusals, or a member would recompile its code just when it is overloaded.
-      RetryStorm.run(connector, members, SPACE, OVERLOAD_RATES, false, Load.Progress.NONE);
+      RetryStorm.run(
+          connector, members, Mix.parse("put", SPACE), OVERLOAD_RATES, false, Load.Progress.NONE);
       try (FanOut watchers = FanOut.open(connector, members, SPACE, WATCHERS, 1)) {
         watchers.run(0, WATCHING * seconds, Load.Progress.NONE);
       }

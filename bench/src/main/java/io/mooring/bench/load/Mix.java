@@ -1,5 +1,6 @@
 package io.mooring.bench.load;
 
+import io.mooring.api.etcdserverpb.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,12 +30,23 @@ public final class Mix {
       int equals = part.indexOf('=');
       String name = equals < 0 ? part : part.substring(0, equals);
       int share = equals < 0 ? 1 : share(part, part.substring(equals + 1));
-      mix.total += share;
-      mix.names.add(name);
-      mix.operations.add(Operation.named(name, space));
-      mix.bounds.add(mix.total);
+      mix.add(name, Operation.named(name, space), share);
     }
     return mix;
+  }
+
+  /** Returns the mix of one transaction that is sent again and again. */
+  public static Mix repeating(TxnRequest txn) {
+    Mix mix = new Mix();
+    mix.add("txn", new Writes.SameTxn(txn.toByteString()), 1);
+    return mix;
+  }
+
+  private void add(String name, Operation operation, int share) {
+    total += share;
+    names.add(name);
+    operations.add(operation);
+    bounds.add(total);
   }
 
   private static int share(String part, String digits) {

@@ -71,13 +71,13 @@ public final class RetryStorm {
   private RetryStorm(
       Connector connector,
       List<Endpoint> members,
-      KeySpace space,
+      Mix write,
       double[] rates,
       boolean retriesRefused,
       int seed) {
     this.random = new SplittableRandom(seed);
     this.loop = connector.nextLoop();
-    this.put = Mix.parse("put", space).operation(0);
+    this.put = write.operation(0);
     this.rates = rates;
     this.retriesRefused = retriesRefused;
     this.outcome =
@@ -90,12 +90,13 @@ public final class RetryStorm {
   /**
    * Runs for one second at each rate, and waits for the end.
    *
+   * @param write has one operation, which is a single call
    * @param retriesRefused whether a refused put is sent again, too, when its second is over
    */
   public static Outcome run(
       Connector connector,
       List<Endpoint> members,
-      KeySpace space,
+      Mix write,
       double[] rates,
       boolean retriesRefused,
       Load.Progress watcher)
@@ -103,7 +104,7 @@ public final class RetryStorm {
     double[] shares = Arrays.stream(rates).map(rate -> rate / connector.threads()).toArray();
     List<RetryStorm> storms = new ArrayList<>();
     for (int i = 0; i < connector.threads(); i++) {
-      storms.add(new RetryStorm(connector, members, space, shares, retriesRefused, i));
+      storms.add(new RetryStorm(connector, members, write, shares, retriesRefused, i));
       for (Link link : storms.get(i).links) {
         Waits.await(link.connect(), 60);
       }

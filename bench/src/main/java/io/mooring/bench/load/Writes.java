@@ -222,4 +222,28 @@ final class Writes {
       return exchange.found == 1 || exchange.wrong != null;
     }
   }
+
+  /** Sends the same encoded transaction each time. */
+  record SameTxn(ByteString request) implements Operation {
+
+    @Override
+    public String path(Exchange exchange) {
+      return "/etcdserverpb.KV/Txn";
+    }
+
+    @Override
+    public void write(ByteBuf out, Exchange exchange) {
+      out.writeBytes(request.asReadOnlyByteBuffer());
+    }
+
+    @Override
+    public void read(ByteBuf reply, Exchange exchange) {
+      // Only the status matters.
+    }
+
+    @Override
+    public boolean writes() {
+      return true;
+    }
+  }
 }

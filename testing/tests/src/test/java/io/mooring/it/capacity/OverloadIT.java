@@ -2,12 +2,19 @@ package io.mooring.it.capacity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveRequest;
 import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
+import io.mooring.api.etcdserverpb.StatusRequest;
+import io.mooring.api.etcdserverpb.StatusResponse;
+import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
@@ -24,6 +31,7 @@ import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
@@ -38,27 +46,66 @@ import org.junit.jupiter.api.io.TempDir;
 class OverloadIT {
 
   private static final int STREAMS = 10_000;
-  private static final int STORM_SECONDS = 12;
+  private static final int STORM_SECONDS = 16;
+
+  /** The writes that a member admits before it notices the overload are late in any case. */
+  private static final int ONSET_SECONDS = 6;
+
+  private static final KeySpace KEYS = KeySpace.of(1_000, 256, 0);
 
   @TempDir Path temp;
+
+  /**
+   * Each write compares all keys, so the apply thread is what limits the rate. A plain put costs
+   * little more than its refusal. At twice the best rate of those, two cores may not even read the
+   * calls in time, and what is answered in time is a matter of their speed.
+   */
+  @Test
+  @Tag("alone")
+  @Covers({"O14", "O15"})
+  void aRetryStormLeavesUsefulWork() throws Exception {
+    Compare.Builder allExist =
+        Compare.newBuilder()
+            .setKey(KeySpace.deleteAll().getKey())
+            .setRangeEnd(KeySpace.deleteAll().getRangeEnd())
+            .setResult(Compare.CompareResult.GREATER)
+            .setVersion(0);
+    PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("storm"));
+    TxnRequest write =
+        TxnRequest.newBuilder()
+            .addCompare(allExist)
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+            .build();
+    assertThat(survivesStorm(1, Mix.repeating(write)))
+        .as("answers in time, of all that was written")
+        .isGreaterThan(0.5);
+  }
 
   @Test
   @Tag("alone")
   @Covers({"O14", "O15"})
-  void aRetryStormLeavesTheLeaderTheLeasesAndUsefulWork() throws Exception {
-    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), 3);
+  void aRetryStormThatTakesAllProcessorsLeavesTheLeaderAndTheLeases() throws Exception {
+    survivesStorm(3, Mix.parse("put", KEYS));
+  }
+
+  /**
+   * Checks that the leader and the leases stay, and returns the part of the writes after the onset
+   * that was answered in time.
+   */
+  private double survivesStorm(int memberCount, Mix write) throws Exception {
+    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), memberCount);
         Connector connector = new Connector(2, Connector.Credentials.NONE)) {
       int leader = cluster.awaitLeader();
       List<Endpoint> members =
           cluster.clientPorts().stream()
               .map(port -> new Endpoint("127.0.0.1", port, false))
               .toList();
-      KeySpace keys = KeySpace.of(1_000, 256, 0);
+
       double[] rates = new double[STORM_SECONDS];
-      try (Load load = Load.connect(connector, members, keys, 1_024, 1)) {
-        load.run(Mix.parse("put", keys), 0, 3, Load.Progress.NONE);
-        double best =
-            load.run(Mix.parse("put", keys), 0, 3, Load.Progress.NONE).succeededCalls() / 3.0;
+      try (Load load = Load.connect(connector, members, KEYS, 1_024, 1)) {
+        load.prepare(1);
+        load.run(write, 0, 3, Load.Progress.NONE);
+        double best = load.run(write, 0, 3, Load.Progress.NONE).succeededCalls() / 3.0;
         Arrays.fill(rates, 2 * best);
       }
       long term = cluster.term(leader);
@@ -67,18 +114,41 @@ class OverloadIT {
           RawClient client = Stores.connect(cluster.process(leader))) {
         instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
 
-        long before = revision(client);
+        long beganNs = System.nanoTime();
+        CompletableFuture<Mark> afterOnset =
+            CompletableFuture.supplyAsync(
+                () -> Mark.now(client, beganNs),
+                CompletableFuture.delayedExecutor(ONSET_SECONDS, TimeUnit.SECONDS));
         RetryStorm.Outcome storm =
-            RetryStorm.run(connector, members, keys, rates, false, Load.Progress.NONE);
+            RetryStorm.run(connector, members, write, rates, false, Load.Progress.NONE);
 
         assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
         Stores.awaitWrites(client);
-        assertThat(Arrays.stream(storm.succeeded()).sum())
-            .as("answers in time, of all that was written")
-            .isGreaterThan((revision(client) - before) / 2);
+        double written = (double) (revision(client) - afterOnset.join().revision);
+        long inTime = Arrays.stream(storm.succeeded()).skip(afterOnset.join().second).sum();
         assertThat(instances.outcome(1).get(1, TimeUnit.MINUTES).expired()).isZero();
         assertThat(cluster.term(leader)).isEqualTo(term);
+        return inTime / written;
       }
+    }
+  }
+
+  /** A revision, and the first whole second of the storm after it. */
+  private record Mark(long revision, long second) {
+    static Mark now(RawClient client, long beganNs) {
+      long reached =
+          Stores.await()
+              .until(
+                  () ->
+                      client.call(
+                          "etcdserverpb.Maintenance/Status",
+                          StatusRequest.getDefaultInstance(),
+                          StatusResponse.getDefaultInstance()),
+                  status -> status.ok())
+              .value()
+              .getHeader()
+              .getRevision();
+      return new Mark(reached, 1 + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNs));
     }
   }
 
