@@ -74,6 +74,12 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <!-- TLS for the program. A library that embeds a member has the JDK's. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- Arguments, help and completion of the commands. The start of a member does not load it. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -295,6 +301,8 @@
                     <!-- Those of the libraries are in META-INF/licenses. Of equal names, ours comes first. -->
                     <exclude>META-INF/LICENSE.*</exclude>
                     <exclude>META-INF/*-LICENSE</exclude>
+                    <exclude>META-INF/NOTICE.txt</exclude>
+                    <exclude>META-INF/license/**</exclude>
                   </excludes>
                 </filter>
               </filters>

@@ -291,6 +291,9 @@
 # TLS1.2 or TLS1.3
 #tls-max-version:
 
+# TLS of the listeners: auto, jdk or boringssl
+#tls-provider: auto
+
 # web sites whose pages may call this server; *: all
 #cors:
 

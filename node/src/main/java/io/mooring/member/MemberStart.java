@@ -355,7 +355,7 @@ final class MemberStart {
     boolean secure = urls.stream().anyMatch(MemberUrl::isSecure);
     boolean both = secure && !urls.stream().allMatch(MemberUrl::isSecure);
     if (both) {
-      loops.acceptor().offer(new OptionalTls(loops.vertx(), address, opened.tls.clients()));
+      loops.acceptor().offer(new OptionalTls(address, opened.tls.clients()));
     }
     return new ClientListener(
         address,

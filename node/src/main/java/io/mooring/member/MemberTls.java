@@ -59,6 +59,12 @@ public record MemberTls(Tls clients, Tls peers) {
     warnOfPlain("listen-client-http-urls", config.urls().listenHttp(), settings.clients());
     warnOfPlain("listen-peer-urls", config.urls().listenPeer(), settings.peers());
     checkDialects(config, dangers);
+    if (settings.clients().hasCertificate()) {
+      LOG.info("TLS for clients is provided by {}", clients.provider());
+    }
+    if (settings.peers().hasCertificate()) {
+      LOG.info("TLS for peers is provided by {}", peers.provider());
+    }
     try {
       clients.start(fatal);
       peers.start(fatal);

@@ -27,6 +27,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,7 +87,8 @@ public final class Connector implements AutoCloseable {
   }
 
   private static SslContext tlsContext(Credentials credentials) throws SSLException {
-    SslContextBuilder builder = SslContextBuilder.forClient();
+    // Netty would take BoringSSL, which accepts fewer kinds of certificates.
+    SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     if (credentials.trusted() != null) {
       builder.trustManager(credentials.trusted().toFile());
     }

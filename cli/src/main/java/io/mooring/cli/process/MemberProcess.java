@@ -121,7 +121,7 @@ public final class MemberProcess {
       public void beforeClients(BooleanSupplier othersServe) {
         RequestWarmUp.run(
             MemberFolder.engine(config),
-            secure,
+            secure ? config.tls().clients().provider() : null,
             isNew ? RequestWarmUp.Length.SHORT : RequestWarmUp.Length.FULL,
             () ->
                 !stopping.get()

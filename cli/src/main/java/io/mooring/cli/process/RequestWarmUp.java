@@ -10,6 +10,7 @@ import io.mooring.bench.load.Recorder;
 import io.mooring.bench.target.Production;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.member.EmbeddedMember;
+import io.mooring.net.tls.TlsProvider;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -72,30 +73,29 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   /**
    * Runs the warm-up, and blocks. A member serves as well without it, so it never fails.
    *
-   * @param secure whether the requests use TLS and a login
+   * @param tls with it, the requests use TLS and a login; null for neither
    * @param hasTime the warm-up ends as soon as this is false
    */
-  static void run(String engine, boolean secure, Length length, BooleanSupplier hasTime) {
+  static void run(
+      String engine, @Nullable TlsProvider tls, Length length, BooleanSupplier hasTime) {
     if (!hasTime.getAsBoolean()) {
       return;
     }
     try (TemporaryDirectory certificates = TemporaryDirectory.create("mooring-warm-up-")) {
       Production security =
-          secure
+          tls != null
               ? new Production(CertCommand.forLoopback(certificates.path().resolve("certs")))
               : null;
-      new RequestWarmUp(length, hasTime).run(engine, security);
+      new RequestWarmUp(length, hasTime).run(flags(engine, tls, security), security);
     } catch (IOException | RuntimeException e) {
       LOG.debug("the warm-up has failed", e);
     }
   }
 
-  private void run(String engine, @Nullable Production security) throws IOException {
+  private void run(Map<String, String> flags, @Nullable Production security) throws IOException {
     EmbeddedMember member =
         new EmbeddedMember(
-            EmbeddedMember.settings(flags(engine, security)),
-            EmbeddedMember.resources(MEMORY_BYTES, 1),
-            this);
+            EmbeddedMember.settings(flags), EmbeddedMember.resources(MEMORY_BYTES, 1), this);
     try (Connector connector =
         new Connector(1, security == null ? Connector.Credentials.NONE : security.user())) {
       member.start().join();
@@ -115,12 +115,14 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     return jvm.maxMemory() - jvm.totalMemory() + jvm.freeMemory() > 2 * MEMORY_BYTES;
   }
 
-  private static Map<String, String> flags(String engine, @Nullable Production security) {
+  private static Map<String, String> flags(
+      String engine, @Nullable TlsProvider tls, @Nullable Production security) {
     Map<String, String> flags = new HashMap<>();
     flags.put("name", MEMBER);
     flags.put("storage-engine", DISK_ENGINES.contains(engine) ? engine : "memory");
     flags.put("auto-compaction-retention", "500ms");
-    if (security != null) {
+    if (tls != null && security != null) {
+      flags.put(TlsProvider.FLAG, tls.name());
       flags.put("listen-client-urls", "https://127.0.0.1:0");
       flags.put("cert-file", security.certificates().resolve("server.crt").toString());
       flags.put("key-file", security.certificates().resolve("server.key").toString());

@@ -20,6 +20,7 @@ import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.member.RunningMember;
 import io.mooring.member.datadir.Engines;
+import io.mooring.net.tls.TlsProvider;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientRequest;
@@ -102,7 +103,7 @@ public final class StartTraining {
     }
     if (loadSeconds > 0) {
       loadCluster(engines, directory, loadSeconds);
-      RequestWarmUp.run("lmdb", /* secure= */ true, RequestWarmUp.Length.FULL, () -> true);
+      RequestWarmUp.run("lmdb", TlsProvider.AUTO, RequestWarmUp.Length.FULL, () -> true);
     }
     Futures.await(vertx.close(), "closing");
     limit.cancel(false);

@@ -1,5 +1,6 @@
 package io.mooring.cli.process;
 
+import io.mooring.net.tls.Tls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,9 +38,6 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
 
   private static final String PROVIDER = "MooringX509";
 
-  /** Go's limit for a message with certificates. The JDK's is 32 KiB, too little for many names. */
-  private static final int MAX_HANDSHAKE_MESSAGE_BYTES = 256 << 10;
-
   private static final String MAX_HANDSHAKE_MESSAGE = "jdk.tls.maxHandshakeMessageSize";
 
   private final CertificateFactory strict;
@@ -54,7 +52,7 @@ public final class TolerantCertificateFactory extends CertificateFactorySpi {
       return;
     }
     if (System.getProperty(MAX_HANDSHAKE_MESSAGE) == null) {
-      System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(MAX_HANDSHAKE_MESSAGE_BYTES));
+      System.setProperty(MAX_HANDSHAKE_MESSAGE, Integer.toString(Tls.MAX_CHAIN_BYTES));
     }
     System.setProperty(Properties.X509_ALLOW_EMPTY_ISSUER_CERT, "true");
     // A handshake knows Ed25519 keys only by the name that the JDK gives them.

@@ -12,6 +12,7 @@ import static org.bouncycastle.asn1.x509.Extension.subjectAlternativeName;
 
 import io.mooring.cli.process.TolerantCertificateFactory;
 import io.mooring.net.tls.TlsConfig.KeyFiles;
+import io.mooring.net.tls.TlsConfig.Protocols;
 import io.mooring.net.tls.TlsConfig.Trust;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -91,6 +92,8 @@ class CertificateRulesTest {
             "no digitalSignature, Ed25519",
             ca().key("Ed25519").leaf().key("Ed25519").with(keyUsage, ENCIPHERS)),
         accepted("Netscape's type", ca().leaf().with(MiscObjectIdentifiers.netscapeCertType, mail)),
+        accepted("P-384", ca().leaf().key("P-384")),
+        accepted("P-521", ca().leaf().key("P-521")),
         accepted("empty subject", ca().leaf().subject("")),
         accepted("empty issuer", ca().subject("").leaf()),
         accepted("empty names, RSA", ca().subject("").key("RSA").leaf().subject("").key("RSA")),
@@ -163,8 +166,19 @@ class CertificateRulesTest {
     row.certificate.write(directory, "tried");
     Files.writeString(
         directory.resolve("ca.crt"), REGULAR.top().pem() + row.certificate.top().pem());
-    assertThat(connects("tried", "regular")).as("as client").isEqualTo(row.asClient);
-    assertThat(connects("regular", "tried")).as("as server").isEqualTo(row.asServer);
+    for (TlsProvider provider : List.of(TlsProvider.AUTO, TlsProvider.BORINGSSL)) {
+      assertThat(connects("regular", "tried", provider))
+          .as("as server, %s", provider)
+          .isEqualTo(row.asServer);
+    }
+    assertThat(connects("tried", "regular", TlsProvider.AUTO))
+        .as("as client")
+        .isEqualTo(row.asClient);
+    // These are why the default leaves listeners that demand certificates to the JDK.
+    boolean needsJdk = row.name.matches(".*(no digitalSignature|Ed25519|P-521).*");
+    assertThat(connects("tried", "regular", TlsProvider.BORINGSSL))
+        .as("as client of BoringSSL")
+        .isEqualTo(row.asClient && !needsJdk);
   }
 
   @BeforeAll
@@ -185,15 +199,16 @@ class CertificateRulesTest {
         .isInstanceOf(CertificateException.class);
   }
 
-  private boolean connects(String client, String server) throws Exception {
+  private boolean connects(String client, String server, TlsProvider provider) throws Exception {
     HttpServer listener =
         await(
             VERTX
-                .createHttpServer(tls(server).secure(new HttpServerOptions()))
+                .createHttpServer(tls(server, provider).secure(new HttpServerOptions()))
                 .exceptionHandler(refused -> {})
                 .requestHandler(request -> request.response().end())
                 .listen(0, "127.0.0.1"));
-    HttpClient caller = VERTX.createHttpClient(tls(client).secure(new HttpClientOptions()));
+    HttpClient caller =
+        VERTX.createHttpClient(tls(client, provider).secure(new HttpClientOptions()));
     try {
       RequestOptions request =
           new RequestOptions()
@@ -209,10 +224,11 @@ class CertificateRulesTest {
     }
   }
 
-  private Tls tls(String name) {
+  private Tls tls(String name, TlsProvider provider) {
+    Protocols protocols = new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES, provider);
     KeyFiles own = new KeyFiles(file(name + ".crt"), file(name + ".key"));
     Trust trust = new Trust(file("ca.crt"), null, List.of(), List.of(), false);
-    return new Tls(new TlsConfig(own, null, null, trust, TlsConfig.NONE.protocols()), Instant::now);
+    return new Tls(new TlsConfig(own, null, null, trust, protocols), Instant::now);
   }
 
   private PemFile file(String name) {

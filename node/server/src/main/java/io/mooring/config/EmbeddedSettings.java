@@ -1,6 +1,7 @@
 package io.mooring.config;
 
 import io.mooring.base.MemberUrl;
+import io.mooring.net.tls.TlsProvider;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,6 +67,9 @@ public final class EmbeddedSettings {
     }
     if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
       flags.put("unsafe-no-fsync", "true");
+    }
+    if (!isGiven(own, TlsProvider.FLAG)) {
+      flags.put(TlsProvider.FLAG, "jdk"); // the program may have any release of Netty's library
     }
     if (engines.isEmpty()) {
       throw ConfigException.of(

@@ -384,6 +384,7 @@ public final class FlagCatalogue {
     honoured("cipher-suites", Kind.LIST, "", "cipher suites of TLS 1.2, by their names in Go");
     honoured("tls-min-version", Kind.TEXT, "TLS1.2", "TLS1.2 or TLS1.3");
     honoured("tls-max-version", Kind.TEXT, "", "TLS1.2 or TLS1.3");
+    honoured("tls-provider", Kind.TEXT, "auto", "TLS of the listeners: auto, jdk or boringssl");
     honoured("cors", Kind.LIST, "", "web sites whose pages may call this server; *: all");
     honoured("host-whitelist", Kind.LIST, "*", "host names in HTTP requests without TLS; *: all");
     honoured(

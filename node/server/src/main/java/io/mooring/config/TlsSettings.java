@@ -7,6 +7,7 @@ import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.Protocols;
 import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
+import io.mooring.net.tls.TlsProvider;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,7 +175,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         Protocols.VERSIONS.stream()
             .filter(version -> !(version.equals("TLSv1.2") ? without12 : without13))
             .toList();
-    return new Protocols(versions, Protocols.join(Protocols.SUITES_OF_TLS13, suites(suites)));
+    String provider = settings.get(TlsProvider.FLAG).oneOf(List.of("auto", "jdk", "boringssl"));
+    return new Protocols(
+        versions,
+        Protocols.join(Protocols.SUITES_OF_TLS13, suites(suites)),
+        TlsProvider.valueOf(provider.toUpperCase(Locale.ROOT)));
   }
 
   /** Returns 1.2, 1.3, or nothing for a setting without a value. */

@@ -7,12 +7,14 @@ import io.mooring.eventloop.ThreadLoop;
 import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
+import io.mooring.net.vertx.GivenSslContext;
 import io.mooring.net.vertx.PooledHandshakes;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslClosedEngineException;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerOptions;
@@ -79,6 +81,9 @@ public final class Tls implements AutoCloseable {
 
   static final int HANDSHAKE_THREADS = 2;
 
+  /** Go's limit for a message with certificates. The JDK's is 32 KiB, too little for many names. */
+  public static final int MAX_CHAIN_BYTES = 256 << 10;
+
   /** Files of a self-signed certificate, the same as in etcd. */
   private static final String CERTIFICATE_FILE = "cert.pem";
 
@@ -93,6 +98,7 @@ public final class Tls implements AutoCloseable {
   private final @Nullable ReloadableKeyManager connectionKey;
   private final @Nullable ReloadableTrustManager trustManager;
   private final TrustOptions trustOptions;
+  private final @Nullable ListenerContext listeners;
   private final ExecutorService handshakes =
       Executors.newFixedThreadPool(HANDSHAKE_THREADS, new DefaultThreadFactory("handshake", true));
 
@@ -137,6 +143,10 @@ public final class Tls implements AutoCloseable {
                 config.trust(), parsed.authorities, parsed.revocations, clock);
     this.trustOptions =
         TrustOptions.wrap(trustManager == null ? new SystemTrustManager() : trustManager);
+    this.listeners =
+        listenerKey == null
+            ? null
+            : new ListenerContext(config, listenerKey, trustManager, handshakes);
   }
 
   /**
@@ -194,7 +204,7 @@ public final class Tls implements AutoCloseable {
    * a thousand clients that connect at once would keep an event loop or another member waiting for
    * seconds. {@link HandshakeLimit} bounds the queue.
    */
-  public Executor handshakes() {
+  Executor handshakes() {
     return handshakes;
   }
 
@@ -205,18 +215,37 @@ public final class Tls implements AutoCloseable {
 
   /** Turns on TLS in the options of a listener. There must be a certificate. */
   public HttpServerOptions secure(HttpServerOptions options) {
-    if (listenerKey == null) {
+    secure(options, listenerKey);
+    return options.setSslEngineOptions(new GivenSslContext(listeners()));
+  }
+
+  /** Returns TLS for a connection of a listener that also serves plaintext. */
+  public SslHandler newHandler(ByteBufAllocator allocator) {
+    SslHandler handler = listeners().newHandler(allocator, handshakes);
+    handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+    return handler;
+  }
+
+  /** Names the provider of the listeners, for the log. There must be a certificate. */
+  public String provider() {
+    return listeners().description();
+  }
+
+  private ListenerContext listeners() {
+    if (listeners == null) {
       throw new IllegalStateException("no certificate for a listener");
     }
-    secure(options, listenerKey);
-    return options.setClientAuth(trustManager == null ? ClientAuth.NONE : ClientAuth.REQUIRED);
+    return listeners;
   }
 
   /** Turns on TLS in the options of connections to other members. */
   public HttpClientOptions secure(HttpClientOptions options) {
     secure(options, connectionKey);
     boolean verify = config.selfSigned() == null;
-    return options.setVerifyHost(verify).setTrustAll(!verify);
+    return options
+        .setSslEngineOptions(new PooledHandshakes(handshakes))
+        .setVerifyHost(verify)
+        .setTrustAll(!verify);
   }
 
   private void secure(TCPSSLOptions options, @Nullable ReloadableKeyManager key) {
@@ -225,7 +254,6 @@ public final class Tls implements AutoCloseable {
         .setUseAlpn(true)
         .setSslHandshakeTimeout(HANDSHAKE_SECONDS)
         .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
-        .setSslEngineOptions(new PooledHandshakes(handshakes))
         .setEnabledSecureTransportProtocols(new LinkedHashSet<>(config.protocols().versions()));
     config.protocols().cipherSuites().forEach(options::addEnabledCipherSuite);
     if (key != null) {
@@ -264,6 +292,7 @@ public final class Tls implements AutoCloseable {
         text = cause.getMessage(); // Vert.x wraps the exception that says more
       }
     }
+    text = BoringSsl.translate(text);
     return CERTIFICATE_ALERTS.stream().anyMatch(text::endsWith)
         ? "remote error: tls: bad certificate; the other side does not accept that of this member"
         : text;
@@ -334,6 +363,13 @@ public final class Tls implements AutoCloseable {
     }
     if (trustManager != null) {
       trustManager.set(parsed.authorities, parsed.revocations);
+    }
+    if (listeners != null) {
+      String before = provider();
+      listeners.reload();
+      if (!provider().equals(before)) {
+        LOG.info("with the new files, TLS is provided by {}", provider());
+      }
     }
   }
 

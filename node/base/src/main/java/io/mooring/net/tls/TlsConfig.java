@@ -30,11 +30,19 @@ public record TlsConfig(
           null,
           null,
           new Trust(null, null, List.of(), List.of(), false),
-          new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES));
+          new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES, TlsProvider.JDK));
 
   /** Whether URLs with TLS are possible. */
   public boolean hasCertificate() {
     return listener != null || selfSigned != null;
+  }
+
+  /** Returns the provider that the settings ask for; never {@code AUTO}. */
+  public TlsProvider provider() {
+    if (protocols.provider != TlsProvider.AUTO) {
+      return protocols.provider;
+    }
+    return trust.authorities == null ? TlsProvider.BORINGSSL : TlsProvider.JDK;
   }
 
   /** Returns every file that the settings name. */
@@ -89,8 +97,9 @@ public record TlsConfig(
    *
    * @param versions {@code TLSv1.3}, {@code TLSv1.2} or both
    * @param cipherSuites suites of both versions
+   * @param provider implements them for listeners
    */
-  public record Protocols(List<String> versions, List<String> cipherSuites) {
+  public record Protocols(List<String> versions, List<String> cipherSuites, TlsProvider provider) {
 
     /** All versions that are safe. */
     public static final List<String> VERSIONS = List.of("TLSv1.3", "TLSv1.2");

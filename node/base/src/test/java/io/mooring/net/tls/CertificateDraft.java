@@ -274,8 +274,11 @@ final class CertificateDraft {
 
   static KeyPair generate(String algorithm) {
     try {
-      KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
-      if (!algorithm.equals("Ed25519")) {
+      boolean namesCurve = algorithm.startsWith("P-");
+      KeyPairGenerator generator = KeyPairGenerator.getInstance(namesCurve ? "EC" : algorithm);
+      if (namesCurve) {
+        generator.initialize(Integer.parseInt(algorithm.substring(2)));
+      } else if (!algorithm.equals("Ed25519")) {
         generator.initialize(algorithm.equals("RSA") ? 1024 : 256); // quick to generate
       }
       return generator.generateKeyPair();

@@ -11,6 +11,9 @@ import io.mooring.net.tls.TlsConfig.KeyFiles;
 import io.mooring.net.tls.TlsConfig.Protocols;
 import io.mooring.net.tls.TlsConfig.SelfSigned;
 import io.mooring.net.tls.TlsConfig.Trust;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -45,6 +48,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
@@ -68,15 +72,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real handshakes between Java's TLS client and a listener of Vert.x. */
+@ParameterizedClass
+@EnumSource(
+    names = {"JDK", "BORINGSSL"},
+    value = TlsProvider.class)
 class TlsTest {
 
   private static final int LIMIT_MS = 20_000;
   private static final Trust ANYBODY = new Trust(null, null, List.of(), List.of(), false);
 
+  @Parameter TlsProvider provider;
   @TempDir Path directory;
 
   private final Vertx vertx = Vertx.vertx();
@@ -101,7 +113,11 @@ class TlsTest {
   }
 
   private Tls tls(Trust trust) {
-    return tls(trust, TlsConfig.NONE.protocols());
+    return tls(trust, protocols(provider));
+  }
+
+  private static Protocols protocols(TlsProvider provider) {
+    return new Protocols(Protocols.VERSIONS, Protocols.CIPHER_SUITES, provider);
   }
 
   /** A listener for clients with certificates of the authority in {@code ca.crt}. */
@@ -159,6 +175,80 @@ class TlsTest {
 
   private static void assertRefused(SSLContext client, int port, String... protocols) {
     assertThatThrownBy(() -> ask(client, port, protocols)).isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void boringSslServesOnlyWhereNoClientWouldNotice() {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    Trust certified = clients(List.of(), List.of(), false);
+    assertThat(tls(certified).provider())
+        .isEqualTo(
+            provider == TlsProvider.JDK ? "the JDK, since tls-provider is jdk" : "BoringSSL");
+    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).provider()).isEqualTo("BoringSSL");
+    assertThat(tls(certified, protocols(TlsProvider.AUTO)).provider())
+        .startsWith("the JDK, since certificates are demanded");
+    List<String> weak =
+        Protocols.join(Protocols.CIPHER_SUITES, List.of("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"));
+    assertThat(tls(ANYBODY, new Protocols(Protocols.VERSIONS, weak, TlsProvider.AUTO)).provider())
+        .startsWith("the JDK, since cipher-suites");
+  }
+
+  @Test
+  void aNewKeyMayBeOfAnyKind() throws Exception {
+    CertificateDraft root = CertificateDraft.root("one");
+    Path ca = Files.writeString(directory.resolve("ca.crt"), root.pem());
+    root.leaf().write(directory, "a");
+    Tls tls = tls(ANYBODY);
+    int port = listen(tls);
+    for (String kind : List.of("Ed25519", "RSA", "P-521", "P-384", "P-256")) {
+      root.leaf().subject("CN=" + kind).key(kind).write(directory, "a");
+      tls.refresh();
+      SSLContext client = ClientTls.read(Map.of("cacert", ca.toString()), Instant::now).context();
+      assertThat(subject(client, port)).isEqualTo("CN=" + kind);
+      assertThat(ask(client, port, "TLSv1.2")).isEqualTo("null");
+    }
+  }
+
+  @Test
+  void bothProvidersGiveTheSameReasons() throws Exception {
+    TestAuthority authority = new TestAuthority(directory, "one");
+    TestAuthority other = new TestAuthority(directory, "two");
+    authority.write("ca.crt");
+    authority.write("a", authority.issue("server", Use.SERVER));
+    Tls tls = tls(clients(List.of("m1"), List.of(), false));
+    assertThat(refusal(tls, authority.client())).endsWith("Empty client certificate chain");
+    assertThat(refusal(tls, authority.client(authority.issue("m2", Use.CLIENT))))
+        .isEqualTo("common name m2 is not allowed");
+    assertThat(refusal(tls, authority.client(other.issue("m1", Use.CLIENT))))
+        .isEqualTo(ChainVerifier.UNKNOWN_CA);
+    assertThat(refusal(tls, other.client())).startsWith("remote error: tls: bad certificate");
+  }
+
+  /**
+   * Returns what a listener logs about a client. No socket is used, whose reset could come first.
+   */
+  private static String refusal(Tls tls, SSLContext context) {
+    SSLEngine engine = context.createSSLEngine();
+    engine.setUseClientMode(true);
+    engine.setEnabledProtocols(new String[] {"TLSv1.2"});
+    SslHandler handler = new SslHandler(tls.newHandler(ByteBufAllocator.DEFAULT).engine());
+    EmbeddedChannel server = new EmbeddedChannel(handler);
+    EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
+    for (int flight = 0; flight < 3; flight++) {
+      deliver(client, server);
+      deliver(server, client);
+    }
+    Throwable failure = handler.handshakeFuture().cause();
+    assertThat(Tls.isFault(failure)).isTrue();
+    return Tls.reason(failure);
+  }
+
+  private static void deliver(EmbeddedChannel from, EmbeddedChannel to) {
+    for (Object sent = from.readOutbound(); sent != null; sent = from.readOutbound()) {
+      to.pipeline().fireChannelRead(sent).fireChannelReadComplete();
+    }
   }
 
   @Test
@@ -279,9 +369,14 @@ class TlsTest {
     assertThat(ask(client, port, "TLSv1.2")).isEqualTo("null");
     try (SSLSocket strong = connect(client, port)) {
       assertThat(ask(strong)).isEqualTo("null");
-      assertThat(strong.getSession().getCipherSuite()).isEqualTo("TLS_AES_128_GCM_SHA256");
+      // In TLS 1.3, BoringSSL chooses by the client's order and by the processor.
+      assertThat(strong.getSession().getCipherSuite())
+          .isIn(
+              provider == TlsProvider.JDK
+                  ? List.of("TLS_AES_128_GCM_SHA256")
+                  : Protocols.SUITES_OF_TLS13);
     }
-    Protocols newest = new Protocols(List.of("TLSv1.3"), Protocols.SUITES_OF_TLS13);
+    Protocols newest = new Protocols(List.of("TLSv1.3"), Protocols.CIPHER_SUITES, provider);
     int strict = listen(tls(ANYBODY, newest));
     assertRefused(client, strict, "TLSv1.2");
     assertThat(ask(client, strict)).isEqualTo("null");

@@ -1,0 +1,65 @@
+package io.mooring.net.tls;
+
+import io.mooring.net.tls.TlsConfig.Protocols;
+import io.netty.handler.ssl.OpenSsl;
+import java.security.PublicKey;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.RSAPublicKey;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Where Netty's BoringSSL differs from the JDK's TLS, whose handshakes cost several times more. */
+final class BoringSsl {
+
+  private static final int DIGITAL_SIGNATURE = 0;
+
+  private static final Pattern ERROR =
+      Pattern.compile("OPENSSL_internal:((?:SSLV3|TLSV1)_ALERT_)?(\\w+)");
+
+  private BoringSsl() {}
+
+  /** Returns why a listener must use the JDK; null if it need not. May load the library. */
+  static @Nullable String obstacle(TlsConfig config, CertifiedKey key) {
+    Protocols protocols = config.protocols();
+    if (protocols.provider() == TlsProvider.JDK) {
+      return TlsProvider.FLAG + " is jdk";
+    }
+    if (config.provider() == TlsProvider.JDK) {
+      return "certificates are demanded, and BoringSSL accepts fewer kinds of them";
+    }
+    if (!Protocols.CIPHER_SUITES.containsAll(protocols.cipherSuites())
+        || Protocols.SUITES_OF_TLS12.stream().noneMatch(protocols.cipherSuites()::contains)) {
+      return "cipher-suites has a weak suite, or none for TLS 1.2";
+    }
+    if (!OpenSsl.isAvailable()) {
+      return "BoringSSL does not load: " + OpenSsl.unavailabilityCause();
+    }
+    boolean[] usage = key.certificate().getKeyUsage();
+    if (usage != null && !usage[DIGITAL_SIGNATURE]) {
+      return "the certificate lacks the key usage digitalSignature";
+    }
+    PublicKey own = key.certificate().getPublicKey();
+    return own instanceof ECPublicKey || own instanceof RSAPublicKey
+        ? null
+        : "the key is neither ECDSA nor RSA";
+  }
+
+  /** Returns an error of BoringSSL as the JDK words it, and any other text unchanged. */
+  static String translate(String message) {
+    Matcher error = ERROR.matcher(message);
+    if (!error.find()) {
+      return message;
+    }
+    String reason = error.group(2).toLowerCase(Locale.ROOT);
+    if (error.group(1) != null) {
+      return "Received fatal alert: " + reason;
+    }
+    return switch (reason) {
+      case "no_shared_cipher" -> "no cipher suites in common";
+      case "peer_did_not_return_a_certificate" -> "Empty client certificate chain";
+      default -> reason.replace('_', ' ');
+    };
+  }
+}

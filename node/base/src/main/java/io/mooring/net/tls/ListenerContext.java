@@ -1,0 +1,153 @@
+package io.mooring.net.tls;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslContextOption;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSessionContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives each accepted connection its TLS, by BoringSSL or by the JDK. Any thread.
+ *
+ * <p>BoringSSL copies the key and the names of the CAs, and a new key may need the other provider.
+ * So the context inside is replaced whenever the files change.
+ */
+final class ListenerContext extends SslContext {
+
+  private static final ApplicationProtocolConfig ALPN =
+      new ApplicationProtocolConfig(
+          Protocol.ALPN,
+          SelectorFailureBehavior.NO_ADVERTISE,
+          SelectedListenerFailureBehavior.ACCEPT,
+          ApplicationProtocolNames.HTTP_2,
+          ApplicationProtocolNames.HTTP_1_1);
+
+  private final TlsConfig config;
+  private final ReloadableKeyManager keys;
+  private final @Nullable ReloadableTrustManager trust;
+  private final Executor handshakes;
+  private volatile Choice current;
+
+  private record Choice(SslContext context, String description) {}
+
+  /**
+   * Prepares for the present files. Blocks.
+   *
+   * @param trust null to demand no certificate
+   */
+  ListenerContext(
+      TlsConfig config,
+      ReloadableKeyManager keys,
+      @Nullable ReloadableTrustManager trust,
+      Executor handshakes) {
+    this.config = config;
+    this.keys = keys;
+    this.trust = trust;
+    this.handshakes = handshakes;
+    current = choose();
+  }
+
+  /** Follows a change of the key or the CAs. Blocks. */
+  void reload() {
+    current = choose();
+  }
+
+  /** Names the provider, and for the JDK the reason. */
+  String description() {
+    return current.description;
+  }
+
+  private Choice choose() {
+    CertifiedKey key = keys.current();
+    String obstacle = BoringSsl.obstacle(config, key);
+    if (obstacle != null) {
+      return jdk(obstacle);
+    }
+    try {
+      SslContextBuilder builder =
+          SslContextBuilder.forServer(key.key(), key.chain())
+              .sslProvider(SslProvider.OPENSSL)
+              .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, Tls.MAX_CHAIN_BYTES);
+      return new Choice(build(builder), "BoringSSL");
+    } catch (SSLException e) {
+      return jdk("BoringSSL refuses the certificates: " + e.getMessage());
+    }
+  }
+
+  private Choice jdk(String reason) {
+    try {
+      return new Choice(
+          build(SslContextBuilder.forServer(keys).sslProvider(SslProvider.JDK)),
+          "the JDK, since " + reason);
+    } catch (SSLException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private SslContext build(SslContextBuilder builder) throws SSLException {
+    return builder
+        .protocols(config.protocols().versions())
+        .ciphers(config.protocols().cipherSuites())
+        .applicationProtocolConfig(ALPN)
+        .trustManager(trust == null ? new SystemTrustManager() : trust)
+        .clientAuth(trust == null ? ClientAuth.NONE : ClientAuth.REQUIRE)
+        .build();
+  }
+
+  /** Only a handler of the context itself checks the certificate of a resumed session. */
+  @Override
+  protected SslHandler newHandler(ByteBufAllocator allocator, boolean startTls, Executor ofVertx) {
+    return current.context.newHandler(allocator, handshakes);
+  }
+
+  @Override
+  protected SslHandler newHandler(
+      ByteBufAllocator allocator, String host, int port, boolean startTls, Executor ofVertx) {
+    return current.context.newHandler(allocator, host, port, handshakes);
+  }
+
+  @Override
+  public SSLEngine newEngine(ByteBufAllocator allocator) {
+    return current.context.newEngine(allocator);
+  }
+
+  @Override
+  public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
+    return current.context.newEngine(allocator, host, port);
+  }
+
+  @Override
+  public boolean isClient() {
+    return false;
+  }
+
+  @Override
+  public List<String> cipherSuites() {
+    return current.context.cipherSuites();
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // the method is abstract
+  public io.netty.handler.ssl.ApplicationProtocolNegotiator applicationProtocolNegotiator() {
+    return current.context.applicationProtocolNegotiator();
+  }
+
+  @Override
+  public SSLSessionContext sessionContext() {
+    return current.context.sessionContext();
+  }
+}

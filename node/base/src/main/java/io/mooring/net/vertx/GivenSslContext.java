@@ -1,0 +1,25 @@
+package io.mooring.net.vertx;
+
+import io.netty.handler.ssl.SslContext;
+import io.vertx.core.net.JdkSSLEngineOptions;
+import io.vertx.core.spi.tls.SslContextFactory;
+
+/** Makes Vert.x use a context of any provider, in place of one that it builds from its options. */
+public final class GivenSslContext extends JdkSSLEngineOptions {
+
+  private final SslContext context;
+
+  public GivenSslContext(SslContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public JdkSSLEngineOptions copy() {
+    return new GivenSslContext(context);
+  }
+
+  @Override
+  public SslContextFactory sslContextFactory() {
+    return () -> context;
+  }
+}
