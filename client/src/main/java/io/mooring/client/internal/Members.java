@@ -27,6 +27,7 @@ final class Members {
 
   private static final System.Logger LOG = System.getLogger(Members.class.getName());
   private static final int MAX_MEMBERS = 64;
+  private static final int TICKS_TO_NEXT_DIAL = 10;
 
   /** A watch that no member accepts, for the sake of the header of its refusal. */
   private static final WatchRequest EMPTY_WATCH =
@@ -197,8 +198,21 @@ final class Members {
     } else if (next.dueNs - nowNs > 0 && !inRound) {
       cancelTimer = loop.schedule(next.dueNs - nowNs, this::dialNext);
     } else {
-      cancelTimer = loop.schedule(settings.failoverNs / 4, this::dialNext);
+      dialNextAfter(TICKS_TO_NEXT_DIAL);
       dial(next);
+    }
+  }
+
+  /**
+   * The wait is counted in ticks, which a busy event loop stretches. If this JVM is why a handshake
+   * is slow, a second one would only delay it.
+   */
+  private void dialNextAfter(int ticks) {
+    if (ticks == 0) {
+      dialNext();
+    } else {
+      long tickNs = settings.failoverNs / 4 / TICKS_TO_NEXT_DIAL;
+      cancelTimer = loop.schedule(tickNs, () -> dialNextAfter(ticks - 1));
     }
   }
 

@@ -63,6 +63,10 @@ public final class Transport {
   private @Nullable String token;
 
   private boolean loggingIn;
+
+  /** The renewal for which other operations wait; see {@link #letRenewalGoFirst}. */
+  private @Nullable Operation firstRenewal;
+
   private @Nullable Runnable cancelSweep;
   private long sweepNs;
   private Runnable cancelSync = () -> {};
@@ -374,6 +378,31 @@ public final class Transport {
     operation.done = true;
     operations.remove(operation);
     waiting.remove(operation);
+    stopWaitingFor(operation);
+  }
+
+  /**
+   * When a member stops, all its clients come to the others at once, and one that has restarted
+   * knows none of their tokens. Each call would be refused and repeated while the leases run out.
+   * So on a new connection a renewal that is due goes first, with its login.
+   */
+  private void letRenewalGoFirst() {
+    Operation renewal = operations.stream().filter(Transport::isRenewal).findFirst().orElse(null);
+    if (renewal != null && settings.user != null && firstRenewal == null) {
+      firstRenewal = renewal;
+      loop.schedule(settings.failoverNs, () -> stopWaitingFor(renewal));
+    }
+  }
+
+  private static boolean isRenewal(Operation operation) {
+    return operation.rpc == Rpc.LEASE_KEEP_ALIVE || operation.rpc == Rpc.BACKGROUND_KEEP_ALIVE;
+  }
+
+  private void stopWaitingFor(Operation renewal) {
+    if (renewal == firstRenewal) {
+      firstRenewal = null;
+      loop.execute(this::dispatchWaiting);
+    }
   }
 
   /** Makes the next attempt as soon as there is a connection and a token. */
@@ -393,6 +422,9 @@ public final class Transport {
       waiting.add(operation);
       operation.onWaiting();
       members.connect();
+    } else if (firstRenewal != null && !isRenewal(operation) && operation.rpc != Rpc.AUTHENTICATE) {
+      waiting.add(operation);
+      operation.onWaiting();
     } else {
       operation.start(connection, proof);
     }
@@ -420,7 +452,10 @@ public final class Transport {
   /** Does what may cure a failure, and returns whether another attempt can succeed. */
   boolean remedy(Operation operation, Failure failure, Connection connection, String usedToken) {
     switch (failure.remedy()) {
-      case OTHER_MEMBER -> members.suspect(connection);
+      case OTHER_MEMBER -> {
+        stopWaitingFor(operation);
+        members.suspect(connection);
+      }
       case NEW_TOKEN -> {
         return operation.rpc != Rpc.AUTHENTICATE && discardToken(usedToken);
       }
@@ -558,6 +593,7 @@ public final class Transport {
     public void onConnected(Connection connection) {
       stats.connections.increment();
       if (stats.connections.sum() > 1) {
+        letRenewalGoFirst();
         history.onInterrupted();
       }
       dispatchWaiting();

@@ -42,6 +42,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,10 +53,8 @@ import org.junit.jupiter.api.io.TempDir;
  * members with the production guide's settings. They lose no lease and no event while members
  * restart and die. {@code PasswordSharingTest} is the short form.
  *
- * <p>This JVM computes the TLS handshakes of all programs, so on two processors it needs the
- * optimizing compiler: {@code -Dtest.jvm.speed=-XX:+UseParallelGC}. {@code
- * -Dfleet.plainClients=true} leaves those handshakes out, to tell their cost from that of the
- * logins.
+ * <p>This JVM stands for 1,000 machines, on the processors of the members. So its side of TLS is
+ * {@link NativeClientTls}: with the JDK's, it takes longer than a TTL for its own handshakes.
  */
 @Tag("alone")
 @Tag("fleet")
@@ -63,7 +62,6 @@ class FleetIT {
 
   private static final int PROGRAMS = Integer.getInteger("fleet.programs", 1_000);
   private static final int USERS = PROGRAMS * 3 / 10;
-  private static final boolean PLAIN_CLIENTS = Boolean.getBoolean("fleet.plainClients");
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final String TICK = "/config/tick";
@@ -80,6 +78,7 @@ class FleetIT {
   private final Queue<Program> programs = new ConcurrentLinkedQueue<>();
   private final Queue<String> watchFaults = new ConcurrentLinkedQueue<>();
   private String tokens;
+  private SSLContext clientTls;
 
   @AfterEach
   void close() {
@@ -105,15 +104,18 @@ class FleetIT {
     found();
     MooringClient root = client().user("root", PASSWORD).build();
     long firstRevision = root.put(TICK, "").join().revision();
-    inParallel(PROGRAMS, number -> programs.add(new Program(number, firstRevision)));
+
     vertx.setPeriodic(
         1_000,
         timer -> {
           var unused = root.put(TICK, ""); // the key's version counts those that succeed
         });
+    inParallel(PROGRAMS, number -> programs.add(new Program(number, firstRevision)));
+    awaitOneTtl();
 
     for (Member member : members) {
       member.stop();
+      awaitOneTtl(); // a start takes processors that the others would not share in production
       member.start();
       member.awaitReady();
     }
@@ -130,13 +132,18 @@ class FleetIT {
     assertNothingLost(root, "a death right after a return");
   }
 
-  private void assertNothingLost(MooringClient root, String scenario) {
+  /** Waits until every lease has been renewed or lost. */
+  private void awaitOneTtl() {
     await()
         .pollDelay(TTL.plusSeconds(2))
         .atMost(LIMIT)
         .until(
             () ->
                 programs.stream().noneMatch(one -> one.session.state() == Session.State.SUSPENDED));
+  }
+
+  private void assertNothingLost(MooringClient root, String scenario) {
+    awaitOneTtl();
     assertThat(programs.stream().filter(one -> one.session.state().isFinal()).count())
         .as("leases lost in %s", scenario)
         .isZero();
@@ -163,12 +170,12 @@ class FleetIT {
     peerCa.write("peer", peerCa.issue("member", Use.PEER));
     TestAuthority clientCa = new TestAuthority(directory, "clients");
     clientCa.write("server", clientCa.issue("member", Use.SERVER));
+    clientTls = NativeClientTls.trusting(directory.resolve("server.crt"));
     members.forEach(Member::start);
     members.forEach(Member::awaitReady);
 
     int port = members.get(0).clientPort;
-    JsonClient gateway =
-        PLAIN_CLIENTS ? new JsonClient(port) : new JsonClient(port, clientCa.client());
+    JsonClient gateway = new JsonClient(port, clientCa.client());
     try (MooringClient admin = client().build()) {
       admin.auth().addRole("app").join();
       Permission all = Permission.of(Permission.Access.READ_WRITE, KeyRange.prefix("/"));
@@ -199,11 +206,10 @@ class FleetIT {
    * in each handshake.
    */
   private ClientBuilder client() {
-    ClientBuilder builder =
-        VertxClients.runOn(vertx, MooringClient.builder())
-            .endpoints(members.stream().map(Member::clientUrl).toList())
-            .executor(callbacks);
-    return PLAIN_CLIENTS ? builder : builder.tls(Tls.trusting(directory.resolve("server.crt")));
+    return VertxClients.runOn(vertx, MooringClient.builder())
+        .endpoints(members.stream().map(Member::clientUrl).toList())
+        .executor(callbacks)
+        .tls(Tls.of(clientTls));
   }
 
   private Stream<Member> running() {
@@ -265,7 +271,7 @@ class FleetIT {
     }
 
     String clientUrl() {
-      return PLAIN_CLIENTS ? ServerProcess.url(clientPort) : url(clientPort);
+      return url(clientPort);
     }
 
     void start() {

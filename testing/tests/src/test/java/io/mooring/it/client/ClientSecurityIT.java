@@ -14,17 +14,21 @@ import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Permission;
+import io.mooring.client.Session;
 import io.mooring.client.Tls;
 import io.mooring.client.Watch;
 import io.mooring.client.internal.Internals;
+import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestNode;
 import io.mooring.testkit.ClientCertificates;
+import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,6 +82,27 @@ class ClientSecurityIT {
       assertThat(await(app.get("/app/a"))).isPresent();
       await(auth.enable());
       assertThat(await(root.get("/app/a"))).isPresent();
+    }
+  }
+
+  @Test
+  void aDueRenewalFindsOutAloneThatARestartedMemberLacksTheToken() {
+    try (MooringCluster cluster = MooringCluster.builder().user("root", "secret").start();
+        MooringClient client = Clients.builder(cluster).user("root", "secret").build()) {
+      ClusterMember member = cluster.members().get(0);
+      Session session = await(client.openSession(Duration.ofSeconds(18)));
+      await(client.put("a", "1"));
+      member.stop();
+      Waits.until(() -> session.state() == Session.State.SUSPENDED);
+      var read = client.get("a");
+      member.restart();
+
+      assertThat(await(read)).isPresent();
+      assertThat(MetricsPage.get(member.clientUrl().getPort(), "/metrics").lines())
+          .filteredOn(line -> line.contains("Unauthenticated") && !line.endsWith(" 0.0"))
+          .singleElement()
+          .asString()
+          .contains("LeaseKeepAlive");
     }
   }
 
