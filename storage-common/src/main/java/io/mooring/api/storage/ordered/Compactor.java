@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code SWEEP}: remove rows of base that were last stamped for an earlier target.
  * </ol>
  *
- * <p>That takes lookups and a scattered write for most changes of a store with many keys. Such a
- * store {@linkplain ValueLayout keeps} the history's rows of all live versions, and has the one
- * phase {@code PRUNE} instead: walk the history from the last target through C, and delete what
- * each change replaced, and the tombstones below C. Its stored progress says only what is counted;
- * after a crash the walk begins again, over the rows that are left.
+ * <p>That walks all history that stays, and with many keys it takes lookups and a scattered write
+ * for most changes. So a large store {@linkplain ValueLayout keeps} the history's rows of all live
+ * versions, and has the one phase {@code PRUNE} instead: walk the history from the last target
+ * through C, and delete what each change replaced, and the tombstones below C. Its stored progress
+ * says only what is counted; after a crash the walk begins again, over the rows that are left.
  *
  * <p>The target is the compact revision, limited by the lowest pin and by what is merged into
  * {@code latest}, since a start replays the history above that.
@@ -62,6 +62,12 @@ final class Compactor {
   private static final int MAX_SLICE_RECORDS = 20_000;
   private static final long SLICE_NS = 10_000_000;
 
+  /** Each put must be walked and pruned in its turn. As 1/4 + 2/3 < 1, pruning outruns the puts. */
+  private static final int PRUNED_PER_PUT = 4;
+
+  /** Twice what it takes to drop an eighth of a history that has a delete for each put. */
+  private static final int LATE_RECORDS_PER_PUT = 32;
+
   /**
    * Pages that a slice prunes without new puts. LMDB copies each, and reuses it two transactions
    * later; that must fit into what a full disk has left.
@@ -81,6 +87,9 @@ final class Compactor {
 
   /** Where the walk of {@code PRUNE} continues; null at its beginning. */
   private byte @Nullable [] pruneFrom;
+
+  /** A truncation is late once the history has grown by half of the revisions that it drops. */
+  private long lateAfterMain;
 
   private int sliceRecords = 1000;
   private long removedVersions;
@@ -144,6 +153,7 @@ final class Compactor {
   /** Starts working towards a target. Only when idle. */
   void begin(long target) {
     meta.compactTarget = target;
+    lateAfterMain = meta.historyThrough + (target - meta.historyFrom) / 2;
     if (meta.pruning) {
       enter(Phase.PRUNE, 0, 0);
     } else {
@@ -164,15 +174,16 @@ final class Compactor {
    */
   void slice(StoreTxn txn, int newPuts) {
     long startNs = clock.getAsLong();
+    int limit = Math.max(sliceRecords, recordsPerPut() * newPuts);
     int done;
     try (StoreView view = store.view()) {
       done =
           switch (phase()) {
             case IDLE -> 0;
-            case COPY -> copy(view, txn);
-            case TRUNCATE -> truncate(view, txn);
-            case SWEEP -> sweep(view, txn);
-            case PRUNE -> prune(view, txn, newPuts);
+            case COPY -> copy(view, txn, limit);
+            case TRUNCATE -> truncate(view, txn, limit);
+            case SWEEP -> sweep(view, txn, limit);
+            case PRUNE -> prune(view, txn, limit, newPuts);
           };
     }
     if (done == sliceRecords) {
@@ -182,18 +193,28 @@ final class Compactor {
     }
   }
 
+  /**
+   * Slices that grow with the puts fill the backlog, which slows the puts before space runs out.
+   */
+  private int recordsPerPut() {
+    if (meta.pruning) {
+      return PRUNED_PER_PUT;
+    }
+    return meta.historyThrough > lateAfterMain ? LATE_RECORDS_PER_PUT : 0;
+  }
+
   private boolean seekOnward(StoreCursor cursor) {
     boolean wrapped = meta.compactSub == Integer.MAX_VALUE;
     long main = wrapped ? meta.compactMain + 1 : meta.compactMain;
     return cursor.seek(RevisionKey.of(main, wrapped ? 0 : (int) meta.compactSub + 1));
   }
 
-  private int copy(StoreView view, StoreTxn txn) {
+  private int copy(StoreView view, StoreTxn txn, int limit) {
     List<byte[]> needed = new ArrayList<>();
     int done = 0;
     try (StoreCursor history = view.cursor(Space.HISTORY)) {
       boolean hasRow = seekOnward(history);
-      while (hasRow && done < sliceRecords) {
+      while (hasRow && done < limit) {
         codec.decode(history.value(), slot);
         RecordCodec.decodeLinks(slot);
         if (replacesBelowTarget()) {
@@ -232,7 +253,7 @@ final class Compactor {
     txn.put(Space.BASE, revision, BaseRow.stamp(row, meta.compactTarget));
   }
 
-  private int truncate(StoreView view, StoreTxn txn) {
+  private int truncate(StoreView view, StoreTxn txn, int limit) {
     long target = meta.compactTarget;
     int done = 0;
     boolean hasRow;
@@ -240,7 +261,7 @@ final class Compactor {
     try (StoreCursor history = view.cursor(Space.HISTORY);
         DeadLookup tombstones = new DeadLookup(view)) {
       hasRow = seekOnward(history);
-      while (hasRow && done < sliceRecords) {
+      while (hasRow && done < limit) {
         codec.decode(history.value(), slot);
         if (slot.main > target) {
           hasRow = false;
@@ -297,9 +318,7 @@ final class Compactor {
   }
 
   /** Returns the number of records that it has walked. */
-  private int prune(StoreView view, StoreTxn txn, int newPuts) {
-    // Each put must be walked and pruned in its turn. As 1/4 + 2/3 < 1, pruning outruns the puts.
-    int limit = Math.max(sliceRecords, 4 * newPuts);
+  private int prune(StoreView view, StoreTxn txn, int limit, int newPuts) {
     int sparePages = (int) Math.min(MAX_PRUNE_PAGES, freeBytes.getAsLong() >> 20);
     int pages = Math.max(Math.max(MIN_PRUNE_PAGES, sparePages), newPuts * 3 / 2);
     if (pruned.isDraining()) {
@@ -354,11 +373,11 @@ final class Compactor {
     return slot.version != 1 && slot.previousMain != 0 && slot.previousMain < meta.compactTarget;
   }
 
-  private int sweep(StoreView view, StoreTxn txn) {
+  private int sweep(StoreView view, StoreTxn txn, int limit) {
     int done = 0;
     try (StoreCursor base = view.cursor(Space.BASE)) {
       boolean hasRow = seekOnward(base);
-      while (hasRow && done < sliceRecords) {
+      while (hasRow && done < limit) {
         ByteBuffer key = base.key();
         long neededBy = BaseRow.neededBy(base.value());
         if (neededBy == BaseRow.DAMAGED) {

@@ -63,6 +63,9 @@ final class StoreWriter {
   private final @Nullable Thread thread;
   private final LongSupplier clock;
 
+  /** {@link StoreMeta#writtenBytes} when the store was opened. */
+  private final long openedAtBytes;
+
   private final List<Backlog.PendingCommit> taken = new ArrayList<>();
   private final VersionSlot slot = new VersionSlot();
   private int transactionRows;
@@ -114,6 +117,7 @@ final class StoreWriter {
     this.store = store;
     this.backlog = backlog;
     this.meta = meta;
+    openedAtBytes = meta.writtenBytes;
     codec = new RecordCodec(config.directory().toString());
     merger = new Merger(profile, layout, meta, codec, engine::writerOverlay);
     clock = ownThread ? System::nanoTime : () -> 0;
@@ -277,7 +281,7 @@ final class StoreWriter {
       for (TableRow row : tableRows) {
         writeTableRow(txn, row);
       }
-      if (!meta.pruning && layout.prunes(meta)) {
+      if (!meta.pruning && layout.prunes(meta, meta.writtenBytes - openedAtBytes)) {
         compactor.stopTruncating();
       }
       int rows = Math.max(merger.quota(changes), catchUp ? CATCH_UP_ROWS : 0);

@@ -11,9 +11,9 @@ import io.mooring.api.storage.EngineOption;
  * few pages, which makes scattered writes cheap, and reading a value takes a second lookup.
  *
  * <p>A layout applies to what is written; a store may have values of both kinds. Separate values
- * need a store that <em>prunes</em> its history; see {@link Compactor}. With many keys that is also
- * far cheaper for inline values. Such a store has format 3, which releases without this class
- * refuse to open.
+ * need a store that <em>prunes</em> its history; see {@link Compactor}. With many keys or a long
+ * history that is also far cheaper for inline values. Such a store has format 3, which releases
+ * without this class refuse to open.
  */
 public final class ValueLayout {
 
@@ -36,6 +36,9 @@ public final class ValueLayout {
   /** With fewer keys, the versions that truncation copies fit into a few pages. */
   private static final long AUTO_PRUNING_KEYS = 20_000;
 
+  /** Truncation walks all history that stays, so {@code auto} prunes a store of this size. */
+  static final long AUTO_PRUNING_BYTES = 32 << 20;
+
   /** The default of {@link #largePayloadBytes}. */
   private static final int LARGE_PAYLOAD_BYTES = 2 << 10;
 
@@ -43,6 +46,7 @@ public final class ValueLayout {
   private static final int SEPARATE_PAYLOAD_BYTES = 96;
 
   private final long pruningKeys;
+  private final long pruningBytes;
   private final long minKeys;
   private final int minPayloadBytes;
 
@@ -50,12 +54,18 @@ public final class ValueLayout {
   private final int largePayloadBytes;
 
   ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes) {
-    this(pruningKeys, minKeys, minPayloadBytes, LARGE_PAYLOAD_BYTES);
+    this(pruningKeys, Long.MAX_VALUE, minKeys, minPayloadBytes, LARGE_PAYLOAD_BYTES);
   }
 
-  private ValueLayout(long pruningKeys, long minKeys, int minPayloadBytes, int largePayloadBytes) {
+  private ValueLayout(
+      long pruningKeys,
+      long pruningBytes,
+      long minKeys,
+      int minPayloadBytes,
+      int largePayloadBytes) {
     this.largePayloadBytes = largePayloadBytes;
     this.pruningKeys = pruningKeys;
+    this.pruningBytes = pruningBytes;
     this.minKeys = minKeys;
     this.minPayloadBytes = minPayloadBytes;
   }
@@ -87,25 +97,47 @@ public final class ValueLayout {
       case "inline" -> INLINE;
       case "separate" -> separateFrom(0, SEPARATE_PAYLOAD_BYTES);
       default ->
-          new ValueLayout(AUTO_PRUNING_KEYS, AUTO_KEYS, SEPARATE_PAYLOAD_BYTES, largePayloadBytes);
+          new ValueLayout(
+              AUTO_PRUNING_KEYS,
+              AUTO_PRUNING_BYTES,
+              AUTO_KEYS,
+              SEPARATE_PAYLOAD_BYTES,
+              largePayloadBytes);
     };
   }
 
   /** The layout in force for a store that is being opened. Only growth may change its format. */
   ValueLayout forStore(StoreMeta opened) {
-    if (minKeys == 0 || opened.pruning || !prunes(opened)) {
+    if (minKeys == 0 || opened.pruning || opened.keyCount < pruningKeys) {
       return this;
     }
-    return opened.keyCount >= minKeys ? INLINE : separateFrom(minKeys, minPayloadBytes);
+    long keys = opened.keyCount >= minKeys ? Long.MAX_VALUE : minKeys;
+    return new ValueLayout(keys, pruningBytes, keys, minPayloadBytes, largePayloadBytes);
   }
 
-  /** Whether a store should begin to prune its history. */
-  boolean prunes(StoreMeta meta) {
-    return meta.keyCount >= pruningKeys;
+  /**
+   * Whether a store should begin to prune its history.
+   *
+   * @param newBytes what was written to it since it was opened
+   */
+  boolean prunes(StoreMeta meta, long newBytes) {
+    long storedBytes = meta.writtenBytes - meta.reclaimedBytes;
+    return meta.keyCount >= pruningKeys || Math.min(storedBytes, newBytes) >= pruningBytes;
   }
 
   boolean separates(StoreMeta meta, Row row) {
-    int minBytes = meta.keyCount >= minKeys ? minPayloadBytes : largePayloadBytes;
-    return meta.pruning && prunes(meta) && row.payloadLength >= minBytes;
+    return meta.pruning && row.payloadLength >= separatePayloadBytes(meta.keyCount);
+  }
+
+  private int separatePayloadBytes(long keyCount) {
+    if (keyCount >= minKeys) {
+      return minPayloadBytes;
+    }
+    if (keyCount >= pruningKeys) {
+      return largePayloadBytes;
+    }
+    return pruningBytes == Long.MAX_VALUE
+        ? Integer.MAX_VALUE
+        : Math.max(largePayloadBytes, LARGE_PAYLOAD_BYTES);
   }
 }

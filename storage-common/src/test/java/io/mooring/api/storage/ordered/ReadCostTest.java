@@ -12,10 +12,15 @@ import io.mooring.api.storage.tck.TckStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.function.ObjLongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A read of old revisions costs a few calls to the store, however long the history is. */
+/**
+ * What a read of old revisions or a compaction costs in calls to the store does not depend on the
+ * length of the history.
+ */
 class ReadCostTest {
 
   private static final int REVISIONS = 10_000;
@@ -44,6 +49,59 @@ class ReadCostTest {
           }
           assertThat(count).isEqualTo(10);
         });
+  }
+
+  @Test
+  @Tag("gate")
+  void aCompactionCostsWhatItDrops() {
+    assertThat(callsToDropTheOldest(8_000)).isLessThan(callsToDropTheOldest(800) * 3 / 2);
+  }
+
+  /** The store has so many past keys of 8 KiB, and no other. */
+  private int callsToDropTheOldest(int keys) {
+    try (OrderedEngine engine = openCounted("auto")) {
+      TckStore store = new TckStore(engine, new ReferenceModel());
+      comeAndGo(store, keys, new byte[8 << 10]);
+      engine.defragment();
+      calls = 0;
+      store.commit(400);
+      engine.defragment();
+      assertThat(engine.reclaimedRevision()).isEqualTo(400);
+      return calls;
+    }
+  }
+
+  @Test
+  @Tag("gate")
+  void aTruncationKeepsPaceWithTheWrites() {
+    try (OrderedEngine engine = openCounted("inline")) {
+      TckStore store = new TckStore(engine, new ReferenceModel());
+      comeAndGo(store, 80_000, new byte[0]);
+      engine.defragment();
+      store.commit(20_000);
+      comeAndGo(store, 12_000, new byte[0]);
+      assertThat(engine.reclaimedRevision()).isEqualTo(20_000);
+    }
+  }
+
+  private OrderedEngine openCounted(String layout) {
+    EngineConfig config =
+        EngineConfig.of(Path.of("unused"), fault -> {}, new PinRegistry())
+            .withOptions(Map.of("value-layout", layout));
+    OrderedStore counted = counting(OrderedStore.class, new HeapStore(new HeapStore.Disk(), false));
+    return OrderedEngine.openWithoutThread(
+        "heap", config, OrderedProfile.eager(1 << 20), ValueLayout.of(config), counted);
+  }
+
+  private static void comeAndGo(TckStore store, int keys, byte[] value) {
+    for (int i = 1; i <= keys; i++) {
+      String key = "k" + store.revision();
+      store.next().put(TckStore.bytes(key), 0, value).delete(key);
+      if (i % 400 == 0) {
+        store.commit();
+        store.engine().sync();
+      }
+    }
   }
 
   private void assertFewCalls(ObjLongConsumer<Snapshot> read) {
