@@ -1,5 +1,6 @@
 package io.mooring.admission;
 
+import io.mooring.admission.StoreLimit.Kind;
 import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
@@ -336,34 +337,45 @@ public final class ClusterCapacity {
   }
 
   /**
-   * Returns the size of keys, values and history at which the first member is full; {@link
-   * #UNLIMITED} if there is none. The limit of an older release is known only from its alarm.
+   * Returns the limit of the member that is full first. The limit of an older release is known only
+   * from its alarm.
    *
    * @param liveBytes the size without history. A member that cannot hold even that counts only
    *     while its alarm stops the writes; until then no loss of history would help anybody
    */
-  public long storeLimitBytes(long liveBytes) {
+  public StoreLimit storeLimit(long liveBytes) {
     View now = view.get();
     fullAt.keySet().removeIf(id -> now.members().get(id) == null);
-    long smallestBytes = storeLimitBytes(memberId, now, liveBytes);
+    StoreLimit lowest = storeLimit(memberId, now, liveBytes);
     for (Member member : now.members().list()) {
-      smallestBytes = Math.min(smallestBytes, storeLimitBytes(member.getID(), now, liveBytes));
+      StoreLimit limit = storeLimit(member.getID(), now, liveBytes);
+      lowest = limit.bytes() < lowest.bytes() ? limit : lowest;
     }
-    return smallestBytes;
+    return lowest;
   }
 
-  private long storeLimitBytes(long id, View now, long liveBytes) {
+  private StoreLimit storeLimit(long id, View now, long liveBytes) {
     boolean raised = now.alarms().contains(SpaceAlarms.alarmOf(id));
     Report report = reports.get(id);
-    long bytes;
-    if (report != null && report.capacity.getQuotaLimitBytes() != 0) {
-      fullAt.remove(id);
-      MemberCapacity capacity = inForce(report);
-      bytes = Math.min(capacity.getQuotaLimitBytes(), capacity.getDiskLimitBytes());
-    } else {
-      bytes = report == null ? UNLIMITED : limitByAlarm(id, raised, now);
+    if (report == null) {
+      return StoreLimit.NONE;
     }
-    return raised || bytes > liveBytes ? bytes : UNLIMITED;
+    StoreLimit limit;
+    if (report.capacity.getQuotaLimitBytes() == 0) {
+      limit = new StoreLimit(limitByAlarm(id, raised, now), id, Kind.ALARM);
+    } else {
+      fullAt.remove(id);
+      limit = reportedLimit(id, inForce(report));
+    }
+    return raised || limit.bytes() > liveBytes ? limit : StoreLimit.NONE;
+  }
+
+  private static StoreLimit reportedLimit(long id, MemberCapacity capacity) {
+    if (capacity.getDiskLimitBytes() < capacity.getQuotaLimitBytes()) {
+      return new StoreLimit(capacity.getDiskLimitBytes(), id, Kind.DISK);
+    }
+    boolean onHeap = capacity.getHeapResident() || capacity.getIdleHeapResident();
+    return new StoreLimit(capacity.getQuotaLimitBytes(), id, onHeap ? Kind.HEAP : Kind.QUOTA);
   }
 
   /** A member is taken to be full at the size that the store had when it last raised the alarm. */

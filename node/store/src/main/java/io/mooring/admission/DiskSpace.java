@@ -279,9 +279,10 @@ public final class DiskSpace {
    * Returns the keys and values that a disk has room for; negative if it counts as full. A disk
    * that lacks more than the whole store takes sets no limit: no loss of history would help it.
    */
-  private static long roomBytes(Disk disk, EngineStats stats) {
+  private long roomBytes(Disk disk, EngineStats stats) {
     long growthBytes = growthBytes(disk, stats);
-    long bytes = disk.freeBytes - growthBytes - disk.marginBytes();
+    long bytes =
+        disk.freeBytes - growthBytes - thresholdBytes(floorBytes(disk, ENGINE_FLOOR_BYTES));
     boolean hopeless = bytes + stats.diskBytesInUse() + Math.max(0, growthBytes) < 0;
     return disk.totalBytes == 0 || hopeless
         ? ClusterCapacity.UNLIMITED
@@ -360,8 +361,12 @@ public final class DiskSpace {
   }
 
   private boolean isShort(Disk disk, long growthBytes, long floorBytes) {
-    return disk.totalBytes != 0
-        && disk.freeBytes - growthBytes < (nearlyFull ? withHysteresis(floorBytes) : floorBytes);
+    return disk.totalBytes != 0 && disk.freeBytes - growthBytes < thresholdBytes(floorBytes);
+  }
+
+  /** The free space at which the alarm begins, or ends if it is raised. */
+  private long thresholdBytes(long floorBytes) {
+    return nearlyFull ? withHysteresis(floorBytes) : floorBytes;
   }
 
   private static boolean isLow(Disk disk, long growthBytes) {

@@ -150,7 +150,7 @@ public final class SpaceAlarms {
 
   /** Logs that the quota is the reason of this member's alarm; {@link DiskSpace} logs the other. */
   private void report(boolean raised) {
-    if (raised && !reported && quotaBytes > 0 && !diskFull.getAsBoolean()) {
+    if (raised && !reported && !diskFull.getAsBoolean() && !hasRoom()) {
       LOG.warn(
           "the store has reached its quota, {} of {} bytes: all members refuse writes that need"
               + " space (alarm NOSPACE) until there is more",

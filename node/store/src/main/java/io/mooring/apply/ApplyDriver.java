@@ -309,7 +309,7 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Continues with a copy of the engine. No entry is applied while it is made. Any thread.
+   * Continues with a copy of the engine. No entry is applied while it is completed. Any thread.
    *
    * @param caller the loop on which the future completes
    * @param copier runs on the apply loop, and returns the copy, or the same engine to go on with
@@ -533,7 +533,7 @@ public final class ApplyDriver implements Applier {
     batchBytes = 0;
     long beganNs = loop.nowNs();
     EngineState state = machine.commit(open);
-    meter.committed(loop.nowNs() - beganNs);
+    meter.committed(loop.nowNs() - beganNs, effects.putBytes());
     Check.that(state.appliedIndex() == machine.appliedIndex(), "engine and machine differ (S9)");
     Check.that(state.revision() == machine.revision(), "engine and machine differ (M11)");
     publish(unlisted);

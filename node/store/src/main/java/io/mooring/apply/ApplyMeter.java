@@ -17,6 +17,7 @@ public final class ApplyMeter {
   private final Map<Command.BodyCase, DurationsByResult> applyNs =
       new EnumMap<>(Command.BodyCase.class);
   private final LongAdder slow = new LongAdder();
+  private final LongAdder putBytes = new LongAdder();
   private final Histogram commitNs = Histogram.doubling(100_000, 20);
   private final Histogram turnNs = Histogram.doubling(100_000, 20);
   private final Histogram compactionMs = Histogram.doubling(100, 14);
@@ -44,8 +45,14 @@ public final class ApplyMeter {
     slow.increment();
   }
 
-  void committed(long tookNs) {
+  void committed(long tookNs, long batchPutBytes) {
     commitNs.record(tookNs);
+    putBytes.add(batchPutBytes);
+  }
+
+  /** Returns the keys and values of all puts since the start. */
+  public long putBytes() {
+    return putBytes.sum();
   }
 
   void turned(long tookNs) {

@@ -25,6 +25,7 @@ final class EffectsRecorder implements Effects {
   private long currentRevision;
   private List<LeaseDelta.Change> leaseChanges = new ArrayList<>();
   private long changeBytes;
+  private long putBytes;
   private volatile TokenSink tokens = (index, token, authRevision) -> {};
 
   EffectsRecorder(MemoryAccount previousMemory) {
@@ -39,12 +40,18 @@ final class EffectsRecorder implements Effects {
   void begin(boolean withPrevious) {
     maxPreviousBytes = withPrevious ? previousMemory.capacityBytes() : 0;
     changeBytes = 0;
+    putBytes = 0;
     currentRevision = 0;
   }
 
   /** Returns the estimated heap of the batch's rows in the engine. */
   long changeBytes() {
     return changeBytes;
+  }
+
+  /** Returns the keys and values that the batch has put. */
+  long putBytes() {
+    return putBytes;
   }
 
   /** Returns the events of the batch by revision, and forgets them. */
@@ -84,6 +91,7 @@ final class EffectsRecorder implements Effects {
       boolean previousKnown) {
     eventsAt(revision).add(ChangeEvent.put(key, payload, previous, previousKnown));
     changeBytes += Footprint.CHANGE_BYTES + key.length + payload.length;
+    putBytes += key.length + payload.length;
     countPrevious(previous);
   }
 

@@ -6,6 +6,7 @@ import io.mooring.api.error.MooringError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.background.HistoryBudget.Drop;
 import io.mooring.base.LogThrottle;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Clock;
@@ -311,7 +312,7 @@ public final class AutoCompaction {
       checkingInTerm = raft.term();
       budget
           .check()
-          .compose(this::compactForSpace)
+          .compose(drop -> drop.map(this::compactForSpace).orElseGet(Future::succeededFuture))
           .onComplete(done -> spaceChecked(budget, raft.term(), done));
     }
   }
@@ -331,22 +332,23 @@ public final class AutoCompaction {
    * An engine copies what is replaced after the revision. If a disk has no space for that, half of
    * the remaining revisions go too, and so on: a compaction to the newest one copies nothing.
    */
-  private Future<Void> compactForSpace(long revision) {
+  private Future<Void> compactForSpace(Drop drop) {
+    long revision = drop.revision();
     if (stopped || revision <= Math.max(1, consensus.view().compactRevision())) {
       return Future.succeededFuture();
     }
     return propose(revision, SPACE_TIMEOUT_NS)
         .compose(
-            outcome -> compactedForSpace(revision, outcome),
+            outcome -> compactedForSpace(drop, outcome),
             cause -> {
               long newest = consensus.view().revision();
               return lacksDisk(cause) && revision < newest
-                  ? compactForSpace(newest - (newest - revision) / 2)
+                  ? compactForSpace(new Drop(newest - (newest - revision) / 2, drop.limit()))
                   : Future.failedFuture(cause);
             });
   }
 
-  private Future<Void> compactedForSpace(long revision, Outcome outcome) {
+  private Future<Void> compactedForSpace(Drop drop, Outcome outcome) {
     WireError refusal = outcome.refusal();
     if (refusal != null) {
       return refusal == EtcdError.COMPACTED
@@ -355,11 +357,13 @@ public final class AutoCompaction {
     }
     spaceCompactions.increment();
     if (reach != null) {
-      reach.dropped(revision);
+      reach.dropped(drop.revision());
     }
     if (spaceLines.tryAcquire(loop.nowNs())) {
       LOG.info(
-          "compacted automatically to revision {}, since older history does not fit", revision);
+          "compacted automatically to revision {}, since older history does not fit: {}",
+          drop.revision(),
+          drop.limit().describe());
     }
     return Future.succeededFuture();
   }

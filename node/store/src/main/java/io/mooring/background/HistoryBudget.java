@@ -1,5 +1,6 @@
 package io.mooring.background;
 
+import io.mooring.admission.StoreLimit;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
@@ -9,8 +10,10 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongUnaryOperator;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -28,21 +31,21 @@ import java.util.function.Supplier;
  * slow watcher can delay. Since both are parts of the budget, a store that is nearly full of live
  * data still keeps recent history.
  *
+ * <p>History is dropped only where that lets a write fit: after a put, or to end NOSPACE. So what a
+ * mistaken delete has removed can still be reverted.
+ *
  * <p>Confined to the background loop, except for {@link #historyShare}.
  */
 public final class HistoryBudget {
 
-  /** No compaction is needed. */
-  static final long NO_REVISION = 0;
+  /** A compaction that is needed, and the limit that calls for it. */
+  record Drop(long revision, StoreLimit limit) {}
 
-  /** The step, and the smallest margin, are this part of the budget. Each step costs a walk. */
+  /** The step, and the smallest margin, are this part of the budget. */
   private static final int STEP_PART = 8;
 
   /** A margin for a burst that begins without warning, but at most a quarter of the budget. */
   private static final long BURST_BYTES = 64 << 20;
-
-  /** The margin also takes the writes of this time, but is at most half of the budget. */
-  private static final long LEAD_NS = TimeUnit.MINUTES.toNanos(1);
 
   /** No margin is reached below half of the limit, so reading begins at this part of it. */
   private static final int READ_FROM_PART = 3;
@@ -56,8 +59,9 @@ public final class HistoryBudget {
   private final Loop loop;
   private final ReaderPool readers;
   private final Supplier<View> view;
-  private final LongUnaryOperator limitBytes;
-  private final HistoryReach reach;
+  private final LongFunction<StoreLimit> limit;
+  private final LongSupplier putBytes;
+  private final RecentWrites recent = new RecentWrites();
   private final HistorySizes sizes = new HistorySizes();
 
   /** When {@link #sizes} began at the compact revision. */
@@ -66,26 +70,30 @@ public final class HistoryBudget {
   /** As of the check before: an engine's size may fall a moment later than this rises. */
   private long reclaimedRevision;
 
+  /** Whether there was a put since the history was last found to fit. */
+  private boolean grown;
+
   private boolean behind;
   private volatile double historyShare;
 
   /**
    * Creates a budget, which reads nothing while the store is far from its limit.
    *
-   * @param limitBytes returns the size of the store at which the first member is full, given the
-   *     size of the live data; never blocks
+   * @param limit returns that of the member which is full first, given the size of the live data;
+   *     never blocks
+   * @param putBytes returns the keys and values of all puts so far
    */
   public HistoryBudget(
       Loop loop,
       ReaderPool readers,
       Supplier<View> view,
-      LongUnaryOperator limitBytes,
-      HistoryReach reach) {
+      LongFunction<StoreLimit> limit,
+      LongSupplier putBytes) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
-    this.limitBytes = limitBytes;
-    this.reach = reach;
+    this.limit = limit;
+    this.putBytes = putBytes;
   }
 
   /**
@@ -98,18 +106,21 @@ public final class HistoryBudget {
 
   /** Notes that another member decides now. */
   void follow() {
+    grown = recent.sample(loop.nowNs(), putBytes.getAsLong());
     historyShare = 0;
   }
 
-  /** Returns the revision to compact to, or {@link #NO_REVISION}. One call at a time. */
-  Future<Long> check() {
+  /** Returns the compaction that is needed, if any. One call at a time. */
+  Future<Optional<Drop>> check() {
+    grown |= recent.sample(loop.nowNs(), putBytes.getAsLong());
     MvccEngine engine = view.get().engine().base();
     long reclaimed = reclaimedRevision;
     reclaimedRevision = engine.reclaimedRevision();
-    if (engine.state().logicalBytes() < limitBytes.applyAsLong(0) / READ_FROM_PART) {
+    if (engine.state().logicalBytes() < limit.apply(0).bytes() / READ_FROM_PART) {
       historyShare = 0;
       behind = false;
-      return Future.succeededFuture(NO_REVISION);
+      grown = false;
+      return Future.succeededFuture(Optional.empty());
     }
     Position position = sizes.position();
     return readers
@@ -123,7 +134,7 @@ public final class HistoryBudget {
     return behind;
   }
 
-  private long decide(Slice slice, long reclaimed) {
+  private Optional<Drop> decide(Slice slice, long reclaimed) {
     sizes.add(slice);
     sizes.forgetBefore(reclaimed);
     behind = !slice.complete();
@@ -140,20 +151,36 @@ public final class HistoryBudget {
     boolean awaitsEngine =
         !sizes.reachesBackTo(reclaimed) && loop.nowNs() - restartedNs < PATIENCE_NS;
     boolean awaitsReading = behind && historyBytes < state.logicalBytes() / ENOUGH_PART;
-    if (awaitsEngine || awaitsReading || historyBytes == 0) {
-      return NO_REVISION;
+    if (awaitsEngine || awaitsReading) {
+      return Optional.empty();
     }
-    long budgetBytes = Math.max(0, limitBytes.applyAsLong(liveBytes) - liveBytes);
-    long recentBytes = sizes.bytesAfter(reach.revisionAgo(LEAD_NS));
-    long excessBytes = historyBytes - (budgetBytes - marginBytes(budgetBytes, recentBytes));
-    return excessBytes > 0
-        ? sizes.revisionThatFrees(excessBytes + budgetBytes / STEP_PART, state.compactRevision())
-        : NO_REVISION;
+    StoreLimit fullest = limit.apply(liveBytes);
+    long budgetBytes = Math.max(0, fullest.bytes() - liveBytes);
+    long excessBytes = historyBytes - (budgetBytes - marginBytes(fullest, liveBytes));
+    boolean fits = historyBytes == 0 || excessBytes <= 0;
+    if (!behind) {
+      recent.recordLive(liveBytes);
+      grown &= !fits;
+    }
+    if (fits || !(grown || endsAlarm(fullest, budgetBytes))) {
+      return Optional.empty();
+    }
+    long dropBytes = excessBytes + budgetBytes / STEP_PART;
+    return Optional.of(
+        new Drop(sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));
   }
 
-  private static long marginBytes(long budgetBytes, long recentBytes) {
+  /** On the heap, history of few bytes may take much space, so its loss is always worth a try. */
+  private boolean endsAlarm(StoreLimit fullest, long budgetBytes) {
+    return view.get().alarms().noSpace()
+        && (budgetBytes > 0 || fullest.kind() == StoreLimit.Kind.HEAP);
+  }
+
+  /** A delete enlarges the budget, but must not move the margin into the history that undoes it. */
+  private long marginBytes(StoreLimit fullest, long liveBytes) {
+    long budgetBytes = Math.max(0, fullest.bytes() - Math.max(liveBytes, recent.mostLiveBytes()));
     long forBurst = Math.min(BURST_BYTES, budgetBytes / 4);
-    long forRate = Math.min(recentBytes, budgetBytes / 2);
+    long forRate = Math.min(recent.putBytes(), budgetBytes / 2);
     return Math.max(budgetBytes / STEP_PART, Math.max(forBurst, forRate));
   }
 }

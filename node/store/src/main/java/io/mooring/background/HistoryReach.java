@@ -75,18 +75,6 @@ public final class HistoryReach {
         .orElse(0L);
   }
 
-  /** Returns the revision of some time ago, or the oldest one that this member has seen. */
-  long revisionAgo(long ageNs) {
-    long thenNs = clock.nowNs() - ageNs;
-    long revision = samples.isEmpty() ? view.get().revision() : samples.get(0).revision;
-    for (Sample sample : samples) {
-      if (sample.atNs - thenNs <= 0) {
-        revision = sample.revision;
-      }
-    }
-    return revision;
-  }
-
   /** Takes the revisions that an earlier run has sampled at an interval, the oldest first. */
   void restore(List<Long> revisions, long intervalNs) {
     long lastNs = samples.isEmpty() ? clock.nowNs() : samples.get(0).atNs;

@@ -64,14 +64,14 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
 
   @Test
   void theDiskLimitsTheStoreUnlessTheMemberIsALearner() {
-    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(100 * MIB);
+    assertThat(isFullWith(428 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(100 * MIB);
     growthBytes = -300 * MIB;
-    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
-    assertThat(capacity.storeLimitBytes(0)).as("with free pages").isEqualTo(200 * MIB);
+    assertThat(isFullWith(428 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimit(0).bytes()).as("with free pages").isEqualTo(200 * MIB);
     learner = true;
-    assertThat(isFullWith(460 * MIB, 200 * GIB)).isFalse();
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(ClusterCapacity.UNLIMITED);
+    assertThat(isFullWith(428 * MIB, 200 * GIB)).isFalse();
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(ClusterCapacity.UNLIMITED);
   }
 
   @Test

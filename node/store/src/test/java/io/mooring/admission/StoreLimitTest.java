@@ -56,45 +56,45 @@ class StoreLimitTest extends AdmissionFixture {
 
   @Test
   void anAbsentMemberCountsWithItsQuotaButNotWithItsDisk() {
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
     report(100 * MIB, 50 * MIB);
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(50 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(50 * MIB);
     for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {
       capacity.measured(UNLIMITED, false, 0);
     }
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(100 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(100 * MIB);
   }
 
   @Test
   void aMemberThatCannotHoldTheLiveDataCostsNoHistoryUntilItStopsTheWrites() {
     report(10 * MIB, UNLIMITED);
-    assertThat(capacity.storeLimitBytes(20 * MIB)).isEqualTo(160 * MIB);
+    assertThat(capacity.storeLimit(20 * MIB).bytes()).isEqualTo(160 * MIB);
     apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    assertThat(capacity.storeLimitBytes(20 * MIB)).isEqualTo(10 * MIB);
+    assertThat(capacity.storeLimit(20 * MIB).bytes()).isEqualTo(10 * MIB);
   }
 
   @Test
   void underItsAlarmAMemberAsksForTheRoomThatEndsIt() {
     apply(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
     capacity.measured(UNLIMITED, false, 0);
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(150 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(150 * MIB);
   }
 
   @Test
   void theLimitOfAnOlderReleaseIsLearnedFromItsAlarm() {
     report(0, 0);
     grow("a");
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
     apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    long learned = capacity.storeLimitBytes(0);
+    long learned = capacity.storeLimit(0).bytes();
     assertThat(learned).isBetween(2 * MIB, 4 * MIB - 1);
     apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.DEACTIVATE));
     grow("b");
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(learned);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(learned);
     apply(SpaceAlarms.command(OTHER_MEMBER, AlarmAction.ACTIVATE));
-    assertThat(capacity.storeLimitBytes(0)).isBetween(learned + 4 * MIB, learned + 5 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isBetween(learned + 4 * MIB, learned + 5 * MIB);
     report(120 * MIB, UNLIMITED);
-    assertThat(capacity.storeLimitBytes(0)).as("after its upgrade").isEqualTo(120 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).as("after its upgrade").isEqualTo(120 * MIB);
   }
 
   @Test
@@ -102,7 +102,7 @@ class StoreLimitTest extends AdmissionFixture {
     grow("a");
     apply(SpaceAlarms.command(77, AlarmAction.ACTIVATE));
     capacity.measured(UNLIMITED, false, 0);
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(160 * MIB);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(160 * MIB);
   }
 
   @Test
@@ -122,12 +122,12 @@ class StoreLimitTest extends AdmissionFixture {
     capacity.reported(
         OTHER_MEMBER,
         new ClusterCapacity(OTHER_MEMBER, 64 * MIB, () -> 8 * MIB, quota, this::view).own());
-    assertThat(capacity.storeLimitBytes(0)).isLessThan(idleLimitBytes);
+    assertThat(capacity.storeLimit(0).bytes()).isLessThan(idleLimitBytes);
     assertThat(capacity.smallest().limitsDeletes()).isTrue();
 
     outliveReports();
 
-    assertThat(capacity.storeLimitBytes(0)).isEqualTo(idleLimitBytes);
+    assertThat(capacity.storeLimit(0).bytes()).isEqualTo(idleLimitBytes);
     assertThat(capacity.smallest().limitsDeletes()).isFalse();
   }
 }

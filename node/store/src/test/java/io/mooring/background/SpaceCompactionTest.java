@@ -5,7 +5,10 @@ import static io.mooring.lease.LeaseWorld.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.admission.StoreLimit;
 import io.mooring.api.error.MooringError;
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -37,6 +40,7 @@ class SpaceCompactionTest {
   private HistoryBudget budget;
   private long limitBytes = LIMIT_BYTES;
   private long largestBytes;
+  private long putBytes;
   private int reads;
 
   /** Whether the engine frees what is compacted, as it does unless a reader holds that. */
@@ -70,8 +74,8 @@ class SpaceCompactionTest {
               return true;
             },
             member::view,
-            liveBytes -> limitBytes,
-            reach);
+            liveBytes -> new StoreLimit(limitBytes, member.id, StoreLimit.Kind.QUOTA),
+            () -> putBytes);
     reach.start();
     AutoCompaction.byRevision(member.loop, member.clock, member, proposals, member.id, 0)
         .within(budget)
@@ -90,6 +94,13 @@ class SpaceCompactionTest {
             .setKey(ByteString.copyFromUtf8(key))
             .setValue(ByteString.copyFrom(new byte[bytes - key.length()]));
     apply(Command.newBuilder().setPut(put));
+    putBytes += bytes;
+  }
+
+  /** Ends a quiet time with the smallest put. */
+  private void wake() {
+    pass(200 * MS);
+    put("w", 1);
   }
 
   private void pass(long ns) {
@@ -182,14 +193,56 @@ class SpaceCompactionTest {
     put("shrunk", 300 * KIB);
     put("shrunk", 10);
     for (int i = 0; i < 5_000; i++) {
-      put("small", 50);
+      put("small", 35);
     }
     start();
+    wake();
     pass(5 * SECOND);
     assertThat(world.view().compactRevision()).as("the delete frees enough").isEqualTo(3);
     limitBytes = 600 * KIB;
+    wake();
     pass(5 * SECOND);
     assertThat(world.view().compactRevision()).isEqualTo(5);
+  }
+
+  @Test
+  void aLargeDeleteKeepsTheHistoryThatUndoesIt() {
+    start();
+    wake();
+    for (int i = 0; i < 55; i++) {
+      put("live" + i, 10 * KIB);
+    }
+    pass(SECOND);
+    DeleteRangeRequest.Builder all =
+        DeleteRangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("l"))
+            .setRangeEnd(ByteString.copyFromUtf8("m"));
+    apply(Command.newBuilder().setDeleteRange(all));
+    churn(100, SECOND);
+    assertThat(compactions()).isEmpty();
+  }
+
+  @Test
+  void anIdleStoreLosesHistoryOnlyIfThatEndsTheAlarm() {
+    start();
+    churn(600, SECOND);
+    limitBytes = 500 * KIB;
+    pass(5 * SECOND);
+    assertThat(compactions()).as("nothing needs the space").isEmpty();
+
+    limitBytes = 5 * KIB;
+    AlarmRequest.Builder alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.NOSPACE)
+            .setMemberID(member.id);
+    apply(Command.newBuilder().setByMember(true).setAlarm(alarm));
+    pass(5 * SECOND);
+    assertThat(compactions()).as("not even the live data fits").isEmpty();
+
+    limitBytes = 500 * KIB;
+    pass(5 * SECOND);
+    assertThat(keptRevisions()).isBetween(250L, 400L);
   }
 
   @Test
@@ -197,6 +250,7 @@ class SpaceCompactionTest {
     churn(900, 0);
     freeing = false;
     start();
+    wake();
     pass(60 * SECOND);
     assertThat(compactions()).hasSize(1);
     freeing = true;
@@ -211,6 +265,7 @@ class SpaceCompactionTest {
     apply(Command.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(800)));
     freeing = false;
     start();
+    wake();
     pass(5 * SECOND);
     freeing = true;
     pass(20 * SECOND);
@@ -226,6 +281,7 @@ class SpaceCompactionTest {
     assertThat(compactions()).isEmpty();
     world.failsProposals = true;
     world.lead(1);
+    wake();
     pass(2 * SECOND);
     assertThat(world.view().compactRevision()).isNegative();
     world.failsProposals = false;
@@ -241,6 +297,7 @@ class SpaceCompactionTest {
             command.getCompaction().getRevision() < 700
                 ? Future.failedFuture(MooringError.NO_DISK_SPACE.error("compaction").exception())
                 : member.propose(loop, command, deadlineNs));
+    wake();
     pass(SECOND);
     assertThat(world.view().compactRevision()).isBetween(700L, 800L);
   }

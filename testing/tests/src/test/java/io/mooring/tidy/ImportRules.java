@@ -85,9 +85,11 @@ final class ImportRules {
 
       # node/store
       replica
-      admission   backup   background   damage   membership   watch
+      background   damage
+      snapshot
+      admission   backup   membership   watch
       read
-      lease   snapshot
+      lease
       outage
       apply
       apply.largedelete
