@@ -9,9 +9,11 @@ import io.mooring.member.datadir.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,7 +111,10 @@ final class FirstFault implements FatalHandler {
   <T> Future<T> or(Future<T> step) {
     Promise<T> first = Promise.promise();
     step.onComplete(first::tryComplete, first::tryFail);
-    fault.future().onFailure(first::tryFail);
-    return first.future();
+    // The listener lives as long as the member, and must not keep a result, such as a view of a
+    // store.
+    AtomicReference<Consumer<Throwable>> onFault = new AtomicReference<>(first::tryFail);
+    fault.future().onFailure(cause -> Objects.requireNonNull(onFault.get()).accept(cause));
+    return first.future().onComplete(done -> onFault.set(cause -> {}));
   }
 }

@@ -64,6 +64,7 @@ public final class MemberCore implements RaftVerticle.Parts {
   void start() {
     Bootstrap bootstrap = opened.storage.bootstrap();
     replica.start(bootstrap.founding() == null ? List.of() : bootstrap.members());
+    opened.storage.forgetEngine();
     opened.storage.verification().handOver(replica.scrubber());
     network.leaderRequests().openForDamage(replica.comparison(), replica.repairs());
     registerMetrics(opened.metrics);

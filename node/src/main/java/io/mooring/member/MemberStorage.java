@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineListener;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.base.Check;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.datadir.ConfiguredEngine;
@@ -30,12 +31,15 @@ public final class MemberStorage implements Environment.Storage {
   private final DataDirectory directory;
   private final DirectoryRecords directories;
   private final SegmentLog log;
-  private final MvccEngine engine;
+
   private final EngineEvents engineEvents;
   private final PinRegistry pins;
   private final StartVerification verification;
   private final boolean blank;
   private final long replayIndex;
+
+  /** Null once the replica runs, which may replace it. */
+  private volatile @Nullable MvccEngine engine;
 
   MemberStorage(
       Host host,
@@ -118,7 +122,12 @@ public final class MemberStorage implements Environment.Storage {
 
   @Override
   public MvccEngine engine() {
-    return engine;
+    return Check.present(engine, "the engine belongs to the replica");
+  }
+
+  /** Leaves the engine to the replica, so that its memory is freed when it is replaced. */
+  void forgetEngine() {
+    engine = null;
   }
 
   /**
@@ -194,7 +203,7 @@ public final class MemberStorage implements Environment.Storage {
   /** Leaves the directory locked. Only before a Raft driver has taken the log. */
   void closeLogAndEngine(CloseSequence closing) {
     closing.then("closing the log", () -> log.close(false));
-    closing.then("closing the engine", engine::close);
+    closing.then("closing the engine", engine()::close);
   }
 
   /** Unlocks the directory, after the drivers of log and engine have closed them. */

@@ -4,7 +4,6 @@ import io.mooring.base.Check;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.VertxLoop;
-import io.mooring.machine.View;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -69,7 +68,7 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
 
   private final FatalHandler fatal;
   private final Builder<P> builder;
-  private final Promise<View> serving = Promise.promise();
+  private final Promise<Void> serving = Promise.promise();
   private volatile @Nullable P parts;
   private volatile boolean aborted;
 
@@ -95,7 +94,9 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
     return built
         .network()
         .start()
-        .onSuccess(listening -> built.raft().start(raftLoop, built.apply()).onComplete(serving))
+        .onSuccess(
+            listening ->
+                built.raft().start(raftLoop, built.apply()).<Void>mapEmpty().onComplete(serving))
         .recover(cause -> stop(built, 0).transform(stopped -> Future.failedFuture(cause)));
   }
 
@@ -113,11 +114,11 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   }
 
   /**
-   * The state with which this member can serve. Any thread.
+   * Tells when this member can serve. Any thread.
    *
    * @return completes when the log is replayed and a leader is known; fails after {@link #abort}
    */
-  public Future<View> serving() {
+  public Future<Void> serving() {
     return serving.future();
   }
 

@@ -52,7 +52,7 @@ final class MemoryEngine implements MvccEngine {
   private final CheckpointWriter writer;
   private final Reclaimer reclaimer;
   private final LongAdder openSnapshots = new LongAdder();
-  private volatile Root root = Root.empty();
+  private volatile Root root = Root.empty(EngineState.EMPTY);
   private volatile boolean closed;
 
   // Apply thread only.
@@ -250,8 +250,8 @@ final class MemoryEngine implements MvccEngine {
 
   @Override
   public Peek peek(byte[] key, long atRevision) {
-    checkOpen();
     Root seen = root;
+    checkOpen(); // afterwards, since a closed engine has an empty root
     if (atRevision < seen.state().compactRevision()) {
       return Peek.UNKNOWN;
     }
@@ -397,6 +397,7 @@ final class MemoryEngine implements MvccEngine {
     } finally {
       closed = true;
       writer.stop();
+      root = Root.empty(root.state()); // an old view may keep this engine for long
     }
   }
 }

@@ -37,9 +37,9 @@ record Root(
   /** Table ids start at 1; slot 0 is unused. */
   private static final int TABLE_SLOTS = Table.values().length + 1;
 
-  static Root empty() {
+  static Root empty(EngineState state) {
     return new Root(
-        EngineState.EMPTY,
+        state,
         PersistentTree.empty(),
         PersistentTree.empty(),
         ChangeWindow.empty(),
