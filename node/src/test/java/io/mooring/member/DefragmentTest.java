@@ -18,6 +18,7 @@ import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.os.FileOps;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.testing.Covers;
@@ -25,7 +26,10 @@ import io.mooring.machine.View;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
+import io.vertx.core.Future;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -106,12 +110,13 @@ class DefragmentTest {
     }
   }
 
-  /** Holds the copy at its first chunk, where it measures the free space. */
+  /** Holds the copy after its first step, where it measures the free space again. */
   private CompletableFuture<Void> defragmentAndPause() {
+    AtomicInteger asked = new AtomicInteger();
     member()
         .alterStandbySpace(
             real -> {
-              if (Thread.currentThread().getName().endsWith("apply")) {
+              if (asked.incrementAndGet() == 2) {
                 paused.complete(null);
                 resumed.join();
               }
@@ -151,6 +156,20 @@ class DefragmentTest {
 
     defragment();
     assertThat(engines()).as("there is nothing to gain").containsExactly("engine-2");
+  }
+
+  @Test
+  void nothingKeepsTheReplacedEngine() {
+    cluster.flags().put("preset", "registry");
+    cluster.found("a");
+    fragment();
+    WeakReference<MvccEngine> replaced = new WeakReference<>(member().view().engine());
+    defragment();
+    until(
+        () -> {
+          ManagementFactory.getMemoryMXBean().gc();
+          return replaced.refersTo(null);
+        });
   }
 
   @Test
@@ -224,21 +243,24 @@ class DefragmentTest {
 
   @Test
   @Covers("O12")
-  void theClusterServesWhileItsLeaderDefragments() {
+  void aMemberServesWhileItDefragments() {
     cluster.found("a", "b", "c");
     cluster.lead("a");
     fragment();
     CompletableFuture<Void> call = defragmentAndPause();
 
-    TestCluster.leaderOf(cluster.besides(member()));
     for (int i = 0; i < 100; i++) {
-      cluster.put("b", "meanwhile" + i);
+      cluster.put("a", "meanwhile" + i);
     }
-    assertThatThrownBy(this::defragment).hasMessageContaining("too many requests");
+    assertThat(cluster.keys("a")).hasSize(101);
+    Future<Void> second =
+        member().core().replica().snapshots().rewriteStore(member().core().loops().caller());
     resumed.complete(null);
+    until(second::isComplete);
+    assertThat(second.cause()).hasMessageContaining("is replacing its store");
     call.join();
 
-    until(() -> cluster.keys("a").size() == 101);
+    until(() -> cluster.keys("b").size() == 101);
     assertThat(hash("a")).isEqualTo(hash("b"));
     assertThat(cluster.status("a").getDbSize()).isLessThan(4 * MIB);
   }

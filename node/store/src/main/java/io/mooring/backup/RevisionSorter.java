@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file has no name once it is open, so a crash leaves nothing behind. One thread at a time.
  */
-final class RevisionSorter implements AutoCloseable {
+public final class RevisionSorter implements AutoCloseable {
 
   private static final int SUB_AT = Long.BYTES;
   private static final int LENGTH_AT = SUB_AT + Integer.BYTES;
@@ -43,6 +43,7 @@ final class RevisionSorter implements AutoCloseable {
 
   private final int memoryBytes;
   private final Path directory;
+  private final long reservedDiskBytes;
   private final List<StoredRun> stored = new ArrayList<>();
   private @Nullable FileChannel file;
   private long fileBytes;
@@ -65,6 +66,12 @@ final class RevisionSorter implements AutoCloseable {
    * @param directory for the temporary file, which most stores do not need
    */
   RevisionSorter(int memoryBytes, Path directory) {
+    this(memoryBytes, directory, RESERVED_DISK_BYTES);
+  }
+
+  /** Creates a sorter whose file leaves so much of the disk free. */
+  public RevisionSorter(int memoryBytes, Path directory, long reservedDiskBytes) {
+    this.reservedDiskBytes = reservedDiskBytes;
     this.memoryBytes = memoryBytes;
     this.directory = directory;
   }
@@ -76,7 +83,7 @@ final class RevisionSorter implements AutoCloseable {
    * @throws io.mooring.api.error.EtcdException if the disk has too little space for the temporary
    *     file
    */
-  void add(long main, int sub, ByteBuffer body) {
+  public void add(long main, int sub, ByteBuffer body) {
     Check.that(!sorted, "a record after the sort");
     int recordBytes = HEAD_BYTES + body.remaining();
     if (count > 0 && memory.position() + (long) recordBytes > memoryBytes) {
@@ -96,7 +103,7 @@ final class RevisionSorter implements AutoCloseable {
   }
 
   /** Returns a cursor over all records in the order of their revisions. Ends the adding. */
-  Cursor cursor() {
+  public Cursor cursor() {
     if (!sorted) {
       sorted = true;
       sort();
@@ -152,7 +159,7 @@ final class RevisionSorter implements AutoCloseable {
   }
 
   private FileChannel openFile() throws IOException {
-    if (Files.getFileStore(directory).getUsableSpace() - memory.position() < RESERVED_DISK_BYTES) {
+    if (Files.getFileStore(directory).getUsableSpace() - memory.position() < reservedDiskBytes) {
       throw MooringError.TOO_LITTLE_SPACE
           .error(directory + " to sort the keys of the store")
           .exception();
@@ -210,7 +217,7 @@ final class RevisionSorter implements AutoCloseable {
   }
 
   /** Merges all runs. */
-  static final class Cursor {
+  public static final class Cursor {
 
     private final PriorityQueue<Run> runs =
         new PriorityQueue<>(Comparator.comparingLong(Run::main).thenComparingInt(Run::sub));
@@ -230,7 +237,7 @@ final class RevisionSorter implements AutoCloseable {
     }
 
     /** Moves to the next record; returns false at the end. */
-    boolean next() {
+    public boolean next() {
       Run last = current;
       if (last != null && last.next()) {
         if (runs.isEmpty()) {
@@ -242,16 +249,16 @@ final class RevisionSorter implements AutoCloseable {
       return current != null;
     }
 
-    long main() {
+    public long main() {
       return at().main();
     }
 
-    int sub() {
+    public int sub() {
       return at().sub();
     }
 
     /** The body of the current record, valid until the next call of {@link #next}. */
-    ByteBuffer body() {
+    public ByteBuffer body() {
       return at().body(this);
     }
 

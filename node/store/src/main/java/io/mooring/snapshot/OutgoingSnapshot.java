@@ -124,7 +124,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     private final SnapshotMetadata metadata;
     private final long leastBytes;
     private final Loop caller;
-    private final Pin pin;
+
     private final ReadAhead ranges;
     private final ChunkEncoder encoder = new ChunkEncoder();
     private long deadlineNs;
@@ -136,7 +136,7 @@ final class OutgoingSnapshot implements SnapshotSource {
       View view = frozen.view();
       Membership members = view.membership();
       this.caller = caller;
-      this.pin = pin;
+
       this.metadata =
           new SnapshotMetadata(
               new EntryId(view.appliedIndex(), view.appliedTerm()),
@@ -178,7 +178,7 @@ final class OutgoingSnapshot implements SnapshotSource {
         return Future.failedFuture(RELEASED);
       }
       deadlineNs = work.nowNs() + PIN_NS;
-      pin.extend(deadlineNs);
+
       if (!headerSent) {
         headerSent = true;
         return Future.succeededFuture(encoder.header());

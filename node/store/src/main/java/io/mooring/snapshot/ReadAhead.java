@@ -7,6 +7,7 @@ import io.mooring.api.storage.transfer.RecordBuffer;
 import io.mooring.api.storage.transfer.RecordRange;
 import io.mooring.base.MemoryAccount;
 import io.mooring.eventloop.Loop;
+import io.mooring.verify.MovingPin;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transfer may take hours, but an engine snapshot that stays open for so long would keep the
  * engine from reusing its pages. Each read therefore opens one of its own, under the pin that
- * {@link RecordRange} demands. Confined to the transfer loop.
+ * {@link RecordRange} demands. The pin follows the delivery. Confined to the transfer loop.
  */
 final class ReadAhead {
 
@@ -40,7 +41,7 @@ final class ReadAhead {
 
   private final Loop work;
   private final Executor readers;
-  private final Pin pin;
+  private final MovingPin pin;
 
   private final MemoryAccount memory;
 
@@ -64,7 +65,7 @@ final class ReadAhead {
   ReadAhead(Loop work, Executor readers, Snapshot state, Pin pin, MemoryAccount memory) {
     this.work = work;
     this.readers = readers;
-    this.pin = pin;
+    this.pin = new MovingPin(pin);
     this.memory = memory;
     this.notBegun = new ArrayDeque<>(RecordRange.all(state, RANGE_BYTES));
     begun.add(new Reading(notBegun.remove(), state));
@@ -81,6 +82,8 @@ final class ReadAhead {
     }
     Promise<@Nullable RecordBuffer> promise = work.promise();
     wanted = promise;
+    long neededRevision = begun.isEmpty() ? 0 : begun.element().range.oldestRevision();
+    pin.advance(neededRevision, work.nowNs() + OutgoingSnapshot.PIN_NS);
     advance();
     return promise.future();
   }

@@ -313,16 +313,31 @@ public final class SnapshotService implements SnapshotTransport {
   }
 
   /**
-   * Replaces the live engine with a copy, which has no free pages. The member applies nothing
-   * meanwhile, and refuses snapshots.
+   * Replaces the live engine with a copy, which has no free pages. The member serves meanwhile, but
+   * refuses snapshots.
    *
    * @return fails with an {@link EngineException}, and the store is then unchanged: {@code FULL}
    *     without space for the copy, {@code CLOSED} beside a snapshot or another copy
    */
   public Future<Void> rewriteStore(Loop caller) {
     Promise<Void> promise = caller.promise();
-    work.execute(() -> new Rewrite(promise).begin());
+    work.execute(() -> beginRewrite(promise));
     return promise.future();
+  }
+
+  private void beginRewrite(Promise<Void> promise) {
+    try {
+      if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
+        throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
+      }
+      StoreCopy.admit(live, space.disk());
+      StandbyEngine next = openStandby(live.state().logicalBytes());
+      loaded = next;
+      exchanging = true;
+      work.execute(new Rewrite(promise, next)::step);
+    } catch (IOException | RuntimeException e) {
+      failRewrite(promise, e);
+    }
   }
 
   /** Makes {@link #rewriteStore} give up, now and later, so that a stop need not wait for it. */
@@ -345,39 +360,49 @@ public final class SnapshotService implements SnapshotTransport {
     }
   }
 
-  /** One change to a copy. It goes from the transfer loop to the apply loop, and back. */
+  /** One change to a copy. The transfer loop makes it, and the apply loop adds the last changes. */
   private final class Rewrite {
     private final Promise<Void> promise;
-    private final StoreCopy copy = new StoreCopy(space.disk(), () -> copyCancelled);
+    private final StandbyEngine next;
+    private final StoreCopy copy;
     private final long beganNs = work.nowNs();
 
-    // Set on the apply loop. Neither is if the copy has turned out no smaller.
+    private long pauseNs;
+
+    // Neither is set if the copy has turned out no smaller.
     private @Nullable StandbyEngine replaced;
     private @Nullable Exception failure;
 
-    Rewrite(Promise<Void> promise) {
+    Rewrite(Promise<Void> promise, StandbyEngine next) {
       this.promise = promise;
+      this.next = next;
+      this.copy =
+          new StoreCopy(
+              live, next.engine(), next.directory(), space.disk(), apply.pins(), work::nowNs);
     }
 
-    void begin() {
+    /** Each step is a task, so that snapshots for other members go on. */
+    void step() {
       try {
-        if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
-          throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
+        if (copyCancelled || stopped) {
+          throw new EngineException(Kind.CLOSED, "this member stops", null);
         }
-        copy.admit(live);
-        StandbyEngine next = openStandby(live.state().logicalBytes());
-        loaded = next;
-        exchanging = true;
-        apply.copyEngine(work, from -> change(from, next)).onSuccess(view -> end(next));
+        if (copy.step()) {
+          work.execute(this::step);
+        } else {
+          apply.copyEngine(work, this::change).onSuccess(view -> end());
+        }
       } catch (IOException | RuntimeException e) {
-        fail(e);
+        failure = e;
+        end();
       }
     }
 
     /** Returns the engine to go on with. On the apply loop. */
-    private MvccEngine change(MvccEngine from, StandbyEngine next) {
+    private MvccEngine change(MvccEngine from) {
+      long pausedNs = work.nowNs();
       try {
-        copy.run(from, next.engine());
+        copy.finish();
       } catch (IOException | RuntimeException e) {
         failure = e;
         return from;
@@ -388,13 +413,15 @@ public final class SnapshotService implements SnapshotTransport {
       try {
         directories.announceCopy();
         replaced = next.replace(from);
+        pauseNs = work.nowNs() - pausedNs;
         return next.engine();
       } catch (IOException e) {
         throw new UncheckedIOException(e); // only a start can tell which store is the live one
       }
     }
 
-    private void end(StandbyEngine next) {
+    private void end() {
+      copy.close();
       loaded = null;
       StandbyEngine old = replaced;
       if (old == null) {
@@ -404,37 +431,38 @@ public final class SnapshotService implements SnapshotTransport {
         becameLive(next);
         live = next.engine();
         LOG.info(
-            "defragmented the store from {} to {} bytes in {} ms",
+            "defragmented the store from {} to {} bytes in {} ms, with a pause of {} ms",
             old.engine().stats().diskBytes(),
             live.stats().diskBytes(),
-            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs));
+            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs),
+            TimeUnit.NANOSECONDS.toMillis(pauseNs));
         retired.add(old);
         work.timer(isShortOfSpace() ? 0 : COPIED_ENGINE_NS, () -> deleteWhenUnpinned(old));
       }
       if (failure == null) {
         promise.complete();
       } else {
-        fail(failure);
+        failRewrite(promise, failure);
       }
     }
+  }
 
-    /** Damage may be in either store, so it is no proof against the live one, which is verified. */
-    private void fail(Exception cause) {
-      LOG.warn("the store is not defragmented: {}", cause.getMessage());
-      if (StoreDamage.proofIn(cause) != null) {
-        verifyLive.run();
-      }
-      boolean refused =
-          cause instanceof EngineException known
-              && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
-      promise.fail(
-          refused
-              ? cause
-              : new EngineException(
-                  Kind.IO,
-                  "the store is unchanged, since its copy failed: " + cause.getMessage(),
-                  null));
+  /** Damage may be in either store, so it is no proof against the live one, which is verified. */
+  private void failRewrite(Promise<Void> promise, Exception cause) {
+    LOG.warn("the store is not defragmented: {}", cause.getMessage());
+    if (StoreDamage.proofIn(cause) != null) {
+      verifyLive.run();
     }
+    boolean refused =
+        cause instanceof EngineException known
+            && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
+    promise.fail(
+        refused
+            ? cause
+            : new EngineException(
+                Kind.IO,
+                "the store is unchanged, since its copy failed: " + cause.getMessage(),
+                null));
   }
 
   /** A backup or a snapshot that reads a copied engine may go on, as long as the disk allows it. */

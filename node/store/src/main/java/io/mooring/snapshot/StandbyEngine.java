@@ -51,6 +51,10 @@ final class StandbyEngine {
     }
   }
 
+  Path directory() {
+    return directory;
+  }
+
   MvccEngine engine() {
     return engine;
   }

@@ -1,31 +1,95 @@
 package io.mooring.snapshot;
 
+import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.storage.transfer.TransferReader;
-import io.mooring.api.storage.transfer.TransferSource;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.storage.Revision;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.base.Check;
+import io.mooring.verify.CompleteChanges;
+import io.mooring.verify.MovingPin;
 import io.mooring.verify.StoreVerifier;
 import java.io.IOException;
-import java.util.function.BooleanSupplier;
+import java.nio.file.Path;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a store that has no writer into an empty engine beside it, through the format of
- * snapshots. Blocks.
+ * Copies a store that is in use into an empty engine beside it. Each step reads the newest state,
+ * under a pin, so the copy follows the writes until it has caught up. Only {@link #finish} needs
+ * the store to stand still.
  *
- * @param cancelled ends the copy at its next chunk
+ * <p>One thread at a time; blocks.
  */
-record StoreCopy(StandbySpace space, BooleanSupplier cancelled) {
+final class StoreCopy implements AutoCloseable {
 
-  private static final int CHUNK_BYTES = 256 << 10;
   private static final long MEBIBYTE = 1L << 20;
+
+  private enum Phase {
+    OLD_VERSIONS,
+    /** Follows the history to its end, and copies the small tables there. */
+    HISTORY,
+    VERIFICATION,
+    /** The same for what was written during the verification. */
+    CATCH_UP,
+    /** The changes since then, so that few are left for the pause. */
+    LAST_CHANGES,
+    READY
+  }
+
+  private final MvccEngine from;
+  private final MvccEngine to;
+  private final StandbySpace space;
+  private final LongSupplier nowNs;
+  private final MovingPin pin;
+  private final CopyTarget target;
+  private final OldVersions oldVersions;
+  private Phase phase = Phase.OLD_VERSIONS;
+  private @Nullable StoreVerifier verifier;
+
+  /** The first revision whose changes the copy lacks. */
+  private long nextRevision;
+
+  /**
+   * Pins the history of a store.
+   *
+   * @param directory for a temporary file
+   */
+  StoreCopy(
+      MvccEngine from,
+      MvccEngine to,
+      Path directory,
+      StandbySpace space,
+      PinRegistry pins,
+      LongSupplier nowNs) {
+    this.from = from;
+    this.to = to;
+    this.space = space;
+    this.nowNs = nowNs;
+    PinRegistry.Pin first = null;
+    while (first == null) { // a compaction may come in between
+      nextRevision = Math.max(1, from.state().compactRevision());
+      first = pins.tryPin(from, nextRevision, "defragmentation", deadlineNs());
+    }
+    pin = new MovingPin(first);
+    target = new CopyTarget(to);
+    boolean truncates = from.copiesVersionsBelow() == Long.MAX_VALUE;
+    oldVersions = new OldVersions(nextRevision, truncates, target, directory);
+  }
+
+  private long deadlineNs() {
+    return nowNs.getAsLong() + OutgoingSnapshot.PIN_NS;
+  }
 
   /**
    * Checks that the disk has space for the keys and values of a store, at least.
    *
    * @throws EngineException of kind {@code FULL} if not
    */
-  void admit(MvccEngine from) throws IOException {
+  static void admit(MvccEngine from, StandbySpace space) throws IOException {
     long missingBytes = from.state().logicalBytes() - space.usableBytes();
     if (missingBytes > 0) {
       throw tooFull("at least " + (missingBytes + MEBIBYTE - 1) / MEBIBYTE + " MiB more");
@@ -33,41 +97,117 @@ record StoreCopy(StandbySpace space, BooleanSupplier cancelled) {
   }
 
   /**
-   * Makes a durable and verified copy.
+   * Does a step, and returns whether another must come before {@link #finish}.
    *
-   * @throws EngineException of kind {@code FULL} if it does not fit, and {@code CLOSED} if it was
-   *     cancelled
+   * @throws EngineException of kind {@code FULL} if the copy does not fit
    */
-  void run(MvccEngine from, MvccEngine to) throws IOException {
-    try (TransferReader loader = TransferReader.into(to)) {
-      TransferSource.of(from, CHUNK_BYTES)
-          .read(
-              chunk -> {
-                loader.accept(chunk);
-                check(to, false);
-              });
-      long appliedIndex = loader.finish().appliedIndex();
-      Check.that(to.sync() == appliedIndex, "the copy of a store is not durable (R24)");
+  boolean step() throws IOException {
+    phase =
+        switch (phase) {
+          case OLD_VERSIONS -> read(oldVersions::step) ? phase : Phase.HISTORY;
+          case HISTORY -> read(this::copyState) ? phase : settle(Phase.VERIFICATION);
+          case VERIFICATION -> verify() ? phase : Phase.CATCH_UP;
+          case CATCH_UP -> read(this::copyState) ? phase : settle(Phase.LAST_CHANGES);
+          case LAST_CHANGES, READY -> read(this::copyChanges) ? phase : Phase.READY;
+        };
+    pin.advance(nextRevision - 1, deadlineNs());
+    checkSpace(/* durable= */ false);
+    return phase != Phase.READY;
+  }
+
+  /** Makes the copy equal to the store, and durable. Nothing may write to the store meanwhile. */
+  void finish() throws IOException {
+    while (read(this::copyState)) {
+      checkSpace(/* durable= */ false);
     }
-    to.defragment(); // completes the background work, which decides the size
-    check(to, true);
-    try (StoreVerifier verifier = new StoreVerifier(to)) {
-      while (verifier.step()) {
-        checkNotCancelled();
+    Check.that(
+        to.sync() == from.state().appliedIndex(), "the copy of a store is not durable (R24)");
+    checkSpace(/* durable= */ true);
+  }
+
+  /** Without its pin a read may have missed anything, so neither result nor failure counts. */
+  private boolean read(Predicate<Snapshot> part) {
+    try (Snapshot source = from.snapshot()) {
+      checkPin();
+      return part.test(source);
+    } finally {
+      target.discard();
+      checkPin();
+    }
+  }
+
+  private void checkPin() {
+    if (pin.broken()) {
+      throw new EngineException(
+          EngineException.Kind.FULL,
+          "new writes needed the space of history that was not copied yet; the store is unchanged",
+          null);
+    }
+  }
+
+  /** Like the other parts, it returns whether there is more to do. */
+  private boolean copyState(Snapshot source) {
+    boolean more = copyChanges(source);
+    if (!more) {
+      target.complete(source);
+    }
+    return more;
+  }
+
+  private boolean copyChanges(Snapshot source) {
+    EngineState state = source.state();
+    long throughRevision = nextRevision > state.revision() ? state.revision() : fillBatch(source);
+    target.commit(throughRevision, Math.min(throughRevision, state.compactRevision()));
+    nextRevision = throughRevision + 1;
+    return throughRevision < state.revision();
+  }
+
+  /** Adds whole revisions to the batch, and returns the last. */
+  private long fillBatch(Snapshot source) {
+    long newest = source.state().revision();
+    long main = nextRevision;
+    try (ChangeCursor at =
+        CompleteChanges.of(source, new Revision(main, 0), newest, pin::revision)) {
+      while (at.next()) {
+        if (at.modRevision() > main && target.isBatchFull()) {
+          return main;
+        }
+        main = at.modRevision();
+        copy(at);
       }
     }
+    return newest;
   }
 
-  private void check(MvccEngine loading, boolean durable) throws IOException {
-    checkNotCancelled();
-    if (!space.holds(loading, durable)) {
-      throw tooFull("more");
+  private void copy(ChangeCursor at) {
+    Revision revision = new Revision(at.modRevision(), at.modSub());
+    byte[] key = CopyTarget.bytesOf(at.key());
+    if (at.tombstone()) {
+      target.batchFor(key.length).delete(revision, key);
+    } else {
+      byte[] payload = CopyTarget.bytesOf(at.payload());
+      target
+          .batchFor((long) key.length + payload.length)
+          .put(revision, key, at.createRevision(), at.version(), at.leaseId(), payload);
     }
   }
 
-  private void checkNotCancelled() {
-    if (cancelled.getAsBoolean()) {
-      throw new EngineException(EngineException.Kind.CLOSED, "this member stops", null);
+  /** Completes the engine's background work, which decides its size and would prolong the pause. */
+  private Phase settle(Phase next) {
+    to.defragment();
+    return next;
+  }
+
+  private boolean verify() {
+    if (verifier == null) {
+      verifier = new StoreVerifier(to);
+    }
+    return verifier.step();
+  }
+
+  private void checkSpace(boolean durable) throws IOException {
+    if (!space.holds(to, durable)) {
+      throw tooFull("more");
     }
   }
 
@@ -78,5 +218,14 @@ record StoreCopy(StandbySpace space, BooleanSupplier cancelled) {
             + amount
             + " of the disk must be free; the store is unchanged",
         null);
+  }
+
+  @Override
+  public void close() {
+    pin.close();
+    oldVersions.close();
+    if (verifier != null) {
+      verifier.close();
+    }
   }
 }

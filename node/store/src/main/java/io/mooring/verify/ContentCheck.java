@@ -101,6 +101,11 @@ final class ContentCheck {
     return part == Part.TABLES;
   }
 
+  /** Returns the oldest revision that further slices read. A delete needs the one before it. */
+  long oldestNeeded() {
+    return Math.max(oldest, fromChange.main() - 1);
+  }
+
   /** Checks the next slice, and returns whether there is another. */
   boolean step(Snapshot snapshot) {
     sliceRecords = 0;

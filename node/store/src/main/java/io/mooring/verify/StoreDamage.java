@@ -20,7 +20,7 @@ public final class StoreDamage {
     return null;
   }
 
-  static EngineException found(String finding) {
+  public static EngineException found(String finding) {
     return new EngineException(
         EngineException.Kind.CORRUPT, "the store is damaged: " + finding, null);
   }

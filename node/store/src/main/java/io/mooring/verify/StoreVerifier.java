@@ -31,7 +31,7 @@ public final class StoreVerifier implements AutoCloseable {
   private @Nullable FileCheck files;
 
   private @Nullable ContentCheck content;
-  private PinRegistry.@Nullable Pin pin;
+  private @Nullable MovingPin pin;
   private @Nullable Snapshot snapshot;
 
   /**
@@ -113,10 +113,12 @@ public final class StoreVerifier implements AutoCloseable {
     if (content == null) {
       long compactRevision = snapshot.state().compactRevision();
       content = new ContentCheck(snapshot, compactRevision);
-      pin = pins.tryPin(engine, Math.max(1, compactRevision), "verification", deadlineNs);
+      PinRegistry.Pin first =
+          pins.tryPin(engine, Math.max(1, compactRevision), "verification", deadlineNs);
+      pin = first == null ? null : new MovingPin(first);
     }
     if (pin != null) {
-      pin.extend(deadlineNs);
+      pin.advance(content.oldestNeeded(), deadlineNs);
     }
     if (pin == null || pin.broken()) {
       close(); // history may be gone, so the next step begins with a newer state
@@ -129,7 +131,7 @@ public final class StoreVerifier implements AutoCloseable {
     return more;
   }
 
-  private static boolean checkSlice(ContentCheck check, Snapshot from, PinRegistry.Pin held) {
+  private static boolean checkSlice(ContentCheck check, Snapshot from, MovingPin held) {
     try {
       return check.step(from);
     } catch (RuntimeException e) {

@@ -87,6 +87,33 @@ class ReadAheadTest {
     assertThat(member.engine.stats().openSnapshots()).isZero();
   }
 
+  @Test
+  void whatWasSentCanBeDroppedBeforeTheEnd() {
+    byte[] digest = digestOfOneThread();
+    ChunkEncoder encoder = new ChunkEncoder();
+    RecordBuffer records;
+    int chunks = 0;
+    do {
+      Future<@Nullable RecordBuffer> next = ranges.next();
+      member.scheduler.runReady();
+      while (!next.isComplete()) {
+        run(0);
+      }
+      assertThat(next.cause()).isNull();
+      records = next.result();
+      assertThat(records == null ? encoder.end() : encoder.chunk(records)).isNotEmpty();
+
+      long compactRevision = Math.max(1, 10 * (++chunks - 10)); // a chunk has up to 26 revisions
+      member.add(Commands.compact(compactRevision));
+      member.run();
+      member.pins.breakBelow(compactRevision);
+      while (member.engine.maintain()) {}
+    } while (records != null);
+
+    assertThat(member.engine.reclaimedRevision()).isGreaterThan(500);
+    assertThat(encoder.contentDigest()).isEqualTo(digest);
+  }
+
   private byte[] digestOfOneThread() {
     try (Snapshot snapshot = member.engine.snapshot()) {
       TransferWriter writer = new TransferWriter(snapshot, Integer.MAX_VALUE);
@@ -129,7 +156,7 @@ class ReadAheadTest {
   @Test
   void nothingIsDeliveredOnceThePinHasExpired() {
     Future<@Nullable RecordBuffer> next = ranges.next();
-    member.pins.expire(1);
+    member.pins.expire(2 * OutgoingSnapshot.PIN_NS);
     run(0);
     assertThat(next.cause()).hasMessageContaining("pin");
   }

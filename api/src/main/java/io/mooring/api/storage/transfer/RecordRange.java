@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A range keeps no cursor open between two reads. Small tables have no revisions, so the first
  * range must be read from the snapshot that was divided. All others may be read from any later
- * snapshot while a pin holds the compact revision of that one.
+ * snapshot while a pin holds their {@link #oldestRevision}.
  */
 public abstract sealed class RecordRange {
 
@@ -72,6 +72,14 @@ public abstract sealed class RecordRange {
    * @return whether the range has been read to its end; it must not be read again then
    */
   public abstract boolean read(Snapshot snapshot, RecordBuffer into);
+
+  /**
+   * Returns the revision from which this range and all later ones need the history; 0 for the
+   * compact revision of the snapshot that was divided. Any thread.
+   */
+  public long oldestRevision() {
+    return 0;
+  }
 
   private static boolean addVersion(RecordBuffer buffer, byte kind, VersionCursor at) {
     ByteBuffer key = at.key();
@@ -184,12 +192,17 @@ public abstract sealed class RecordRange {
   /** The changes of some revisions. */
   private static final class Changes extends RecordRange {
 
-    private Revision from;
+    private volatile Revision from;
     private final long toMain;
 
     Changes(long fromMain, long toMain) {
       this.from = new Revision(fromMain, 0);
       this.toMain = toMain;
+    }
+
+    @Override
+    public long oldestRevision() {
+      return from.main();
     }
 
     @Override

@@ -1,0 +1,115 @@
+package io.mooring.snapshot;
+
+import io.mooring.api.storage.EngineState;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.Table;
+import io.mooring.api.storage.TableCursor;
+import io.mooring.api.storage.WriteBatch;
+import io.mooring.verify.StoreDamage;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Writes to the engine of a {@link StoreCopy} in batches of limited size. One thread at a time. */
+final class CopyTarget {
+
+  private static final long BATCH_BYTES = 2 << 20;
+  private static final int RECORD_BYTES = 64;
+  private static final byte[] FIRST = {};
+
+  private final MvccEngine engine;
+  private @Nullable WriteBatch batch;
+  private long batchBytes;
+
+  CopyTarget(MvccEngine engine) {
+    this.engine = engine;
+  }
+
+  /** Copies a buffer that a cursor has lent. */
+  static byte[] bytesOf(ByteBuffer borrowed) {
+    byte[] bytes = new byte[borrowed.remaining()];
+    borrowed.get(borrowed.position(), bytes);
+    return bytes;
+  }
+
+  /** Returns the open batch, for a record of some size. */
+  WriteBatch batchFor(long bytes) {
+    if (batch == null) {
+      batch = engine.begin();
+    }
+    batchBytes += bytes + RECORD_BYTES;
+    return batch;
+  }
+
+  boolean isBatchFull() {
+    return batchBytes >= BATCH_BYTES;
+  }
+
+  /** Commits whole revisions, which need not make a state of the member yet. */
+  void commit(long revision, long compactRevision) {
+    EngineState last = engine.state();
+    takeBatch().commit(last.appliedIndex(), last.appliedTerm(), revision, compactRevision);
+  }
+
+  /** Gives the engine, which has all changes of a snapshot, the rest of that state. */
+  void complete(Snapshot source) {
+    EngineState state = source.state();
+    try (Snapshot own = engine.snapshot()) {
+      for (Table table : Table.values()) {
+        copyDifferences(table, source, own);
+      }
+    }
+    long keyCount =
+        takeBatch()
+            .commit(
+                state.appliedIndex(),
+                state.appliedTerm(),
+                state.revision(),
+                state.compactRevision())
+            .keyCount();
+    if (keyCount != state.keyCount()) {
+      throw StoreDamage.found("its copy has " + keyCount + " keys instead of " + state.keyCount());
+    }
+  }
+
+  /** Small tables have no history, so only a comparison finds what has changed. */
+  private void copyDifferences(Table table, Snapshot source, Snapshot own) {
+    try (TableCursor wanted = source.tableScan(table, FIRST, null);
+        TableCursor copied = own.tableScan(table, FIRST, null)) {
+      boolean hasWanted = wanted.next();
+      boolean hasCopied = copied.next();
+      while (hasWanted || hasCopied) {
+        int order =
+            hasWanted && hasCopied
+                ? Arrays.compareUnsigned(wanted.key(), copied.key())
+                : Boolean.compare(hasCopied, hasWanted);
+        if (order > 0) {
+          batchFor(copied.key().length).tableDelete(table, copied.key());
+        } else if (order < 0 || !Arrays.equals(wanted.value(), copied.value())) {
+          batchFor((long) wanted.key().length + wanted.value().length)
+              .tablePut(table, wanted.key(), wanted.value());
+        }
+        hasWanted = order <= 0 ? wanted.next() : hasWanted;
+        hasCopied = order >= 0 ? copied.next() : hasCopied;
+        if (isBatchFull()) {
+          commit(source.state().revision(), source.state().compactRevision());
+        }
+      }
+    }
+  }
+
+  private WriteBatch takeBatch() {
+    WriteBatch open = batchFor(0);
+    batch = null;
+    batchBytes = 0;
+    return open;
+  }
+
+  /** Drops what a failed step has left. */
+  void discard() {
+    if (batch != null) {
+      takeBatch().discard();
+    }
+  }
+}
