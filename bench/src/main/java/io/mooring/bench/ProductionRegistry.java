@@ -112,13 +112,6 @@ final class ProductionRegistry implements AutoCloseable {
     };
   }
 
-  /** Restarts a member as a supervisor does, and waits until it serves. */
-  void restart(int member) throws IOException {
-    cluster.servers().stop(member);
-    cluster.servers().startMember(member);
-    cluster.awaitReady(PATIENCE_SECONDS, /* isEmpty= */ false);
-  }
-
   @Override
   public void close() {
     clients.close();

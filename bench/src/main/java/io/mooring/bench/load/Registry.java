@@ -25,8 +25,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
@@ -235,12 +237,12 @@ public final class Registry implements AutoCloseable {
    * instance that is replaced within its TTL never shows a lost renewal, so the other half keeps
    * its leases.
    */
-  public CompletableFuture<Void> redeploy(int perSecond, int seconds) {
+  public CompletableFuture<Void> redeploy(int perSecond, BooleanSupplier ended) {
     int half = Math.max(1, shape.instances() / 2);
     AtomicLong waves = new AtomicLong();
     return atRate(
         WAVES_PER_SECOND,
-        seconds,
+        count -> ended.getAsBoolean(),
         intendedNs -> {
           // The remainder of the rate is spread over the waves of a second.
           long size = (perSecond + waves.getAndIncrement() % WAVES_PER_SECOND) / WAVES_PER_SECOND;
@@ -388,8 +390,10 @@ public final class Registry implements AutoCloseable {
     return services.get(instanceOrWatcher % services.size());
   }
 
+  /** An instance with a record gets a new name with each lease, as a pod does. */
   private ByteString key(int instance) {
-    return ByteString.copyFromUtf8(service(instance).prefix + instance);
+    String suffix = shape.hasRecords() ? "-" + Long.toHexString(renewals.lease(instance)) : "";
+    return ByteString.copyFromUtf8(service(instance).prefix + instance + suffix);
   }
 
   private CompletableFuture<Void> put(int instance, long intendedNs) {
@@ -433,6 +437,10 @@ public final class Registry implements AutoCloseable {
 
   /** Runs an action at even intervals, each at its own time, which it is given. */
   private CompletableFuture<Void> atRate(int perSecond, int seconds, LongConsumer action) {
+    return atRate(perSecond, count -> count == (long) perSecond * seconds, action);
+  }
+
+  private CompletableFuture<Void> atRate(int perSecond, LongPredicate isLast, LongConsumer action) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     long startNs = System.nanoTime();
     loop.execute(
@@ -442,7 +450,7 @@ public final class Registry implements AutoCloseable {
           @Override
           public void run() {
             action.accept(dueNs());
-            if (++count == (long) perSecond * seconds || closed) {
+            if (isLast.test(++count) || closed) {
               done.complete(null);
             } else {
               var unused = loop.schedule(this, dueNs() - System.nanoTime(), NANOSECONDS);

@@ -51,7 +51,7 @@ final class Watcher implements Replies {
     /** The watcher has a change that it did not have before. */
     default void changed(int change) {}
 
-    /** A key was deleted; the number is what follows the prefix in it. */
+    /** A key was deleted; the number is what follows the prefix in it, up to a hyphen. */
     default void deleted(int number) {}
   }
 
@@ -195,7 +195,7 @@ final class Watcher implements Replies {
 
   private static int number(ByteBuf message, int end) {
     int number = message.readerIndex() < end ? 0 : -1;
-    while (message.readerIndex() < end) {
+    while (message.readerIndex() < end && message.getByte(message.readerIndex()) != '-') {
       number = 10 * number + message.readByte() - '0';
     }
     return number;

@@ -24,6 +24,8 @@ final class Converters {
 
   private static final Duration LONGEST = Duration.ofHours(1);
   private static final EngineOption<Long> SIZE = EngineOption.bytes("size", "", 10, 1 << 20);
+  private static final EngineOption<Long> QUOTA =
+      EngineOption.bytes("quota", "", 8 << 20, 1L << 40);
 
   /** No lambda may implement picocli's old interfaces: Java 17 crashes when it archives one. */
   private record Type(String label, Function<String, ?> parser) implements ITypeConverter<Object> {
@@ -66,7 +68,8 @@ final class Converters {
       case "--threads" -> number(1, 64);
       case "--seconds", "--warm-up", "--idle" -> new Type("TIME", this::seconds);
       case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
-      case "--value-size" -> new Type("SIZE", Converters::valueSize);
+      case "--value-size" -> new Type("SIZE", text -> (int) bytes(SIZE, text));
+      case "--quota" -> new Type("SIZE", text -> bytes(QUOTA, text));
       case "--from" -> new Type("BACKUP", Path::of);
       case "--cacert", "--cert", "--key", "--peer" -> new Type("FILE", Converters::input);
       case "--output", "--markdown" -> new Type("FILE", Converters::output);
@@ -125,9 +128,9 @@ final class Converters {
   }
 
   /** The size of a value, which may have a unit as in {@code 4KiB}. */
-  private static int valueSize(String text) {
+  private static long bytes(EngineOption<Long> range, String text) {
     try {
-      return SIZE.parse(text).intValue();
+      return range.parse(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(text + " " + e.getMessage(), e);
     }

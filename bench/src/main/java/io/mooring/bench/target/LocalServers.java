@@ -235,6 +235,16 @@ public final class LocalServers implements Target {
     processes.put(index, builder.start());
   }
 
+  /** Gives a member further flags from its next start on. They override earlier ones. */
+  public synchronized void addFlags(int index, List<String> more) {
+    members.get(index).command.addAll(more);
+  }
+
+  /** Deletes the data of one member, which must not run. */
+  public void deleteData(int index) {
+    deleteAll(members.get(index).data);
+  }
+
   /** Ends all members, deletes their data, and starts them as a new cluster. */
   public synchronized void startEmpty() throws IOException {
     checkOpen();

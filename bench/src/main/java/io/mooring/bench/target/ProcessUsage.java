@@ -41,6 +41,11 @@ public record ProcessUsage(double cpuMs, double residentKib, double privateKib) 
     }
   }
 
+  /** Counts the open files and sockets of a process. */
+  public static double openFiles(long pid) {
+    return NO_USE + ProcFs.list(pid + "/fd").size();
+  }
+
   /** Returns the CPU time of the compilers of those processes that are JVMs. */
   public static long compilerMs(List<Long> pids) {
     return ThreadTimes.of(pids).sum(OfThread::compilerMs);

@@ -30,12 +30,15 @@ class SoakIT {
   @Test
   @Tag("gate")
   void aRegistryWhoseHistoryFillsTheQuotaRefusesAndLosesNothing() {
-    assertThat(bench("soak", "--rate=200", "--seconds=24"))
+    assertThat(bench("soak", "--rate=200", "--seconds=5", "--quota=16MiB"))
         .containsPattern("Refused calls +0\n")
         .containsPattern("Vanished instances +0\n")
         .containsPattern("Missed events +0\n")
         .containsPattern("Failed backups +0\n")
-        .containsPattern("Quotas written +[1-9]");
+        .containsPattern("Quotas written +[1-9]")
+        .containsPattern("memory: replacement +[1-9]")
+        .containsPattern("rocksdb: change to lmdb +[1-9]")
+        .containsPattern("Defragmentation +[1-9]");
   }
 
   @Test

@@ -1,0 +1,104 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
+import static io.mooring.bench.support.Waits.await;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.support.Waits;
+import io.mooring.bench.target.LocalServers;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** What an operator does to a running registry. Each method waits until that is over. */
+record RoutineWork(ProductionRegistry registry) {
+
+  private static final int PROBE_PAUSE_MS = 100;
+
+  private Subject cluster() {
+    return registry.cluster;
+  }
+
+  private LocalServers servers() {
+    return cluster().servers();
+  }
+
+  void saveBackup(int member) throws IOException {
+    await(maintain(servers().endpoints().get(member), "Snapshot"), PATIENCE_SECONDS);
+  }
+
+  /** Restarts a member as a supervisor does, with further flags from now on. */
+  void restart(int member, String... flags) throws IOException {
+    servers().stop(member);
+    start(member, flags);
+  }
+
+  void killAndStart(int member, String... flags) throws IOException {
+    servers().kill(member);
+    start(member, flags);
+  }
+
+  /** Gives a member an empty disk, so that the cluster replaces it. */
+  void replace(int member) throws IOException {
+    servers().stop(member);
+    servers().deleteData(member);
+    start(member);
+  }
+
+  private void start(int member, String... flags) throws IOException {
+    servers().addFlags(member, List.of(flags));
+    servers().startMember(member);
+    cluster().awaitReady(PATIENCE_SECONDS, /* isEmpty= */ false);
+  }
+
+  /** Compacts, and waits until every engine has freed that history. */
+  void compact(long revision) throws IOException {
+    var request = CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+    for (Endpoint member : servers().endpoints()) {
+      try {
+        await(cluster().admin.send(member, "/etcdserverpb.KV/Compact", request), PATIENCE_SECONDS);
+      } catch (IOException e) {
+        // A member waits for its engine before it says so.
+        if (!String.valueOf(e.getMessage()).contains("has been compacted")) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Defragments all members at once, as {@code etcdctl defrag --cluster} does when it times out.
+   *
+   * @return the microseconds of the slowest put meanwhile, through any member
+   */
+  double defragmentAll() throws IOException {
+    List<Endpoint> members = servers().endpoints();
+    CompletableFuture<Void> all =
+        Waits.all(members.stream().map(member -> maintain(member, "Defragment")).toList());
+    PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("bench-probe")).build();
+    long slowestNs = 0;
+    do {
+      long beganNs = System.nanoTime();
+      await(
+          Waits.all(
+              members.stream()
+                  .map(member -> cluster().admin.send(member, "/etcdserverpb.KV/Put", put))
+                  .toList()),
+          PATIENCE_SECONDS);
+      slowestNs = Math.max(slowestNs, System.nanoTime() - beganNs);
+      Waits.pause(PROBE_PAUSE_MS);
+    } while (!all.isDone());
+    await(all, PATIENCE_SECONDS);
+    return slowestNs / 1e3;
+  }
+
+  private CompletableFuture<?> maintain(Endpoint member, String method) {
+    return cluster()
+        .admin
+        .send(member, "/etcdserverpb.Maintenance/" + method, Empty.getDefaultInstance());
+  }
+}
