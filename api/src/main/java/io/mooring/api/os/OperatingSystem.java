@@ -43,6 +43,11 @@ public final class OperatingSystem {
 
   private OperatingSystem() {}
 
+  /** Whether the C library of this process is musl, as in Alpine. Blocks. */
+  public static boolean hasMusl() {
+    return ProcFs.lines("self/maps").stream().anyMatch(line -> line.contains("/ld-musl-"));
+  }
+
   /** Returns the name of a program's file. */
   public static String executable(String program) {
     return WINDOWS ? program + ".exe" : program;

@@ -1,5 +1,6 @@
 package io.mooring.net.tls;
 
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.net.tls.TlsConfig.Protocols;
 import io.netty.handler.ssl.OpenSsl;
 import java.security.PublicKey;
@@ -32,6 +33,9 @@ final class BoringSsl {
     if (!Protocols.CIPHER_SUITES.containsAll(protocols.cipherSuites())
         || Protocols.SUITES_OF_TLS12.stream().noneMatch(protocols.cipherSuites()::contains)) {
       return "cipher-suites has a weak suite, or none for TLS 1.2";
+    }
+    if (OperatingSystem.hasMusl()) {
+      return "BoringSSL is built for glibc"; // with a shim such as gcompat, loading it may crash
     }
     if (!OpenSsl.isAvailable()) {
       return "BoringSSL does not load: " + OpenSsl.unavailabilityCause();
