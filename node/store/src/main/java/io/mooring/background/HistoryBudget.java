@@ -165,6 +165,7 @@ public final class HistoryBudget {
     if (fits || !(grown || endsAlarm(fullest, budgetBytes))) {
       return Optional.empty();
     }
+    recent.forgetLive(); // writes need the space after all, and so the whole margin
     long dropBytes = excessBytes + budgetBytes / STEP_PART;
     return Optional.of(
         new Drop(sizes.revisionThatFrees(dropBytes, state.compactRevision()), fullest));

@@ -39,6 +39,10 @@ final class RecentWrites {
     newest.mostLiveBytes = Math.max(newest.mostLiveBytes, bytes);
   }
 
+  void forgetLive() {
+    intervals.forEach(interval -> interval.mostLiveBytes = 0);
+  }
+
   long putBytes() {
     return totalPutBytes - intervals.getFirst().putBytesBefore;
   }

@@ -223,6 +223,18 @@ class SpaceCompactionTest {
   }
 
   @Test
+  void theMarginReturnsOnceAFullStoreWasEmptied() {
+    start();
+    put("live", 999 * KIB);
+    pass(SECOND);
+    put("live", 2 * KIB);
+    pass(SECOND);
+    largestBytes = 0;
+    churn(2_000, 2 * MS);
+    assertThat(largestBytes).isLessThan(LIMIT_BYTES * 2 / 3);
+  }
+
+  @Test
   void anIdleStoreLosesHistoryOnlyIfThatEndsTheAlarm() {
     start();
     churn(600, SECOND);
