@@ -42,9 +42,13 @@ final class Footprints {
     }
 
     void end() {
-      boolean sampled = peakByThird[1] > 0 && peakByThird[2] > 0; // a backup may take a third
-      last.add(target, peakByThird[2] > 0 ? peakByThird[2] : Double.NaN);
-      growth.add(target, sampled ? 100 * peakByThird[2] / peakByThird[1] : Double.NaN);
+      // A short run has no sample in some thirds.
+      if (peakByThird[2] != 0) {
+        last.add(target, peakByThird[2]);
+      }
+      if (peakByThird[1] != 0 && peakByThird[2] != 0) {
+        growth.add(target, 100 * peakByThird[2] / peakByThird[1]);
+      }
     }
   }
 
