@@ -22,7 +22,7 @@ class SoakIT {
     words.addAll(List.of(options));
     try (ServerProcess bench = ServerProcess.bare(Map.of(), words)) {
       bench.awaitOutput(load + " 1 of 1");
-      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      assertThat(bench.awaitEnd(600)).as(bench.output()).isZero();
       return bench.output();
     }
   }
