@@ -42,7 +42,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a cluster keeps under overload. {@code mooring bench overload} measures its speed. */
-@Tag("gate")
 class OverloadIT {
 
   private static final int STREAMS = 10_000;
@@ -58,11 +57,13 @@ class OverloadIT {
   /**
    * Each write compares all keys, so the apply thread is what limits the rate. A plain put costs
    * little more than its refusal. At twice the best rate of those, two cores may not even read the
-   * calls in time, and what is answered in time is a matter of their speed.
+   * calls in time, and what is answered in time is a matter of their speed. The length of the onset
+   * depends on the machine, too, so the gate checks this in simulated time.
    */
   @Test
   @Tag("alone")
   @Covers({"O14", "O15"})
+  @Tag("capacity")
   void aRetryStormLeavesUsefulWork() throws Exception {
     Compare.Builder allExist =
         Compare.newBuilder()
@@ -84,6 +85,7 @@ class OverloadIT {
   @Test
   @Tag("alone")
   @Covers({"O14", "O15"})
+  @Tag("gate")
   void aRetryStormThatTakesAllProcessorsLeavesTheLeaderAndTheLeases() throws Exception {
     survivesStorm(3, Mix.parse("put", KEYS));
   }
@@ -158,6 +160,7 @@ class OverloadIT {
 
   @Test
   @Covers("O9")
+  @Tag("gate")
   void tenThousandStreamsRenewTheirLeasesThroughAFollower() {
     try (ServerCluster cluster = ServerCluster.start(temp, Stores.program("lmdb", 256), 3);
         RawClient client = Stores.connect(cluster.process((cluster.awaitLeader() + 1) % 3))) {
