@@ -33,9 +33,9 @@ final class StoreCopy implements AutoCloseable {
     /** Follows the history to its end, and copies the small tables there. */
     HISTORY,
     VERIFICATION,
-    /** The same for what was written during the verification. */
+    /** Copies the changes and table rows that were written during the verification. */
     CATCH_UP,
-    /** The changes since then, so that few are left for the pause. */
+    /** Copies the changes since the catch-up, so that few are left for the pause. */
     LAST_CHANGES,
     READY
   }
