@@ -127,7 +127,7 @@ final class Converters {
     return (int) time.toSeconds();
   }
 
-  /** The size of a value, which may have a unit as in {@code 4KiB}. */
+  /** A size, which may have a unit as in {@code 4KiB}. */
   private static long bytes(EngineOption<Long> range, String text) {
     try {
       return range.parse(text);

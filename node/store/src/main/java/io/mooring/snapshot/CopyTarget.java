@@ -80,6 +80,7 @@ final class CopyTarget {
       boolean hasWanted = wanted.next();
       boolean hasCopied = copied.next();
       while (hasWanted || hasCopied) {
+        // A cursor at its end counts as above every key.
         int order =
             hasWanted && hasCopied
                 ? Arrays.compareUnsigned(wanted.key(), copied.key())

@@ -69,21 +69,21 @@ final class NativeClientTls extends SSLContextSpi {
 
   @Override
   protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
-    throw new UnsupportedOperationException();
+    throw new UnsupportedOperationException("the client asks only for engines");
   }
 
   @Override
   protected SSLSocketFactory engineGetSocketFactory() {
-    throw new UnsupportedOperationException();
+    throw new UnsupportedOperationException("the client asks only for engines");
   }
 
   @Override
   protected SSLServerSocketFactory engineGetServerSocketFactory() {
-    throw new UnsupportedOperationException();
+    throw new UnsupportedOperationException("the client asks only for engines");
   }
 
   @Override
   protected SSLSessionContext engineGetServerSessionContext() {
-    throw new UnsupportedOperationException();
+    throw new UnsupportedOperationException("the client asks only for engines");
   }
 }
