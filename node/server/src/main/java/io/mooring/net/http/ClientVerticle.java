@@ -13,6 +13,7 @@ import io.mooring.net.vertx.VertxContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.Future;
@@ -55,6 +56,12 @@ final class ClientVerticle extends VerticleBase {
   private static final Logger LOG = LoggerFactory.getLogger(ClientVerticle.class);
 
   private static final int MAX_PENDING_FLUSHES = 1024;
+
+  /**
+   * Reads of up to 64 KiB from one connection, after which its loop turns to the others, to timers
+   * and to replies. Netty's 16 are thousands of calls, and a renewal needs several turns.
+   */
+  private static final int READS_PER_TURN = 1;
 
   private final List<ClientListener> listeners;
   private final ClientConnections connections;
@@ -109,6 +116,10 @@ final class ClientVerticle extends VerticleBase {
       listener.tls().accepted(connection);
     }
     Channel channel = Check.present(NettyChannel.of(connection), "a connection without a channel");
+    channel
+        .config()
+        .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
+        .maxMessagesPerRead(READS_PER_TURN);
     Http2ConnectionHandler backend = NettyChannel.http2(connection);
     if (backend != null) {
       takeOver(channel, backend, listener, handlers.grpc(), CertificateUser.of(connection));

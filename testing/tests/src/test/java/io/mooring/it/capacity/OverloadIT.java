@@ -96,7 +96,9 @@ class OverloadIT {
    */
   private double survivesStorm(int memberCount, Mix write) throws Exception {
     try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), memberCount);
-        Connector connector = new Connector(2, Connector.Credentials.NONE)) {
+        Connector connector = new Connector(2, Connector.Credentials.NONE);
+        // The instances are other programs, which the storm's own event loops must not hold up.
+        Connector bystanders = new Connector(1, Connector.Credentials.NONE)) {
       int leader = cluster.awaitLeader();
       List<Endpoint> members =
           cluster.clientPorts().stream()
@@ -112,7 +114,7 @@ class OverloadIT {
       }
       long term = cluster.term(leader);
       RegistryShape shape = RegistryShape.quiet(300, 10, 6, RegistryShape.Style.JAVA).withTtl(6);
-      try (Registry instances = new Registry(connector, members, shape);
+      try (Registry instances = new Registry(bystanders, members, shape);
           RawClient client = Stores.connect(cluster.process(leader))) {
         instances.register().thenCompose(done -> instances.watch()).get(1, TimeUnit.MINUTES);
 
