@@ -7,6 +7,7 @@ import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
+import io.mooring.net.http.GradualRelease;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.replica.ReplicaTasks;
 import io.vertx.core.Future;
@@ -125,7 +126,22 @@ public final class RunningMember implements AutoCloseable {
    */
   @Override
   public void close() {
-    stop(this::transferLeadership);
+    try {
+      releaseClients();
+    } finally {
+      stop(this::transferLeadership);
+    }
+  }
+
+  /** Without another member to go to, an early release would only prolong a client's outage. */
+  private void releaseClients() {
+    if (!closed
+        && core.raft().status().leaderId() != 0
+        && core.raft().view().members().voters().size() > 1) {
+      Futures.await(
+          GradualRelease.run(core.loops().caller(), core.loops().connections()),
+          "releasing the clients");
+    }
   }
 
   /** Stops the member as clients and other members see a process die: connections just end. */
