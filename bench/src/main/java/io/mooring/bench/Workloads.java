@@ -29,6 +29,7 @@ final class Workloads {
         new SizingBench(setup),
         new RegistryBench(setup),
         new RegisterBench(setup),
+        new FleetBench(setup),
         new CatalogueBench(setup),
         new ChecksBench(setup),
         new EurekaBench(setup),

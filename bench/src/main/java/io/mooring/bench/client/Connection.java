@@ -52,7 +52,7 @@ public final class Connection extends ByteToMessageDecoder {
 
   private final String authority;
   private final boolean tls;
-  private final @Nullable String token;
+  private @Nullable String token;
   private final Runnable opened;
   private final HeaderBlocks headers = new HeaderBlocks();
   private final IntObjectHashMap<Call> calls = new IntObjectHashMap<>();
@@ -157,6 +157,12 @@ public final class Connection extends ByteToMessageDecoder {
   /** Tells the server this timeout with each call. Before the first call. */
   public void setTimeout(int seconds) {
     headers.timeoutSeconds = seconds;
+  }
+
+  /** Sends this token with later calls. */
+  void setToken(@Nullable String next) {
+    token = next;
+    headers.forgetBlocks();
   }
 
   /** Opens a call without sending a message yet. */

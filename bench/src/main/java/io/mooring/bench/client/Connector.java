@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
+import io.mooring.api.os.OperatingSystem;
 import io.mooring.bench.support.Waits;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -24,12 +25,15 @@ import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +46,7 @@ public final class Connector implements AutoCloseable {
 
   private static final int CONNECT_TIMEOUT_MS = 5_000;
   private static final int CALL_TIMEOUT_SECONDS = 60;
+  private static final String AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 
   /**
    * How clients identify themselves.
@@ -71,19 +76,39 @@ public final class Connector implements AutoCloseable {
     this(
         new MultiThreadIoEventLoopGroup(
             threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory()),
-        credentials);
+        credentials,
+        tlsContext(credentials));
   }
 
-  private Connector(MultiThreadIoEventLoopGroup loops, Credentials credentials)
-      throws SSLException {
+  private Connector(MultiThreadIoEventLoopGroup loops, Credentials credentials, SslContext tls) {
     this.loops = loops;
     this.credentials = credentials;
-    this.tls = tlsContext(credentials);
+    this.tls = tls;
   }
 
   /** Returns a connector on the same event loops, which closes with this one. */
   public Connector with(Credentials others) throws SSLException {
-    return new Connector(loops, others);
+    return new Connector(loops, others, tlsContext(others));
+  }
+
+  /**
+   * Returns a connector with the present token, whose handshakes cost this JVM little: it trusts
+   * only this certificate of a server, and uses BoringSSL where that loads. Sessions are then not
+   * resumed, since each connection stands for another program.
+   */
+  public Connector pinning(Path certificate) throws SSLException {
+    boolean hasBoringSsl = !OperatingSystem.hasMusl() && OpenSsl.isAvailable();
+    SslContext pinned =
+        withHttp2(
+            SslContextBuilder.forClient()
+                .sslProvider(hasBoringSsl ? SslProvider.OPENSSL : SslProvider.JDK)
+                .trustManager(certificate.toFile()));
+    if (pinned.sessionContext() instanceof OpenSslSessionContext sessions) {
+      sessions.setSessionCacheEnabled(false);
+    }
+    Connector pinning = new Connector(loops, credentials, pinned);
+    pinning.token = token;
+    return pinning;
   }
 
   private static SslContext tlsContext(Credentials credentials) throws SSLException {
@@ -96,6 +121,10 @@ public final class Connector implements AutoCloseable {
       File certificate = credentials.certificate().toFile();
       builder.keyManager(certificate, credentials.key().toFile());
     }
+    return withHttp2(builder);
+  }
+
+  private static SslContext withHttp2(SslContextBuilder builder) throws SSLException {
     return builder
         .applicationProtocolConfig(
             new ApplicationProtocolConfig(
@@ -123,18 +152,38 @@ public final class Connector implements AutoCloseable {
    */
   public void logIn(Endpoint server) throws IOException {
     @Nullable String user = credentials.user();
-    if (user == null) {
-      return;
+    if (user != null) {
+      token = call(server, AUTHENTICATE, login(user), AuthenticateResponse.parser()).getToken();
     }
+  }
+
+  /** Gets a token for one connection alone, if there is a user. On its event loop. */
+  public CompletableFuture<Void> logIn(Connection connection) {
+    @Nullable String user = credentials.user();
+    if (user == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<ByteString> reply = new CompletableFuture<>();
+    connection.setToken(null);
+    connection.call(
+        AUTHENTICATE, Unpooled.wrappedBuffer(login(user).toByteArray()), new Single(reply));
+    connection.flush();
+    return reply.thenAccept(
+        answer -> {
+          try {
+            connection.setToken(AuthenticateResponse.parseFrom(answer).getToken());
+          } catch (InvalidProtocolBufferException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
+  private static AuthenticateRequest login(String user) {
     int colon = user.indexOf(':');
-    AuthenticateRequest request =
-        AuthenticateRequest.newBuilder()
-            .setName(user.substring(0, colon))
-            .setPassword(user.substring(colon + 1))
-            .build();
-    token =
-        call(server, "/etcdserverpb.Auth/Authenticate", request, AuthenticateResponse.parser())
-            .getToken();
+    return AuthenticateRequest.newBuilder()
+        .setName(user.substring(0, colon))
+        .setPassword(user.substring(colon + 1))
+        .build();
   }
 
   /**

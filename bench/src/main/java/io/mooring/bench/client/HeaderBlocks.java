@@ -55,6 +55,11 @@ final class HeaderBlocks {
   /** See {@link Connection#setTimeout}; 0 for none. */
   int timeoutSeconds;
 
+  /** Allows the next call another token. */
+  void forgetBlocks() {
+    blocks.clear();
+  }
+
   /** Appends the header block of a call. All but the path must be the same for every call. */
   void write(ByteBuf out, String path, String authority, boolean tls, @Nullable String token) {
     byte @Nullable [] ready = blocks.get(path);

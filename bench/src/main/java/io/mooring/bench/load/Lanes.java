@@ -30,6 +30,11 @@ final class Lanes {
     return done;
   }
 
+  /** Returns how many steps have begun. On that loop. */
+  int started() {
+    return started;
+  }
+
   private void next() {
     if (!done.isDone() && more.test(started)) {
       var unused =

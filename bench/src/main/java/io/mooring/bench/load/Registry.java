@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -164,7 +165,12 @@ public final class Registry implements AutoCloseable {
 
   /** Opens all connections. The future fails if one cannot be opened. */
   public CompletableFuture<Void> connect() {
-    return each(allLinks.size(), i -> allLinks.get(i).connect());
+    return connect(shape.callsAtOnce());
+  }
+
+  /** Like {@link #connect()}, with so many handshakes at a time. */
+  public CompletableFuture<Void> connect(int atOnce) {
+    return new Lanes(i -> i < allLinks.size(), i -> allLinks.get(i).connect()).start(atOnce, loop);
   }
 
   /** Closes all connections, and opens them again at once. */
@@ -259,17 +265,29 @@ public final class Registry implements AutoCloseable {
   }
 
   /** Restarts instances as fast as the members answer, and returns how many in that time. */
-  public CompletableFuture<Long> reregisterAtOnce(int seconds) {
+  public CompletableFuture<Integer> reregisterAtOnce(int seconds) {
     long endNs = System.nanoTime() + SECONDS.toNanos(seconds);
-    Lanes lanes =
-        new Lanes(number -> System.nanoTime() - endNs < 0, number -> reregister(nextIdle()));
-    return onLoop(
-        () -> {
-          long before = reregistered;
-          return lanes
-              .start(Math.min(shape.callsAtOnce(), shape.instances()), loop)
-              .thenApply(end -> reregistered - before);
-        });
+    return atOnce(number -> System.nanoTime() - endNs < 0, number -> reregister(nextIdle()));
+  }
+
+  /** Like {@link #reregisterAtOnce}, but an instance leaves by revoking its lease. */
+  public CompletableFuture<Integer> replaceAtOnce(IntPredicate more) {
+    return atOnce(more, number -> replace(nextIdle(), this::revoke));
+  }
+
+  /** Lets the clients list services as fast as the members answer, and returns how many. */
+  public CompletableFuture<Integer> list(IntPredicate more) {
+    return atOnce(
+        more,
+        number -> Programs.list(client(number), service(random.nextInt(services.size())).prefix));
+  }
+
+  private CompletableFuture<Integer> atOnce(
+      IntPredicate more, IntFunction<CompletionStage<?>> job) {
+    Lanes lanes = new Lanes(more, job);
+    return lanes
+        .start(Math.min(shape.callsAtOnce(), shape.instances()), loop)
+        .thenApply(end -> lanes.started());
   }
 
   private int nextIdle() {
@@ -281,13 +299,28 @@ public final class Registry implements AutoCloseable {
   }
 
   private CompletableFuture<Void> reregister(int instance) {
+    return replace(instance, this::delete);
+  }
+
+  private CompletableFuture<Void> delete(int instance) {
+    var request = DeleteRangeRequest.newBuilder().setKey(key(instance)).build();
+    return send(instance, "/etcdserverpb.KV/DeleteRange", request);
+  }
+
+  private CompletableFuture<Void> revoke(int instance) {
+    var request = LeaseRevokeRequest.newBuilder().setID(renewals.lease(instance)).build();
+    return send(instance, "/etcdserverpb.Lease/LeaseRevoke", request);
+  }
+
+  private CompletableFuture<Void> replace(
+      int instance, IntFunction<CompletableFuture<Void>> leave) {
     reregistering.set(instance);
     renewals.drop(instance);
     unseenDeletes[instance] += service(instance).watcherCount;
     unseenEvents += service(instance).watcherCount;
-    var delete = DeleteRangeRequest.newBuilder().setKey(key(instance)).build();
-    return send(instance, "/etcdserverpb.KV/DeleteRange", delete)
-        .thenCompose(deleted -> register(instance))
+    return leave
+        .apply(instance)
+        .thenCompose(left -> register(instance))
         .thenRun(
             () -> {
               reregistering.clear(instance);
@@ -357,14 +390,7 @@ public final class Registry implements AutoCloseable {
   /** Revokes all leases and closes the connections. */
   public CompletableFuture<Void> finish() {
     loop.execute(renewals::stop);
-    return each(
-            shape.instances(),
-            i ->
-                send(
-                    i,
-                    "/etcdserverpb.Lease/LeaseRevoke",
-                    LeaseRevokeRequest.newBuilder().setID(renewals.lease(i)).build()))
-        .thenRun(this::close);
+    return each(shape.instances(), this::revoke).thenRun(this::close);
   }
 
   /** Closes the connections, and leaves the leases to lapse. */

@@ -84,7 +84,7 @@ public record RegistryShape(
    * watchers, and the values are records that the catalogue decodes.
    */
   public static RegistryShape production(int instances) {
-    return production(instances, 10);
+    return production(instances, 10, 1);
   }
 
   /**
@@ -92,15 +92,24 @@ public record RegistryShape(
    * and one client each. The members then spend their time on the store, and not on connections.
    */
   public static RegistryShape productionOnHosts(int instances) {
-    return production(instances, 200);
+    return production(instances, 200, 1);
   }
 
-  private static RegistryShape production(int instances, int instancesPerClient) {
-    int watchers = Math.max(1, instances / 10);
+  /**
+   * Returns the clients and instances of {@link #production}, but each client watches five
+   * services. The leases outlast a measurement without a renewal.
+   */
+  public static RegistryShape fleet(int instances) {
+    return production(instances, 10, Programs.SERVICES).withTtl(3_600);
+  }
+
+  private static RegistryShape production(
+      int instances, int instancesPerClient, int watchersPerTenInstances) {
+    int tens = Math.max(1, instances / 10);
     return new RegistryShape(
         instances,
-        Math.max(1, watchers / 4),
-        watchers,
+        Math.max(1, tens / 4),
+        tens * watchersPerTenInstances,
         Math.max(MIN_CLIENTS, instances / instancesPerClient),
         Style.JAVA,
         30,

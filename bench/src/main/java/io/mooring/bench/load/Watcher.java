@@ -94,8 +94,12 @@ final class Watcher implements Replies {
 
   /** Adds a watch to the stream, before the start. */
   void add(String prefix, Observer observer) {
-    ByteString end = ByteString.copyFromUtf8(prefix.replaceFirst("/$", "0"));
-    watches.add(new Watch(ByteString.copyFromUtf8(prefix), end, observer));
+    watches.add(new Watch(ByteString.copyFromUtf8(prefix), endOf(prefix), observer));
+  }
+
+  /** Returns the end of the range of a prefix that ends with a slash. */
+  static ByteString endOf(String prefix) {
+    return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + '0');
   }
 
   /** Like {@link #start}, with the events from a past revision on. */

@@ -57,6 +57,11 @@ public record Production(Path certificates) {
     return credentials(ROOT);
   }
 
+  /** Returns a connector for thousands of programs, which share the processors of the members. */
+  public Connector forCrowd(Connector loggedIn) throws IOException {
+    return loggedIn.pinning(certificates.resolve("server.crt"));
+  }
+
   private Credentials credentials(String name) {
     return new Credentials(
         certificates.resolve("client-ca.crt"), null, null, name + ":" + PASSWORD);

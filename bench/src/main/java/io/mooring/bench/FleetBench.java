@@ -1,0 +1,147 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.support.Waits.await;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Programs;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Section;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Production;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** A registry's own work: many connections that come and go, and changes with many watchers. */
+@Command(
+    name = "fleet",
+    header = "a registry's own work: connections, registration, a deploy, lists, starts",
+    description =
+        "Starts new members for each round. Clients with a connection each watch five services "
+            + "and register their instances. Then instances are replaced, services are listed, "
+            + "and programs come and go. Add --production for TLS and a login.")
+final class FleetBench extends RoundsWorkload {
+  private static final int PATIENCE_SECONDS = 600;
+  private static final int EVENT_PATIENCE_SECONDS = 30;
+  private static final int CONNECTING_AT_ONCE = 32;
+
+  @Option(names = "--instances", description = "ten for each client [10000]")
+  private int instances = 10_000;
+
+  @Option(names = "--seconds", description = "of each job's warm-up, and again of the job [5s]")
+  private int seconds = 5;
+
+  private final Job firstClients = new Job("Connections, new members", "each with five watches");
+  private final Job registration = new Job("Registrations, new members", "with all their events");
+  private final Job deploy = new Job("Instances replaced", "with all their events");
+  private final Job lists = new Job("Lists of a service", "linearizable");
+  private final Job laterClients = new Job("Connections, warm members", "each with five watches");
+  private final Job starts = new Job("Programs started", "a connection, a login, lists, watches");
+
+  private record Job(Metric rate, Metric cpuTime) {
+    Job(String title, String explanation) {
+      this(
+          Metric.rate(title, explanation),
+          Metric.time(title + ": CPU time", "of all members, for each"));
+    }
+  }
+
+  /** Begins some work, whose result is how much it has done. */
+  private interface Work extends Supplier<CompletableFuture<? extends Number>> {}
+
+  FleetBench(Setup setup) {
+    super(setup, Scope.DISPOSABLE_SERVERS);
+    uses(members, turns);
+    usualMembers = 3;
+    loadsKeys = true;
+  }
+
+  @Override
+  void turn(Subject subject, List<Subject> all) throws IOException {
+    all.forEach(one -> one.servers().dismiss());
+    subject.startEmpty();
+    Subject.awaitRest(List.of(subject));
+    Production production = subject.servers().production();
+    Connector connector =
+        production == null ? subject.connector : production.forCrowd(subject.connector);
+    List<Endpoint> endpoints = subject.target.endpoints();
+    RegistryShape shape = RegistryShape.fleet(instances);
+    try (Registry registry = new Registry(connector, endpoints, shape);
+        Programs programs = new Programs(connector, endpoints, shape, CONNECTING_AT_ONCE)) {
+      measure(
+          firstClients,
+          subject,
+          () ->
+              registry
+                  .connect(CONNECTING_AT_ONCE)
+                  .thenCompose(open -> registry.watch())
+                  .thenApply(watching -> shape.clients()));
+      measure(
+          registration,
+          subject,
+          withEvents(registry, () -> registry.register().thenApply(done -> instances)));
+      measureWarm(deploy, subject, withEvents(registry, () -> registry.replaceAtOnce(forAWhile())));
+      measureWarm(lists, subject, () -> registry.list(forAWhile()));
+      measureWarm(laterClients, subject, () -> programs.connect(forAWhile()));
+      measureWarm(starts, subject, () -> programs.start(forAWhile()));
+      warnings.addAll(await(registry.outcome(0), PATIENCE_SECONDS).warnings(subject.name()));
+      warnings.addAll(await(registry.calls(), PATIENCE_SECONDS).warnings(subject.name()));
+    }
+  }
+
+  private static Work withEvents(Registry registry, Work writes) {
+    return () ->
+        writes
+            .get()
+            .thenCompose(
+                count -> registry.outcome(EVENT_PATIENCE_SECONDS).thenApply(seen -> count));
+  }
+
+  private IntPredicate forAWhile() {
+    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    return number -> System.nanoTime() - endNs < 0;
+  }
+
+  private void measureWarm(Job job, Subject subject, Work work) throws IOException {
+    await(work.get(), seconds + PATIENCE_SECONDS);
+    measure(job, subject, work);
+  }
+
+  private void measure(Job job, Subject subject, Work work) throws IOException {
+    List<Long> processes = subject.target.processes();
+    double cpuMs = ProcessUsage.of(processes).cpuMs();
+    long beganNs = System.nanoTime();
+    double count = await(work.get(), seconds + PATIENCE_SECONDS).doubleValue();
+    job.rate.add(subject.name(), count * 1e9 / (System.nanoTime() - beganNs));
+    job.cpuTime.add(subject.name(), 1e3 * (ProcessUsage.of(processes).cpuMs() - cpuMs) / count);
+  }
+
+  @Override
+  Section report() {
+    RegistryShape shape = RegistryShape.fleet(instances);
+    String description =
+        Text.format(
+            "%,d clients with one connection each watch %d services, and keep %,d instances of %,d"
+                + " services, with records of %d bytes. %d jobs are under way, or %d where they"
+                + " connect. A replacement is a grant, a put of a new key and a revocation.",
+            shape.clients(),
+            Programs.SERVICES,
+            instances,
+            shape.services(),
+            shape.valueBytes(),
+            shape.callsAtOnce(),
+            CONNECTING_AT_ONCE);
+    List<Job> jobs = List.of(deploy, lists, starts, laterClients, firstClients, registration);
+    return section(description, jobs.stream().map(Job::rate).toList())
+        .withDetails(jobs.stream().map(Job::cpuTime).toList());
+  }
+}
