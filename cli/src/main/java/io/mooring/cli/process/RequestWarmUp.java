@@ -6,7 +6,10 @@ import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.KeySpace;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
+import io.mooring.bench.load.Programs;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.Production;
 import io.mooring.cli.cert.CertCommand;
 import io.mooring.member.EmbeddedMember;
@@ -16,6 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,21 +45,27 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   /** A slow machine serves its clients rather than finish the requests. */
   enum Length {
-    SHORT(2_000, 3),
+    SHORT(2_000, 300, 3),
 
     /** Enough calls for the optimizing compiler, at the launcher's thresholds. */
-    FULL(50_000, 5);
+    FULL(50_000, 1_000, 5),
+    /** A JVM without a training needs thousands of calls to find a method busy. */
+    TRAINING(50_000, 6_000, 20);
 
     private final int requests;
+    private final int programs;
     private final int maxSeconds;
 
-    Length(int requests, int maxSeconds) {
+    Length(int requests, int programs, int maxSeconds) {
       this.requests = requests;
+      this.programs = programs;
       this.maxSeconds = maxSeconds;
     }
   }
 
   private static final int CLIENTS = 50;
+  private static final int PROGRAMS_AT_ONCE = 16;
+  private static final RegistryShape SERVICES = RegistryShape.fleet(200);
   private static final KeySpace KEYS = KeySpace.of(500, 256, CLIENTS);
   private static final String MIX = "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
   private static final long MEMORY_BYTES = EmbeddedMember.MIN_MEMORY_BYTES;
@@ -73,7 +84,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   /**
    * Runs the warm-up, and blocks. A member serves as well without it, so it never fails.
    *
-   * @param tls with it, the requests use TLS and a login; null for neither
+   * @param tls with it, the requests use TLS and a login, and programs come and go; or null
    * @param hasTime the warm-up ends as soon as this is false
    */
   static void run(
@@ -86,24 +97,30 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
           tls != null
               ? new Production(CertCommand.forLoopback(certificates.path().resolve("certs")))
               : null;
-      new RequestWarmUp(length, hasTime).run(flags(engine, tls, security), security);
+      new RequestWarmUp(length, hasTime).run(engine, tls, security);
     } catch (IOException | RuntimeException e) {
       LOG.debug("the warm-up has failed", e);
     }
   }
 
-  private void run(Map<String, String> flags, @Nullable Production security) throws IOException {
+  private void run(String engine, @Nullable TlsProvider tls, @Nullable Production security)
+      throws IOException {
     EmbeddedMember member =
         new EmbeddedMember(
-            EmbeddedMember.settings(flags), EmbeddedMember.resources(MEMORY_BYTES, 1), this);
+            EmbeddedMember.settings(flags(engine, tls, security)),
+            EmbeddedMember.resources(MEMORY_BYTES, 1),
+            this);
     try (Connector connector =
         new Connector(1, security == null ? Connector.Credentials.NONE : security.user())) {
       member.start().join();
       Endpoint address = Endpoint.parse(member.config().urls().listenClient().get(0).toString());
-      if (security != null) {
+      if (security == null) {
+        sendRequests(connector, address);
+      } else {
         Production.logIn(address, connector.with(security.root()), connector);
+        sendRequestsBesidePrograms(
+            tls == TlsProvider.JDK ? connector : security.forCrowd(connector), address);
       }
-      sendRequests(connector, address);
     } finally {
       member.close(false);
     }
@@ -129,6 +146,22 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
       flags.put("bcrypt-cost", "4");
     }
     return flags;
+  }
+
+  /** When another member stops or dies, all its clients connect at once, within their TTL. */
+  private void sendRequestsBesidePrograms(Connector connector, Endpoint member) throws IOException {
+    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(length.maxSeconds);
+    try (Programs programs = new Programs(connector, List.of(member), SERVICES, PROGRAMS_AT_ONCE)) {
+      CompletableFuture<Integer> started =
+          programs.start(
+              number ->
+                  number < length.programs
+                      && System.nanoTime() - endNs < 0
+                      && hasTime.getAsBoolean());
+      sendRequests(connector, member);
+      int count = Waits.await(started, length.maxSeconds);
+      LOG.debug("the warm-up had {} programs", count);
+    }
   }
 
   private void sendRequests(Connector connector, Endpoint member) throws IOException {

@@ -103,7 +103,7 @@ public final class StartTraining {
     }
     if (loadSeconds > 0) {
       loadCluster(engines, directory, loadSeconds);
-      RequestWarmUp.run("lmdb", TlsProvider.AUTO, RequestWarmUp.Length.FULL, () -> true);
+      RequestWarmUp.run("lmdb", TlsProvider.AUTO, RequestWarmUp.Length.TRAINING, () -> true);
     }
     Futures.await(vertx.close(), "closing");
     limit.cancel(false);
