@@ -7,6 +7,7 @@ import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBeh
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslCertificateCompressionConfig;
 import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -81,6 +82,10 @@ final class ListenerContext extends SslContext {
       SslContextBuilder builder =
           SslContextBuilder.forServer(key.key(), key.chain())
               .sslProvider(SslProvider.OPENSSL)
+              // None: Netty would compress the same chain again for each handshake.
+              .option(
+                  OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS,
+                  OpenSslCertificateCompressionConfig.newBuilder().build())
               .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, Tls.MAX_CHAIN_BYTES);
       return new Choice(build(builder), "BoringSSL");
     } catch (SSLException e) {
