@@ -26,12 +26,6 @@ public final class LmdbEngineProvider implements EngineProvider {
   /** A page of the system's cache is read nearly as fast, so a part of the allowance is enough. */
   private static final int CACHE_PART = 4;
 
-  /**
-   * LMDB compresses nothing, and its file never shrinks. An inline copy of a registry's record
-   * would double the file for good. The price is a second lookup for each key of a list.
-   */
-  private static final int LARGE_PAYLOAD_BYTES = 512;
-
   private static final EngineOption<Long> MAP_BYTES =
       EngineOption.bytes(
           "map-bytes",
@@ -87,18 +81,15 @@ public final class LmdbEngineProvider implements EngineProvider {
     if (config.option(READ_AHEAD).isEmpty()) {
       store.limitReadAhead(ReadAheadLimit.forMemory(config.directory()));
     }
-    return OrderedEngine.open(name(), config, profile(config), layout(config), store);
+    return OrderedEngine.open(name(), config, profile(config), ValueLayout.of(config), store);
   }
 
   @Override
   public MvccEngine openReadOnly(EngineConfig config) {
     NativeLibrary.load();
     OrderedStore store = LmdbStore.openReadOnly(config.directory());
-    return OrderedEngine.openWithoutThread(name(), config, profile(config), layout(config), store);
-  }
-
-  private static ValueLayout layout(EngineConfig config) {
-    return ValueLayout.of(config, LARGE_PAYLOAD_BYTES);
+    return OrderedEngine.openWithoutThread(
+        name(), config, profile(config), ValueLayout.of(config), store);
   }
 
   private static OrderedProfile profile(EngineConfig config) {
