@@ -142,7 +142,7 @@ final class SoakBench extends RoundsWorkload {
   }
 
   private int backups() {
-    return Math.max(1, Math.min(MOST_BACKUPS, seconds / SECONDS_PER_BACKUP));
+    return Math.max(MEMBERS, Math.min(MOST_BACKUPS, seconds / SECONDS_PER_BACKUP));
   }
 
   @Override
