@@ -72,7 +72,7 @@ final class Cost {
   private final Metric busiestThread =
       new Metric(
               "Busiest thread",
-              "its share of a member's CPU time: with 25 %, more than four cores do not help",
+              "outside of pools; its share of a member's CPU time: with 25 %, more than four cores do not help",
               Unit.PERCENT,
               false)
           .unranked();
@@ -179,7 +179,7 @@ final class Cost {
                 .formatted(Math.round(100 * others)));
   }
 
-  /** Returns the warnings that forbid advice, for a load of so many rounds. */
+  /** Returns the warnings that can void an answer, for a load of so many rounds. */
   Map<Doubt, String> doubts(int rounds) {
     Map<Doubt, String> doubts = new EnumMap<>(Doubt.class);
     if (rounds == 1) {

@@ -55,6 +55,9 @@ public final class Loops {
   /** Vert.x logs a warning when a task occupies an event loop for longer. */
   private static final long BLOCKED_LOOP_MS = 500;
 
+  /** The event loops before those of clients, in the order in which a start takes them. */
+  private static final List<String> SINGLE_LOOPS = List.of("peer", "raft", "lease");
+
   private final Vertx vertx;
   private final ClientConnections connections;
   private final ConnectionAcceptor acceptor;
@@ -103,7 +106,9 @@ public final class Loops {
             SnapshotService.PARALLEL_RANGES,
             new LinkedBlockingQueue<>(),
             fatal);
-    if (!prefix.isEmpty()) {
+    if (prefix.isEmpty()) {
+      nameSingleLoops();
+    } else {
       nameEventLoops(prefix);
     }
   }
@@ -121,8 +126,7 @@ public final class Loops {
         Vertx.builder()
             .with(
                 VertxLoop.options()
-                    // Peers and the caller, Raft, leases, clients, probes.
-                    .setEventLoopPoolSize(clientLoops + (probes ? 4 : 3))
+                    .setEventLoopPoolSize(SINGLE_LOOPS.size() + clientLoops + (probes ? 1 : 0))
                     .setWorkerPoolSize(2)
                     .setInternalBlockingPoolSize(2)
                     .setMaxEventLoopExecuteTime(BLOCKED_LOOP_MS)
@@ -154,6 +158,15 @@ public final class Loops {
             new ThreadPoolExecutor.DiscardOldestPolicy());
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /** Linux shows 15 characters of a name, in which all event loops of Vert.x look alike. */
+  private void nameSingleLoops() {
+    List<Executor> all = eventLoops();
+    for (int i = 0; i < SINGLE_LOOPS.size(); i++) {
+      String name = SINGLE_LOOPS.get(i) + "-eventloop";
+      all.get(i).execute(() -> Thread.currentThread().setName(name));
+    }
   }
 
   /** Tells the event loops from those of the host's own Vert.x, and of other members. */

@@ -15,6 +15,10 @@ import java.util.function.ToLongFunction;
  */
 public record ThreadTimes(Map<Long, OfThread> threads) {
 
+  /** Begin the names of threads of which a larger machine has more. */
+  private static final List<String> POOLS =
+      List.of("vert.x-eventloo", "reader-", "handshake-", "login-", "GC Thread");
+
   /** Reads the use since the start. */
   public static ThreadTimes of(List<Long> pids) {
     Map<Long, OfThread> threads = new HashMap<>();
@@ -34,10 +38,14 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
     return threads.values().stream().mapToLong(counter).sum();
   }
 
-  /** Returns the thread that will be the first to fill a core. Compilers do not count. */
+  /**
+   * Returns the thread that will be the first to fill one of many cores: no compiler, and none of a
+   * pool.
+   */
   public Optional<OfThread> busiest() {
     return threads.values().stream()
-        .filter(thread -> thread.workMs() > 0)
+        .filter(
+            thread -> thread.workMs() > 0 && POOLS.stream().noneMatch(thread.name()::startsWith))
         .max(Comparator.comparingLong(OfThread::workMs));
   }
 

@@ -31,4 +31,18 @@ class ThreadTimesTest {
     assertThat(used.share(worker(1, "apply", 400))).isEqualTo(0.5);
     assertThat(after.since(after).busiest()).isEmpty();
   }
+
+  @Test
+  void aThreadOfAPoolIsNoCeiling() {
+    ThreadTimes used =
+        new ThreadTimes(
+            Map.of(
+                10L,
+                worker(1, "reader-0", 900),
+                11L,
+                worker(1, "vert.x-eventloo", 800),
+                12L,
+                worker(1, "raft-eventloop", 100)));
+    assertThat(used.busiest()).hasValue(worker(1, "raft-eventloop", 100));
+  }
 }
