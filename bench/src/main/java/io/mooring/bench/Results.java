@@ -6,6 +6,7 @@ import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.report.Advice.Candidate;
 import io.mooring.bench.report.Doubt;
+import io.mooring.bench.report.Doubts;
 import io.mooring.bench.report.Growth;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
@@ -127,7 +128,11 @@ final class Results {
     List<String> allWarnings = new ArrayList<>(warnings);
     allWarnings.replaceAll(data::conceal);
     Set<Doubt> allDoubts = new HashSet<>(doubts);
-    sections.keySet().forEach(key -> allDoubts.addAll(key.load.doubts().keySet()));
+    Set<String> rising = new HashSet<>();
+    for (Measurement measured : sections.keySet()) {
+      allDoubts.addAll(measured.load.doubts().keySet());
+      rising.addAll(measured.load.warmUp.stillRising());
+    }
     if (!complete) {
       allDoubts.add(Doubt.INTERRUPTED);
       allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");
@@ -144,7 +149,7 @@ final class Results {
         List.copyOf(targets.values()),
         plain,
         growing == null ? List.of() : growth(growing, sections),
-        Verdict.of(plain, engines, lostTargets, allDoubts, heapMib()),
+        Verdict.of(plain, engines, lostTargets, new Doubts(allDoubts, rising), heapMib()),
         allWarnings);
   }
 

@@ -149,7 +149,7 @@ abstract class Workload {
    */
   abstract Section report();
 
-  /** Returns those of its warnings so far that forbid advice. */
+  /** Returns those of its warnings so far that can void an answer. */
   Map<Doubt, String> doubts() {
     return Map.of();
   }

@@ -5,8 +5,8 @@ import io.mooring.bench.support.Text;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -29,15 +29,32 @@ public record Advice(Candidate choice, boolean decided, String text) {
   public record Candidate(
       String name, String engine, Map<String, String> settings, boolean isCurrent) {}
 
-  /** Advises nothing, since the run was bad. */
-  static Advice none(Candidate baseline, Set<Doubt> doubts) {
-    List<String> causes = doubts.stream().sorted().map(doubt -> doubt.cause).toList();
-    return new Advice(
-        baseline, false, "No advice from this run: " + Text.join(causes, "and") + ".");
+  /** Advises nothing, since no answer is reliable. */
+  static Advice none(Candidate baseline, List<Doubt> doubts) {
+    return new Advice(baseline, false, "No advice from this run: " + causes(doubts));
+  }
+
+  /** Adds what the advice leaves out, if any of the answers is void. */
+  Advice excepting(List<Answer> answers, Doubts doubts) {
+    List<String> subjects =
+        answers.stream()
+            .filter(it -> !doubts.spare(it))
+            .map(it -> Verdict.withLoad(it.need().name().toLowerCase(Locale.ROOT), it, answers))
+            .toList();
+    if (subjects.isEmpty()) {
+      return this;
+    }
+    String gap =
+        "No advice on " + Text.join(subjects, "or") + ": " + causes(doubts.against(answers));
+    return new Advice(choice, decided, text + " " + gap);
+  }
+
+  private static String causes(List<Doubt> doubts) {
+    return Text.join(doubts.stream().map(doubt -> doubt.cause).toList(), "and") + ".";
   }
 
   /**
-   * Advises after a good run.
+   * Advises by reliable answers.
    *
    * @param measured the candidates that could hold the store
    * @param heapMib what the engine {@code memory} needs for the data

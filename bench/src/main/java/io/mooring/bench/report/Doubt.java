@@ -1,6 +1,9 @@
 package io.mooring.bench.report;
 
-/** What makes a run too bad for advice. Each comes with a warning that has the details. */
+/**
+ * What can void answers of a run; see {@link Doubts}. Each comes with a warning that has the
+ * details.
+ */
 public enum Doubt {
   ONE_ROUND("it has only one round"),
   WARMING_UP("engines were still warming up"),

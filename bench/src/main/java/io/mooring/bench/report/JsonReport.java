@@ -55,13 +55,15 @@ public final class JsonReport {
         .put("engine", advice.choice().engine())
         .put("decided", advice.decided())
         .put("reasons", advice.text())
-        .put("doubts", verdict.doubts().stream().sorted().map(JsonReport::word).toList())
-        .put("answers", verdict.answers().stream().map(JsonReport::answer).toList())
+        .put(
+            "doubts",
+            verdict.doubts().against(verdict.answers()).stream().map(JsonReport::word).toList())
+        .put("answers", verdict.answers().stream().map(it -> answer(it, verdict.doubts())).toList())
         .put("scores", scores(verdict.answers()))
         .put("setting", advice.setting());
   }
 
-  private static JsonObject answer(Answer answer) {
+  private static JsonObject answer(Answer answer, Doubts doubts) {
     JsonObject leads = new JsonObject();
     for (String other : answer.ranking().subList(1, answer.ranking().size())) {
       Ratio lead = answer.leadOver(other);
@@ -73,6 +75,7 @@ public final class JsonReport {
         .put("load", answer.load())
         .put("best", answer.best())
         .put("shown", answer.hasWinner())
+        .put("reliable", doubts.spare(answer))
         .put("leads", leads);
   }
 

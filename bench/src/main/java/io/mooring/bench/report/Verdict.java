@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Which engine wins at what, by how much, how sure that is, and what follows from it. */
-public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
+public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
 
   static final String METHOD =
       "A lead is how many times as good an engine is as the next, over paired rounds. Its interval"
@@ -23,7 +23,7 @@ public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
       List<Section> sections,
       List<Candidate> candidates,
       Set<String> lost,
-      Set<Doubt> doubts,
+      Doubts doubts,
       long heapMib) {
     List<Candidate> left = candidates.stream().filter(it -> !lost.contains(it.name())).toList();
     List<Answer> answers = Answer.all(sections, left.stream().map(Candidate::name).toList());
@@ -32,21 +32,23 @@ public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
     }
     Candidate baseline =
         candidates.stream().filter(Candidate::isCurrent).findFirst().orElse(candidates.get(0));
+    List<Answer> reliable = answers.stream().filter(doubts::spare).toList();
     Advice advice =
-        doubts.isEmpty()
-            ? Advice.of(answers, left, baseline, heapMib)
-            : Advice.none(baseline, doubts);
-    return new Verdict(answers, Set.copyOf(doubts), advice);
+        reliable.isEmpty()
+            ? Advice.none(baseline, doubts.against(answers))
+            : Advice.of(reliable, left, baseline, heapMib).excepting(answers, doubts);
+    return new Verdict(answers, doubts, advice);
   }
 
   /** Names the winners, or says why the run is bad. */
   String headline() {
     List<String> winners =
         answers.stream()
-            .filter(Answer::hasWinner)
+            .filter(it -> it.hasWinner() && doubts.spare(it))
             .map(it -> withLoad(it.need().title, it, answers) + ": " + it.best() + ".")
             .toList();
-    if (!doubts.isEmpty() || answers.get(0).ranking().size() == 1) {
+    if ((winners.isEmpty() && !doubts.against(answers).isEmpty())
+        || answers.get(0).ranking().size() == 1) {
       return advice.text();
     }
     return winners.isEmpty() ? "No engine is shown to be the best." : String.join(" ", winners);
@@ -58,13 +60,14 @@ public record Verdict(List<Answer> answers, Set<Doubt> doubts, Advice advice) {
       return List.of();
     }
     List<List<String>> rows = new ArrayList<>();
-    rows.add(List.of(doubts.isEmpty() ? "Need" : "Need (unreliable)", "Best", "Lead", "Interval"));
+    rows.add(List.of("Need", "Best", "Lead", "Interval"));
     for (Answer answer : answers) {
       String next = answer.ranking().get(1);
       Ratio lead = answer.leadOver(next);
       rows.add(
           List.of(
-              withLoad(answer.need().title, answer, answers),
+              withLoad(answer.need().title, answer, answers)
+                  + (doubts.spare(answer) ? "" : " (unreliable)"),
               lead.isShown() ? answer.best() : Answer.NO_DIFFERENCE,
               "%s, %s over %s".formatted(lead.text(), answer.best(), next),
               lead.interval()));

@@ -137,7 +137,8 @@ class ReportTest {
         Stream.of("lmdb", "rocksdb")
             .map(name -> new Candidate(name, name, Map.of(), name.equals(current)))
             .toList();
-    return report(Verdict.of(List.of(section(RATE)), engines, Set.of(), doubts, 0));
+    return report(
+        Verdict.of(List.of(section(RATE)), engines, Set.of(), new Doubts(doubts, Set.of()), 0));
   }
 
   private static List<String> forms(Report report) throws IOException {

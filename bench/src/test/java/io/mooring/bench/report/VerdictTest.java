@@ -54,7 +54,8 @@ class VerdictTest {
   }
 
   private static Verdict verdict(Set<String> lost, Set<Doubt> doubts, Section... sections) {
-    return Objects.requireNonNull(Verdict.of(List.of(sections), ENGINES, lost, doubts, 640));
+    return Objects.requireNonNull(
+        Verdict.of(List.of(sections), ENGINES, lost, new Doubts(doubts, Set.of()), 640));
   }
 
   private static Verdict verdict(Section... sections) {
@@ -119,6 +120,33 @@ class VerdictTest {
     assertThat(none.decided()).isFalse();
   }
 
+  private static Verdict withDoubt(Doubt doubt, String rising) {
+    Doubts doubts = new Doubts(Set.of(doubt), Set.of(rising));
+    return Objects.requireNonNull(
+        Verdict.of(List.of(usual(5_000)), ENGINES, Set.of(), doubts, 640));
+  }
+
+  @Test
+  void aLeaderThatStillRisesStillLeads() {
+    Verdict verdict = withDoubt(Doubt.WARMING_UP, "memory");
+    assertThat(verdict.headline()).startsWith("Fastest: memory.");
+    assertThat(verdict.advice()).isEqualTo(verdict(usual(5_000)).advice());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"WARMING_UP", "ONE_ROUND", "BUSY_MACHINE"})
+  void aDoubtAboutSpeedLeavesTheSizes(Doubt doubt) {
+    Verdict verdict = withDoubt(doubt, "lmdb");
+    assertThat(verdict.headline()).isEqualTo("Least disk: " + ZSTD + ".");
+    assertThat(verdict.table())
+        .map(row -> row.get(0))
+        .containsExactly("Need", "Fastest (unreliable)", "Least RAM", "Least disk");
+    assertThat(verdict.advice().decided()).as("no engine is shown to carry the rate").isFalse();
+    assertThat(verdict.advice().text())
+        .startsWith("Keep the engine lmdb, unless you need less disk")
+        .endsWith("No advice on speed: " + doubt.cause + ".");
+  }
+
   @Test
   void eachLoadHasItsOwnFastestEngine() {
     Section get = Section.of("get", "", List.of(speed(90, 50, 50), size(Need.DISK, 1, 1, 1)));
@@ -130,7 +158,10 @@ class VerdictTest {
   void onlyEnginesAndOnlyFiguresThatAllHaveCount() {
     assertThat(verdict(put(speed(100, 150, 90).add("etcd", 900))).headline())
         .isEqualTo("Fastest: memory.");
-    assertThat(Verdict.of(List.of(put(speed(1, 2))), ENGINES, Set.of(), Set.of(), 0)).isNull();
+    assertThat(
+            Verdict.of(
+                List.of(put(speed(1, 2))), ENGINES, Set.of(), new Doubts(Set.of(), Set.of()), 0))
+        .isNull();
   }
 
   @Test

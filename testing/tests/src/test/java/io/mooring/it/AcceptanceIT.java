@@ -124,7 +124,7 @@ class AcceptanceIT {
               "! One round",
               "Fastest",
               "Lowest latency",
-              "No advice from this run: it has only one round",
+              "No advice on speed or latency: it has only one round",
               "storage-engine: lmdb")
           .doesNotContain("failed");
     }

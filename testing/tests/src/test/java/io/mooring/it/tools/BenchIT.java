@@ -117,7 +117,7 @@ class BenchIT {
         assertThat(bench.awaitEnd()).as(bench.output()).isZero();
         assertThat(bench.output())
             .containsPattern("    mooring bench get=[0-9]+,put=[0-9]+\n")
-            .contains("Metrics cannot tell", "No advice from this run", "storage-engine: rocksdb")
+            .contains("Metrics cannot tell", "No advice on speed", "storage-engine: rocksdb")
             .containsPattern("Least RAM .*\n +Least disk ")
             .containsPattern("Engine's files +[1-9].* [1-9]")
             .containsPattern("Busiest thread +[1-9]")
@@ -136,6 +136,22 @@ class BenchIT {
     assertThat(pages.resolve("a.json"))
         .content()
         .contains("--engine-option=rocksdb.compression=zstd");
+  }
+
+  @Test
+  void measuresEachJobOfAFleet() {
+    try (ServerProcess bench =
+        bench("fleet", "--production", "--instances=400", "--seconds=1", "--rounds=1")) {
+      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Instances replaced +[1-9]")
+          .containsPattern("Lists of a service +[1-9]")
+          .containsPattern("Programs started +[1-9]")
+          .containsPattern("Connections, warm members +[1-9]")
+          .containsPattern("Connections, new members +[1-9]")
+          .containsPattern("Registrations, new members +[1-9]")
+          .doesNotContain("missed", "refused", "failed");
+    }
   }
 
   private static void run(String... words) {
