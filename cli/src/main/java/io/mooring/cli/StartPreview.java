@@ -1,5 +1,7 @@
 package io.mooring.cli;
 
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.base.Resources;
 import io.mooring.base.StartException;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.ConfigException;
@@ -45,8 +47,23 @@ final class StartPreview {
     engine = config.engine();
     engineOrigin = settings.get("storage-engine").origin();
     readDataDirectory(engines);
+    if (engines.names().contains(engine)) {
+      noteHeapLimit(engines.provider(engine));
+    }
     if (!config.disk().engineOptions().entries().isEmpty()) {
       engines.configure(config); // checks the options
+    }
+  }
+
+  /** Only a note, since the member may get another heap than this command. */
+  private void noteHeapLimit(EngineProvider provider) {
+    long heapBytes = Resources.PROCESS.heapBytes();
+    long limitBytes = provider.defaultQuotaBytes(heapBytes);
+    if (limitBytes > 0 && limitBytes < config.limits().quotaBytes()) {
+      notes.add(
+          ("with a heap of %s MiB, the engine %s is full at %s MiB, below quota-backend-bytes."
+                  + " That limits the whole cluster; raise -Xmx in MOORING_JAVA_OPTS")
+              .formatted(heapBytes >> 20, engine, limitBytes >> 20));
     }
   }
 

@@ -139,4 +139,14 @@ class ConfigCommandTest {
         .isInstanceOfAny(StartException.class, UsageException.class);
     assertThat(terminal.err()).contains("did you mean wal-dir?");
   }
+
+  @Test
+  void aHeapThatLowersTheQuotaIsNoted() {
+    String large = "--quota-backend-bytes=1024GiB";
+    String note = "That limits the whole cluster";
+    assertThat(run(Map.of(), "show", "--storage-engine=memory", large)).contains(note);
+    assertThat(run(Map.of(), "show", "--storage-engine=lmdb", large)).doesNotContain(note);
+    assertThat(run(Map.of(), "show", "--storage-engine=memory", "--quota-backend-bytes=4MiB"))
+        .doesNotContain(note);
+  }
 }

@@ -121,7 +121,7 @@ public final class CommandLineParser {
 
   private void unknown(String dashes, String name, boolean mayTakeNext) {
     if (IGNORED_PREFIXES.stream().noneMatch(name::startsWith)) {
-      String hint = Nearest.flagHint(name, FlagCatalogue.instance().names(), "--");
+      String hint = Nearest.flagHint(name, FlagGuess.flags(), "--");
       throw ConfigException.usage(
           "unknown flag "
               + ConfigException.quote(Secrets.hideAfterName(dashes + name))

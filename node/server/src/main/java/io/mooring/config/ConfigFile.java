@@ -289,7 +289,7 @@ final class ConfigFile {
 
   private @Nullable Node parse(String text) {
     try {
-      return YamlDocument.parse(text);
+      return YamlDocument.parse(text, this::reportFurtherDocument);
     } catch (MarkedYAMLException e) {
       String place = e.getProblemMark() == null ? "" : "line " + (e.getProblemMark().getLine() + 1);
       throw refuse(place + ": " + QUOTED_VALUE.matcher(firstLine(e.getProblem())).replaceFirst(""));
@@ -298,6 +298,13 @@ final class ConfigFile {
     } catch (YAMLException e) {
       throw refuse(firstLine(e.getMessage()));
     }
+  }
+
+  private void reportFurtherDocument() {
+    String text = "all after the first YAML document is ignored; remove the line --- between them";
+    settings.ignore(
+        new UnknownSetting(
+            String.valueOf(refuse(text).getMessage()), "one YAML document in config-file"));
   }
 
   /** Encodings other than UTF-8 and UTF-16 do no harm as long as they show only in comments. */

@@ -59,7 +59,7 @@ public record LogRotation(
   /** Parses JSON as YAML, which contains it. A parser of Vert.x would create loggers too early. */
   private static Map<String, Entry> parse(Setting setting) {
     try {
-      if (YamlDocument.parse(setting.text()) instanceof MappingNode mapping) {
+      if (YamlDocument.parse(setting.text(), () -> {}) instanceof MappingNode mapping) {
         return YamlDocument.entries(
             mapping, key -> setting.warn("a key is repeated; the last wins"));
       }

@@ -18,6 +18,7 @@ public final class Nearest {
           Map.entry("port", List.of("listen-client-urls", "port-offset", "endpoints")),
           Map.entry("host", List.of("listen-client-urls", "endpoints")),
           Map.entry("config", List.of("config-file")),
+          Map.entry("c", List.of("config-file")),
           Map.entry("f", List.of("config-file")),
           Map.entry("dir", List.of("data-dir")),
           Map.entry("datadirectory", List.of("data-dir")),

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,8 @@ public final class Settings {
 
   /** The address of a server, as Kubernetes sets ETCD_PORT when there is a service "etcd". */
   private static final String ADDRESS_VARIABLE = "(.*-)?(host|port(-.*)?)";
+
+  private static final Pattern UNEXPANDED = Pattern.compile("^~(/|$)|\\$\\{\\w+[}:]");
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
@@ -213,13 +216,20 @@ public final class Settings {
     }
   }
 
-  /** Refuses or notes settings that have no effect in this version. */
+  /** Reports settings that have no effect, or not the one that was probably meant. */
   private void checkTreatment() {
     for (Setting setting : byName.values()) {
       Flag flag = setting.flag();
       setting.checkForm();
-      if (flag.treatment() == Treatment.NOTED) {
+      if (flag.name().equals("config")) {
+        String meant = "config-file";
+        ignore(
+            new UnknownSetting(
+                setting.origin() + " is ignored, as in etcd" + Nearest.suggest(meant), meant));
+      } else if (flag.treatment() == Treatment.NOTED) {
         notes.add(flag.name() + " is accepted and has no effect: " + flag.help());
+      } else if (!flag.isSecret() && UNEXPANDED.matcher(setting.value()).find()) {
+        setting.warn("is taken literally: only a shell expands ~ and variables");
       }
     }
   }

@@ -42,12 +42,30 @@ final class YamlDocument {
   /**
    * Returns the first document of a text; null if there is none.
    *
-   * @throws YAMLException if it is malformed
+   * @param onFurther runs if a later document has anything
+   * @throws YAMLException if the first is malformed
    */
-  static @Nullable Node parse(String text) {
+  static @Nullable Node parse(String text, Runnable onFurther) {
     Iterator<Node> documents =
         new Yaml(new LoaderOptions()).composeAll(new StringReader(withoutTabs(text))).iterator();
-    return documents.hasNext() ? documents.next() : null;
+    Node first = documents.hasNext() ? documents.next() : null;
+    if (hasContent(documents)) {
+      onFurther.run();
+    }
+    return first;
+  }
+
+  private static boolean hasContent(Iterator<Node> documents) {
+    try {
+      while (documents.hasNext()) {
+        if (!isNull(documents.next())) {
+          return true;
+        }
+      }
+      return false;
+    } catch (YAMLException malformed) {
+      return true;
+    }
   }
 
   /** SnakeYAML refuses the tabs that indent JSON, and those between a key and its value. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,5 +132,43 @@ class UnknownSettingsTest {
   @Test
   void aFlagIsRefused() {
     assertThatThrownBy(() -> read("--DATA_DIR=x")).hasMessageContaining("did you mean --data-dir?");
+  }
+
+  @Test
+  void aFileThatIsGivenWithEtcdsIgnoredFlag() {
+    for (NodeConfig config :
+        List.of(read("--config", "mooring.yml"), read(Map.of("MOORING_CONFIG", "mooring.yml")))) {
+      assertThat(config.unknownSettings())
+          .map(UnknownSetting::meant)
+          .containsExactly("config-file");
+      assertThat(config.warnings())
+          .singleElement()
+          .asString()
+          .endsWith("is ignored, as in etcd; did you mean config-file?");
+    }
+    assertThatThrownBy(() -> read("-c", "mooring.yml"))
+        .hasMessageContaining("did you mean --config-file?");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'name: b', 1", "'{malformed', 1", "'# a comment', 0", "'---', 0"})
+  void aSecondDocument(String second, int ignored) throws Exception {
+    NodeConfig config =
+        read("--config-file", ConfigTestKit.file(directory, "---\nname: a\n---\n" + second + "\n"));
+    assertThat(config.name()).isEqualTo("a");
+    assertThat(config.unknownSettings()).hasSize(ignored);
+    assertThat(config.warnings())
+        .hasSize(ignored)
+        .allMatch(it -> it.contains("first YAML document"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"~/data, 1", "${HOME}/data, 1", "data~1, 0", "a$b, 0"})
+  void whatOnlyAShellExpands(String path, int warnings) {
+    NodeConfig config = read("--data-dir=" + path);
+    assertThat(config.dataDir()).endsWithRaw(Path.of(path));
+    assertThat(config.warnings())
+        .hasSize(warnings)
+        .allMatch(it -> it.contains("is taken literally"));
   }
 }
