@@ -16,6 +16,7 @@ import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.membership.NewcomerDecision.Spent;
 import io.mooring.membership.NewcomerDecision.Step;
 import io.mooring.membership.NewcomerDecision.Wait;
+import io.mooring.net.tls.Tls;
 import io.mooring.peer.NewcomerNetwork;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -221,16 +222,30 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     List<Promise<InitAnswer>> roundInits = List.copyOf(inits);
     inits.clear();
     Map<String, ClusterDescription> answers = new TreeMap<>();
+    Map<String, String> tlsFaults = new TreeMap<>();
     long timeoutNs = DESCRIBE_TIMEOUTS * electionTimeoutNs;
     Future.join(
             urls.stream()
-                .map(url -> calls.describe(url, request, timeoutNs).map(it -> answers.put(url, it)))
+                .map(
+                    url ->
+                        calls
+                            .describe(url, request, timeoutNs)
+                            .map(it -> answers.put(url, it))
+                            .andThen(done -> noteFault(url, done, tlsFaults)))
                 .toList())
-        .onComplete(all -> decide(answers, roundInits));
+        .onComplete(all -> decide(answers, tlsFaults, roundInits));
+  }
+
+  private static void noteFault(String url, AsyncResult<?> call, Map<String, String> tlsFaults) {
+    if (call.failed() && Tls.isFault(call.cause())) {
+      tlsFaults.put(url, Tls.reason(call.cause()));
+    }
   }
 
   private void decide(
-      Map<String, ClusterDescription> answers, List<Promise<InitAnswer>> roundInits) {
+      Map<String, ClusterDescription> answers,
+      Map<String, String> tlsFaults,
+      List<Promise<InitAnswer>> roundInits) {
     if (result.future().isComplete()) {
       return;
     }
@@ -238,7 +253,8 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
       learn(answer.getKnown().getClusterId(), answer.getKnown().getPeerUrlsList());
       learn(answer.getClusterId(), ClusterAnnouncer.peerUrls(answer.getMembersList()));
     }
-    Findings findings = new Findings(answers, known, hasListened(), !roundInits.isEmpty());
+    Findings findings =
+        new Findings(answers, tlsFaults, known, hasListened(), !roundInits.isEmpty());
     Step step = NewcomerDecision.decide(self, findings);
     roundInits.forEach(init -> init.complete(initAnswer(step)));
     if (step instanceof Wait wait) {

@@ -60,12 +60,14 @@ public final class NewcomerDecision {
    * What a newcomer knows.
    *
    * @param answers of the latest round, by peer URL; none for a URL that was silent
+   * @param tlsFaults why some of the silent URLs had no TLS connection
    * @param known the cluster that it has met or was told of, in this start or an earlier one
    * @param listenedLongEnough whether the running members of a cluster have had time to call it
    * @param initRequested whether {@code mooring init} has asked for this round
    */
   public record Findings(
       Map<String, ClusterDescription> answers,
+      Map<String, String> tlsFaults,
       KnownCluster known,
       boolean listenedLongEnough,
       boolean initRequested) {}
@@ -199,6 +201,14 @@ public final class NewcomerDecision {
             .formatted(waiting, String.join(", ", missing));
   }
 
+  private static String whySilent(List<String> urls, Findings findings) {
+    return urls.stream()
+        .filter(findings.tlsFaults::containsKey)
+        .map(url -> "no TLS connection to " + url + ": " + findings.tlsFaults.get(url))
+        .findFirst()
+        .orElse("no answer at " + String.join(",", urls));
+  }
+
   private static Step found(Newcomer self, Findings findings) {
     boolean awaitsInit = self.needsInit() && !findings.initRequested;
     String thenInit = awaitsInit ? "; a new cluster also waits for mooring init" : "";
@@ -219,7 +229,7 @@ public final class NewcomerDecision {
       if (id != 0) {
         founders.add(Member.newBuilder().setID(id).addAllPeerURLs(urls).build());
       } else if (answers.isEmpty()) {
-        missing.add("%s (no answer at %s)".formatted(name, String.join(",", urls)));
+        missing.add("%s (%s)".formatted(name, whySilent(urls, findings)));
       } else {
         missing.add(
             name

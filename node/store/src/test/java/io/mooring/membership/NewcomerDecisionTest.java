@@ -28,6 +28,7 @@ class NewcomerDecisionTest {
   private static final Member D = member(4, "d");
 
   private final Map<String, ClusterDescription> answers = new TreeMap<>();
+  private final Map<String, String> tlsFaults = new TreeMap<>();
   private KnownCluster known = KnownCluster.getDefaultInstance();
   private boolean needsInit;
   private boolean initRequested;
@@ -64,7 +65,7 @@ class NewcomerDecisionTest {
     List.of(A, B, C).forEach(it -> founders.put(it.getName(), it.getPeerURLsList()));
     return NewcomerDecision.decide(
         new Newcomer(self, 0, founders, "token", needsInit),
-        new Findings(answers, known, true, initRequested));
+        new Findings(answers, tlsFaults, known, true, initRequested));
   }
 
   private void assertWaits(Member self, String reason) {
@@ -148,6 +149,8 @@ class NewcomerDecisionTest {
   void aFounderThatIsSilentMisnamedOrACopyPreventsTheFounding() {
     answers.remove(C.getPeerURLs(0));
     assertWaits(A, "waiting for the founders c (no answer at http://c:1)");
+    tlsFaults.put("http://c:1", "its certificate is not for c");
+    assertWaits(A, "c (no TLS connection to http://c:1: its certificate is not for c)");
 
     answer(C, empty(D));
     assertWaits(A, "waiting for the founders c (another name");
