@@ -230,7 +230,8 @@ class CatalogueApiTest {
     assertThat(api.outcome("GET drain", "")).contains("405", "takes POST");
     assertThat(api.outcome("POST drain", "")).contains("400", "JSON object");
     assertThat(api.outcome("POST drain", "{'service':'a'}")).contains("400", "id", "missing");
-    assertThat(api.outcome("POST drain", "{'service':'a','id':7}")).contains("400", "string");
+    assertThat(api.outcome("POST drain", "{'service':'a','id':7}"))
+        .contains("400", "a string, in quotes");
     assertThat(api.outcome("POST drain", "{'service':'a','id':'b'}"))
         .contains("404", "no instance");
     assertThat(api.outcome("POST drain", " ".repeat(9_000))).contains("413", "8192");

@@ -66,10 +66,13 @@ public final class Arguments extends Fields {
       if (value == null) {
         continue;
       }
-      if (!(value instanceof String || typed.contains(name)) || !isUnicode(value)) {
+      checkKnown(name, known);
+      if (!(value instanceof String || typed.contains(name))) {
+        throw invalid("\"" + name + "\" must be a string, in quotes");
+      }
+      if (!isUnicode(value)) {
         throw invalid("\"" + name + "\" must be a string of Unicode");
       }
-      checkKnown(name, known);
       if (value instanceof JsonObject map && !hasOnlyStrings(map)) {
         throw invalid("\"" + name + "\" must have strings as values");
       }

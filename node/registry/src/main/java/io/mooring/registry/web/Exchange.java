@@ -2,6 +2,8 @@ package io.mooring.registry.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
@@ -139,7 +141,7 @@ public final class Exchange {
    * @throws EtcdException if it is none
    */
   public JsonObject json() {
-    if (jsonValue() instanceof JsonObject object) {
+    if (body().length() > 0 && jsonValue() instanceof JsonObject object) {
       return object;
     }
     throw invalid("the body must be a JSON object");
@@ -161,8 +163,17 @@ public final class Exchange {
     try {
       return JsonText.value(text.getBytes());
     } catch (DecodeException malformed) {
-      throw invalid("the body is not well-formed JSON");
+      throw invalid("the body is not well-formed JSON" + placeOf(malformed));
     }
+  }
+
+  /** The parser's own text would quote the body, which may have a secret. */
+  private static String placeOf(DecodeException malformed) {
+    JsonLocation place =
+        malformed.getCause() instanceof JsonProcessingException parser
+            ? parser.getLocation()
+            : null;
+    return place == null ? "" : " at line " + place.getLineNr() + ", column " + place.getColumnNr();
   }
 
   // Memory and time.

@@ -103,7 +103,7 @@ public abstract class JsonApi implements WebApi {
     try {
       return exchange.parameters();
     } catch (EtcdException refused) {
-      throw reworded(refused, refused.error().text());
+      throw reworded(refused);
     }
   }
 
@@ -112,11 +112,13 @@ public abstract class JsonApi implements WebApi {
     try {
       return exchange.json();
     } catch (EtcdException refused) {
-      throw reworded(refused, "the body must be a JSON object");
+      throw reworded(refused);
     }
   }
 
-  private static EtcdException reworded(EtcdException refused, String text) {
-    return refused.error().code() == Code.INVALID_ARGUMENT ? Arguments.invalid(text) : refused;
+  private static EtcdException reworded(EtcdException refused) {
+    return refused.error().code() == Code.INVALID_ARGUMENT
+        ? Arguments.invalid(refused.error().text())
+        : refused;
   }
 }
