@@ -25,6 +25,10 @@ public record RegistryShape(
     int callsAtOnce) {
 
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
+
+  /** Where each renewal is a call. 100,000 instances then have a TTL of 90 s, as in Eureka. */
+  private static final int MAX_RENEWAL_CALLS_PER_SECOND = 3_333;
+
   private static final int WATCHERS_PER_SERVICE = 10;
 
   /** One for each member. */
@@ -90,9 +94,12 @@ public record RegistryShape(
   /**
    * Returns the instances and watchers of {@link #production} on hosts, which have 200 instances
    * and one client each. The members then spend their time on the store, and not on connections.
+   * For the same reason very many instances get a longer TTL.
    */
   public static RegistryShape productionOnHosts(int instances) {
-    return production(instances, 200, 1);
+    RegistryShape shape = production(instances, 200, 1);
+    return shape.withTtl(
+        Math.max(shape.ttlSeconds, instances * Renewals.PER_TTL / MAX_RENEWAL_CALLS_PER_SECOND));
   }
 
   /**

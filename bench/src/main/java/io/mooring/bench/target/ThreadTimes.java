@@ -17,7 +17,7 @@ public record ThreadTimes(Map<Long, OfThread> threads) {
 
   /** Begin the names of threads of which a larger machine has more. */
   private static final List<String> POOLS =
-      List.of("vert.x-eventloo", "reader-", "handshake-", "login-", "GC Thread");
+      List.of("vert.x-eventloo", "reader-", "cold-reader-", "handshake-", "login-", "GC Thread");
 
   /** Reads the use since the start. */
   public static ThreadTimes of(List<Long> pids) {
