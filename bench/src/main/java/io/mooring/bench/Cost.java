@@ -72,7 +72,7 @@ final class Cost {
   private final Metric busiestThread =
       new Metric(
               "Busiest thread",
-              "outside of pools; its share of a member's CPU time: with 25 %, more than four cores do not help",
+              "its share of a member's CPU time: with 25 %, more than four cores do not help",
               Unit.PERCENT,
               false)
           .unranked();
