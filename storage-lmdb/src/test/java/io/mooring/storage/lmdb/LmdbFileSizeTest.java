@@ -9,8 +9,10 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.WriteBatch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
+import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LmdbFileSizeTest {
 
@@ -20,10 +22,15 @@ class LmdbFileSizeTest {
 
   @TempDir Path directory;
 
-  @Test
-  void theRecordsOfARegistryAreStoredOnce() {
+  /** By default a store of this size keeps them with their keys, too, which makes lists faster. */
+  @ParameterizedTest
+  @CsvSource({"separate, 1, 1.25", "auto, 2, 3"})
+  void theLayoutDecidesHowOftenTheRecordsOfARegistryAreStored(
+      String layout, double least, double most) {
     EngineConfig config =
-        EngineConfig.of(directory, failure -> {}, new PinRegistry(), 0, 1L << 30).withSyncs(false);
+        EngineConfig.of(directory, failure -> {}, new PinRegistry(), 0, 1L << 30)
+            .withSyncs(false)
+            .withOptions(Map.of("value-layout", layout));
     try (MvccEngine engine = new LmdbEngineProvider().open(config)) {
       for (int main = 2; main < 2 + BATCHES; main++) {
         WriteBatch batch = engine.begin();
@@ -36,7 +43,7 @@ class LmdbFileSizeTest {
       engine.defragment(); // waits until all rows are merged
 
       long dataBytes = engine.state().logicalBytes();
-      assertThat(engine.stats().diskBytes()).isBetween(dataBytes, dataBytes * 5 / 4);
+      assertThat((double) engine.stats().diskBytes() / dataBytes).isBetween(least, most);
     }
   }
 }
