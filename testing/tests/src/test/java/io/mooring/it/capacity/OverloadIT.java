@@ -30,6 +30,7 @@ import io.mooring.testing.Calls;
 import io.mooring.testing.RawClient;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -95,7 +96,11 @@ class OverloadIT {
    * that was answered in time.
    */
   private double survivesStorm(int memberCount, Mix write) throws Exception {
-    try (ServerCluster cluster = ServerCluster.start(temp, Program.mooring("lmdb"), memberCount);
+    // Proxies would stall with this JVM, which makes the storm. And beside the storm, a member can
+    // stand still for a second, which is twice the usual election timeout of tests.
+    List<Program> programs =
+        Collections.nCopies(memberCount, Program.mooring("lmdb", Program.STEADY_LEADER));
+    try (ServerCluster cluster = ServerCluster.startDirect(temp, programs);
         Connector connector = new Connector(2, Connector.Credentials.NONE);
         // The instances are other programs, which the storm's own event loops must not hold up.
         Connector bystanders = new Connector(1, Connector.Credentials.NONE)) {
