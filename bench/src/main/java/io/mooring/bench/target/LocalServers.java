@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalServers implements Target {
 
-  private static final int STOP_SECONDS = 10;
+  private static final int STOP_SECONDS = 30;
   private static final int UDP_ATTEMPTS = 20;
   private static final int PORT_RETRIES = 8;
 

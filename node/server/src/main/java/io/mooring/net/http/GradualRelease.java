@@ -19,8 +19,8 @@ public final class GradualRelease {
   /** So many stay to the end, since the other members take them in at once. */
   static final int LAST_CLIENTS = 100;
 
-  private static final int MIN_PER_STEP = 10;
-  private static final int MAX_STEPS = 50;
+  private static final int MIN_PER_STEP = 5;
+  private static final int MAX_STEPS = 150;
   private static final long STEP_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Loop loop;
@@ -35,7 +35,7 @@ public final class GradualRelease {
     this.done = loop.promise();
   }
 
-  /** Refuses new connections, and releases all but the last clients within 5 s. Any thread. */
+  /** Refuses new connections, and releases all but the last clients within 15 s. Any thread. */
   public static Future<Void> run(Loop loop, ClientConnections connections) {
     connections.refuseNew();
     List<Runnable> releases = new ArrayList<>();

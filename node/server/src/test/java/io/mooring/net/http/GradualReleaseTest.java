@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GradualReleaseTest {
 
   @ParameterizedTest
-  @CsvSource({"0, 0, 0", "100, 0, 0", "300, 10, 2000", "750, 14, 4700", "50000, 999, 5000"})
+  @CsvSource({"0, 0, 0", "100, 0, 0", "300, 5, 4000", "750, 5, 13000", "50000, 333, 15000"})
   void theTimeFollowsTheNumberOfClientsUpToALimit(int clients, int atFirst, long tookMs) {
     SimScheduler time = new SimScheduler(1, 0);
     AtomicInteger released = new AtomicInteger();
