@@ -7,7 +7,7 @@ import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
-import io.mooring.net.http.GradualRelease;
+import io.mooring.net.http.Draining;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.replica.ReplicaTasks;
 import io.vertx.core.Future;
@@ -139,8 +139,7 @@ public final class RunningMember implements AutoCloseable {
         && core.raft().status().leaderId() != 0
         && core.raft().view().members().voters().size() > 1) {
       Futures.await(
-          GradualRelease.run(core.loops().caller(), core.loops().connections()),
-          "releasing the clients");
+          Draining.run(core.loops().caller(), core.loops().connections()), "releasing the clients");
     }
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class GradualReleaseTest {
+class DrainingTest {
 
   @ParameterizedTest
   @CsvSource({"0, 0, 0", "100, 0, 0", "300, 5, 4000", "750, 5, 13000", "50000, 333, 15000"})
@@ -28,13 +28,13 @@ class GradualReleaseTest {
     SimScheduler time = new SimScheduler(1, 0);
     AtomicInteger released = new AtomicInteger();
     Future<Void> done =
-        GradualRelease.run(
+        Draining.run(
             time.loop("caller"), Collections.<Runnable>nCopies(clients, released::incrementAndGet));
 
     time.runReady();
     assertThat(released).hasValue(atFirst);
     time.runUntil(done::succeeded, 1_000);
-    assertThat(released).hasValue(Math.max(0, clients - GradualRelease.LAST_CLIENTS));
+    assertThat(released).hasValue(Math.max(0, clients - Draining.LAST_CLIENTS));
     assertThat(TimeUnit.NANOSECONDS.toMillis(time.nowNs())).isEqualTo(tookMs);
   }
 
@@ -51,19 +51,16 @@ class GradualReleaseTest {
                         Future.succeededFuture(
                             ReplyBuffer.of(PutResponse.getDefaultInstance()))))) {
       wire.connections.guard(List.of(wire.port()));
-      for (int i = 0; i < GradualRelease.LAST_CLIENTS + 15; i++) {
+      for (int i = 0; i < Draining.LAST_CLIENTS + 15; i++) {
         clients.add(new RawHttp2(wire.port()));
       }
-      assertThat(clients).allMatch(GradualReleaseTest::isServed);
+      assertThat(clients).allMatch(DrainingTest::isServed);
 
-      GradualRelease.run(new VertxLoop(wire.vertx().getOrCreateContext()), wire.connections)
-          .await();
+      Draining.run(new VertxLoop(wire.vertx().getOrCreateContext()), wire.connections).await();
 
       // A first answer may pass the task that sends its client away.
-      List<RawHttp2> answered = clients.stream().filter(GradualReleaseTest::isServed).toList();
-      assertThat(answered)
-          .filteredOn(GradualReleaseTest::isServed)
-          .hasSize(GradualRelease.LAST_CLIENTS);
+      List<RawHttp2> answered = clients.stream().filter(DrainingTest::isServed).toList();
+      assertThat(answered).filteredOn(DrainingTest::isServed).hasSize(Draining.LAST_CLIENTS);
       assertThat(wire.connections.listening()).isFalse();
       try (Socket returning = new Socket(InetAddress.getLoopbackAddress(), wire.port())) {
         assertThat(returning.getInputStream().read()).isEqualTo(-1);

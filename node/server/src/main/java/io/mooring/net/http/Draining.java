@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * Sends the HTTP/2 clients of a stopping member away a few at a time, while it serves the rest. If
  * all left at once, each would wait for the handshakes and logins of all, while its lease runs out.
  */
-public final class GradualRelease {
+public final class Draining {
   /** So many stay to the end, since the other members take them in at once. */
   static final int LAST_CLIENTS = 100;
 
@@ -28,7 +28,7 @@ public final class GradualRelease {
   private final int perStep;
   private final Promise<Void> done;
 
-  private GradualRelease(Loop loop, Collection<Runnable> releases) {
+  private Draining(Loop loop, Collection<Runnable> releases) {
     this.loop = loop;
     this.releases = new ArrayDeque<>(releases);
     this.perStep = Math.max(MIN_PER_STEP, 1 + (releases.size() - LAST_CLIENTS) / MAX_STEPS);
@@ -50,9 +50,9 @@ public final class GradualRelease {
   }
 
   static Future<Void> run(Loop loop, Collection<Runnable> releases) {
-    GradualRelease release = new GradualRelease(loop, releases);
-    loop.execute(release::step);
-    return release.done.future();
+    Draining draining = new Draining(loop, releases);
+    loop.execute(draining::step);
+    return draining.done.future();
   }
 
   private void step() {
