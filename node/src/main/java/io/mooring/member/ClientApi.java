@@ -58,6 +58,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
 import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.dns.DnsServer;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.service.ClusterService;
 import io.mooring.service.LeaseService;
 import io.mooring.service.ReconfigCheck;
@@ -115,6 +116,7 @@ final class ClientApi {
   private final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
   private final List<LoopDelay> delays = new CopyOnWriteArrayList<>();
   private final AtomicInteger nextLoop = new AtomicInteger();
+  private final HttpTraffic httpTraffic = new HttpTraffic();
   private final MemberActivity activity = new MemberActivity(hubs);
   private final long startedNs = System.nanoTime();
 
@@ -161,7 +163,8 @@ final class ClientApi {
     NodeConfig.Logs.Slow slow = opened.config.logs().slow();
     ServiceStats serviceStats =
         new ServiceStats(new SlowRequests(slow.requestNs(), slow.applyNs(), activity::slow));
-    this.traffic = new Traffic(serviceStats, grpcStats, () -> System.nanoTime() - startedNs);
+    this.traffic =
+        new Traffic(serviceStats, grpcStats, httpTraffic, () -> System.nanoTime() - startedNs);
     traffic.sampleOn(background.loop);
     this.contacts = new LastContacts(consensus, consensus.links(), System::nanoTime);
     contacts.sampleOn(background.loop);
@@ -171,7 +174,13 @@ final class ClientApi {
     this.administration = administration(logins, passwords);
     this.registry =
         new RegistryParts(
-            core, catalogue, services, passwords, readers, () -> clusterParts().inquiries());
+            core,
+            catalogue,
+            services,
+            passwords,
+            readers,
+            httpTraffic,
+            () -> clusterParts().inquiries());
     delays.add(LoopDelay.of("raft", core.raftLoop()));
     delays.add(LoopDelay.of("background", background.loop));
     delays.add(LoopDelay.of("log", opened.loops.log()));
@@ -332,7 +341,7 @@ final class ClientApi {
             () -> System.nanoTime() - startedNs,
             opened.dangers),
         activity,
-        new ServiceWatchers(hubs, catalogue.sources()),
+        new ServiceWatchers(hubs, httpTraffic, catalogue.sources()),
         services.maintenanceService(own, administration),
         consensus,
         leases);

@@ -24,6 +24,7 @@ import io.mooring.health.ProbePolicy;
 import io.mooring.health.RegistryVerticle;
 import io.mooring.member.listeners.ListenAddresses;
 import io.mooring.metrics.CatalogueMetrics;
+import io.mooring.metrics.HttpMetrics;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.grpc.CallDispatcher;
 import io.mooring.read.ReaderPool;
@@ -36,6 +37,7 @@ import io.mooring.registry.leader.MemberSurvey;
 import io.mooring.registry.leader.RegistrySettings;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpPipeline;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.WebApi;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.PasswordLogins;
@@ -61,6 +63,7 @@ final class RegistryParts {
 
   private final Map<String, Dialect.ApiFactory> apis = new LinkedHashMap<>();
   private final HttpMemory budget;
+  private final HttpTraffic traffic;
   private final Duties duties;
   private final HostResolver dialectResolver = HostResolver.ofSystem();
   private final Map<String, ControlKeys.Undrainer> undrainers = Dialect.undrainers();
@@ -72,7 +75,9 @@ final class RegistryParts {
       ServiceFactory services,
       PasswordLogins logins,
       ReaderPool readers,
+      HttpTraffic traffic,
       Supplier<Inquiries> inquiries) {
+    this.traffic = traffic;
     this.catalogue = catalogue;
     this.services = services;
     this.core = core;
@@ -107,6 +112,7 @@ final class RegistryParts {
         opened.metrics, catalogue, streams::get, () -> core.apply().view().auth().enabled());
     CatalogueMetrics.registerMemory(opened.metrics, budget);
     CatalogueMetrics.registerChecks(opened.metrics, meter);
+    HttpMetrics.register(opened.metrics, traffic);
     reportEndlessHistory();
     reportFullCatalogue();
     for (DialectSettings settings : opened.config.dialects()) {
@@ -165,7 +171,7 @@ final class RegistryParts {
   /** Returns what the APIs over HTTP share on a client loop. */
   HttpPipeline.Parts pipeline(Loop loop, ServiceFactory.Services own) {
     return new HttpPipeline.Parts(
-        loop, own.access(), logins, budget, new SlowReaders(loop), own.auditor());
+        loop, own.access(), logins, budget, traffic, new SlowReaders(loop), own.auditor());
   }
 
   /** Creates what the catalogue's API needs on the loop of a hub. */

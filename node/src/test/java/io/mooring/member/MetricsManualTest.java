@@ -132,6 +132,7 @@ class MetricsManualTest {
               .build(),
           AlarmResponse.getDefaultInstance());
       MetricsPage.get(node.clientPort(), "/readyz");
+      MetricsPage.get(node.clientPort(), "/catalogue/v1/services");
       // The network learns of the new member after the reply.
       return await()
           .pollDelay(Duration.ZERO)

@@ -26,7 +26,7 @@ final class ApiRoutes extends JsonApi {
   private static final int MAX_BODY_BYTES = 4 << 20;
 
   ApiRoutes(HttpPipeline.Parts pipeline) {
-    super("console", pipeline);
+    super("console", pipeline.uncounted());
   }
 
   /**

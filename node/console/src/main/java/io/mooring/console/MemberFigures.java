@@ -133,7 +133,9 @@ public record MemberFigures(
   private void putWatchers(JsonObject figures) {
     int watchers = hubs.stream().mapToInt(WatchHub::watcherCount).sum();
     int synced = hubs.stream().mapToInt(WatchHub::syncedCount).sum();
-    figures.put("watchers", watchers).put("slowWatchers", Math.max(0, watchers - synced));
+    figures
+        .put("watchers", watchers + traffic.catalogueWatchers())
+        .put("slowWatchers", Math.max(0, watchers - synced));
   }
 
   private void putPeers(JsonObject figures, View view) {

@@ -16,6 +16,7 @@ import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.ApiCall;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.service.inquiry.Inquiries;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchingStream;
@@ -26,6 +27,8 @@ import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who watches a service, on any member. A Java client that registers a service watches that one's
@@ -38,6 +41,7 @@ public final class ServiceWatchers {
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private final List<WatchHub> hubs;
+  private final HttpTraffic http;
   private final List<Source> sources;
 
   /**
@@ -45,7 +49,8 @@ public final class ServiceWatchers {
    *
    * @param hubs one for each client loop; hubs may be added later
    */
-  public ServiceWatchers(List<WatchHub> hubs, List<Source> sources) {
+  public ServiceWatchers(List<WatchHub> hubs, HttpTraffic http, List<Source> sources) {
+    this.http = http;
     this.hubs = hubs;
     this.sources =
         sources.stream()
@@ -62,6 +67,7 @@ public final class ServiceWatchers {
             streams(
                 context.loop(),
                 Namespace.of(asked.getString("namespace")),
+                asked.getString("service"),
                 asked.getJsonArray("prefixes").stream()
                     .map(text -> prefix(text.toString()))
                     .toList()));
@@ -71,7 +77,9 @@ public final class ServiceWatchers {
     return KeyRange.ofPrefix(ByteString.copyFromUtf8(prefix));
   }
 
-  private Future<JsonObject> streams(Loop caller, Namespace namespace, List<KeyRange> keys) {
+  /** A member of an earlier release does not name the service. */
+  private Future<JsonObject> streams(
+      Loop caller, Namespace namespace, @Nullable String service, List<KeyRange> keys) {
     KeyRange controls = prefix(namespace.keys().control());
     List<Future<List<WatchingStream>>> parts = new ArrayList<>();
     for (WatchHub hub : hubs) {
@@ -88,10 +96,28 @@ public final class ServiceWatchers {
             done -> {
               List<WatchingStream> all =
                   parts.stream().flatMap(part -> part.result().stream()).toList();
+              List<HttpTraffic.Watcher> overHttp =
+                  service == null ? List.of() : overHttp(new ServiceName(namespace, service));
               List<JsonObject> rows =
-                  all.stream().limit(MAX_ROWS).map(stream -> row(stream, namespace, keys)).toList();
-              return JsonObject.of("total", all.size(), "watchers", new JsonArray(rows));
+                  Stream.concat(
+                          all.stream().map(stream -> row(stream, namespace, keys)),
+                          overHttp.stream()
+                              .map(
+                                  it ->
+                                      row(
+                                          it.address(),
+                                          it.user(),
+                                          List.of(),
+                                          it.interest().byName())))
+                      .limit(MAX_ROWS)
+                      .toList();
+              return JsonObject.of(
+                  "total", all.size() + overHttp.size(), "watchers", new JsonArray(rows));
             });
+  }
+
+  private List<HttpTraffic.Watcher> overHttp(ServiceName service) {
+    return http.watchers().filter(watcher -> watcher.interest().includes().test(service)).toList();
   }
 
   private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
@@ -112,15 +138,13 @@ public final class ServiceWatchers {
                             own ->
                                 own.overlaps(range)
                                     && range.from().length >= own.from().length - 1));
+    return row(stream.address(), stream.user(), registers, byName);
+  }
+
+  private static JsonObject row(
+      String address, String user, List<String> registers, boolean byName) {
     return JsonObject.of(
-        "address",
-        stream.address(),
-        "user",
-        stream.user(),
-        "services",
-        new JsonArray(registers),
-        "byName",
-        byName);
+        "address", address, "user", user, "services", new JsonArray(registers), "byName", byName);
   }
 
   /** Adds the route, for those who may read the service's keys. */
@@ -147,7 +171,13 @@ public final class ServiceWatchers {
       throw EtcdError.PERMISSION_DENIED.exception();
     }
     JsonObject question =
-        JsonObject.of("namespace", service.namespace().name(), "prefixes", new JsonArray(prefixes));
+        JsonObject.of(
+            "namespace",
+            service.namespace().name(),
+            "service",
+            service.name(),
+            "prefixes",
+            new JsonArray(prefixes));
     return parts
         .cluster()
         .askAll(call.context(), reader.view().members(), TOPIC, question, TIMEOUT_NS)

@@ -9,6 +9,8 @@ import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.EtcdApi;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.grpc.GrpcStats;
+import io.mooring.registry.web.HttpTraffic;
+import io.mooring.registry.web.HttpTraffic.Type;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -43,16 +45,18 @@ public final class Traffic {
 
   private final ServiceStats services;
   private final GrpcStats calls;
+  private final HttpTraffic http;
   private final LongSupplier uptimeNs;
 
   /** The last five minutes, the oldest first. */
   private final Deque<Sample> samples = new ConcurrentLinkedDeque<>();
 
   /** Creates the reader of a member's counters. */
-  public Traffic(ServiceStats services, GrpcStats calls, LongSupplier uptimeNs) {
+  public Traffic(ServiceStats services, GrpcStats calls, HttpTraffic http, LongSupplier uptimeNs) {
     this.services = services;
     this.uptimeNs = uptimeNs;
     this.calls = calls;
+    this.http = http;
   }
 
   /** Keeps readings from now on, so that a chart has its last minutes when a page opens. */
@@ -97,11 +101,20 @@ public final class Traffic {
         });
     GrpcMethod renew =
         Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "an RPC of the API");
+    // The other reads and the writes over HTTP pass the services, which count them.
+    List<DurationsByResult> reads = new ArrayList<>(http.durations(Type.LIST));
+    reads.addAll(List.of(services.rangeRequests(), services.readOnlyTxns()));
+    long heartbeats = http.count(reply -> reply.kind().type() == Type.RENEWAL);
     return new JsonObject()
-        .put("reads", succeeded(List.of(services.rangeRequests(), services.readOnlyTxns())))
+        .put("reads", succeeded(reads))
         .put("writes", succeeded(writes))
-        .put("renewals", calls.method(renew).received())
-        .put("failed", calls.failedCalls());
+        .put("renewals", calls.method(renew).received() + heartbeats)
+        .put("failed", calls.failedCalls() + http.failures());
+  }
+
+  /** Returns the watchers over HTTP that follow the catalogue, and so are unknown to the store. */
+  long catalogueWatchers() {
+    return http.watchers().filter(watcher -> watcher.kind().type() == Type.LIST).count();
   }
 
   /** Adds histograms with equal buckets; the last bucket has no bound. */

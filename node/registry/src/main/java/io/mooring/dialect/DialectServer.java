@@ -29,7 +29,7 @@ public final class DialectServer implements Handler<RoutingContext> {
     this.name = name;
     this.loop = loop;
     this.meter = meter;
-    this.pipeline = new HttpPipeline(parts, api, this::replied);
+    this.pipeline = new HttpPipeline(name, parts, api, this::replied);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.mooring.dialect.eureka;
 
+import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
+
 import io.mooring.catalogue.InstanceName;
 import io.mooring.dialect.eureka.Instances.Heartbeat;
 import io.mooring.dialect.eureka.Instances.Outcome;
@@ -37,7 +39,7 @@ final class WriteRoutes {
 
   void addTo(RouteTable routes) {
     routes.add("POST", "/eureka/apps/{app}", this::register).body(MAX_REGISTRATION_BYTES);
-    routes.add("PUT", INSTANCE, this::heartbeat);
+    routes.add("PUT", INSTANCE, this::heartbeat).countsAs(RENEWAL);
     routes.add("DELETE", INSTANCE, this::cancel);
     routes.add("PUT", INSTANCE + "/status", this::setOverride);
     routes.add("DELETE", INSTANCE + "/status", this::deleteOverride);

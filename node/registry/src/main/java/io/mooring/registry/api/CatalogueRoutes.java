@@ -2,6 +2,8 @@ package io.mooring.registry.api;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.WireError;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.machine.auth.Access;
 import io.mooring.net.gateway.JsonErrors;
 import io.mooring.net.http.BrowserGuard;
@@ -10,6 +12,7 @@ import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpErrors;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.JsonApi;
 import io.mooring.registry.web.Login;
 import io.mooring.registry.web.RouteTable;
@@ -105,6 +108,9 @@ public final class CatalogueRoutes extends JsonApi {
     RouteTable.Route added =
         routes().add(route.method, route.path, exchange -> serve(route, exchange));
     added.needs(Access.Need.USER);
+    if (route == Route.RENEW) {
+      added.countsAs(HttpTraffic.Type.RENEWAL);
+    }
     if (route.method.equals("POST")) {
       added.body(MAX_BODY_BYTES);
     }
@@ -134,7 +140,8 @@ public final class CatalogueRoutes extends JsonApi {
       case INSTANCES -> ok(api.instances(context, arguments));
       case CHANGES -> ok(api.list(context, arguments, Lists::changes));
       case WATCH ->
-          api.watch(context, arguments, exchange.routing()).map(HttpReply.WRITTEN_BY_ROUTE);
+          api.watch(context, arguments, exchange.routing())
+              .map(open -> countStream(exchange, arguments));
       case CONTROLS -> ok(api.list(context, arguments, Lists::controls));
       case SKIPPED -> ok(api.list(context, arguments, Lists::skipped));
       case PREFIXES -> ok(api.prefixes(context));
@@ -149,6 +156,21 @@ public final class CatalogueRoutes extends JsonApi {
       case WEIGHT -> ok(handlers.controls.weight(context, arguments));
       case DELETE_CONTROL -> ok(handlers.controls.deleteControl(context, arguments));
     };
+  }
+
+  private static HttpReply countStream(Exchange exchange, Arguments arguments) {
+    Namespace namespace = arguments.namespace();
+    String name = arguments.optional("service");
+    if (name != null) {
+      exchange.watches(
+          new HttpTraffic.Interest(new ServiceName(namespace, name)::equals, /* byName= */ true));
+    } else if (exchange.header(BrowserGuard.CONSOLE_HEADER).isEmpty()) {
+      // The console follows all services, and is the caller of none.
+      exchange.watches(
+          new HttpTraffic.Interest(
+              service -> service.namespace().equals(namespace), /* byName= */ false));
+    }
+    return exchange.streams();
   }
 
   private Future<HttpReply> ok(Future<Buffer> json) {

@@ -171,7 +171,12 @@ public final class Arguments extends Fields {
   public long hexadecimal(String name, long absent) {
     String text = optional(name);
     if (text != null && !text.matches("\\p{XDigit}{1,16}")) {
-      throw error(Fault.Kind.TYPE, name, "must be up to 16 hexadecimal digits");
+      // The gateway writes the same ids in decimal.
+      String hint =
+          text.matches("[0-9]{17,19}")
+              ? "; this decimal id is " + Long.toHexString(Long.parseUnsignedLong(text))
+              : "";
+      throw error(Fault.Kind.TYPE, name, "must be up to 16 hexadecimal digits" + hint);
     }
     return text == null ? absent : Long.parseUnsignedLong(text, 16);
   }

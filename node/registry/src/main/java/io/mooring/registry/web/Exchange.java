@@ -218,6 +218,17 @@ public final class Exchange {
     call.hold(namespace.name(), kept, onDisconnect);
   }
 
+  /** Names the services that the request watches if it {@link #hold holds} or {@link #streams}. */
+  public void watches(HttpTraffic.Interest services) {
+    call.interest = services;
+  }
+
+  /** Counts the request as a watcher until the response, which the route has begun, ends. */
+  public HttpReply streams() {
+    call.streams();
+    return HttpReply.WRITTEN_BY_ROUTE;
+  }
+
   /**
    * Lets the route work beyond the deadline. Unlike with {@link #hold}, the request keeps its
    * memory if the caller disconnects, so work that other requests share goes on.

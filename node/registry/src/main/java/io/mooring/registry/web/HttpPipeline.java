@@ -23,6 +23,7 @@ import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -59,8 +60,15 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       AccessControl access,
       PasswordLogins passwords,
       HttpMemory budget,
+      HttpTraffic traffic,
       SlowReaders slowReaders,
-      @Nullable Auditor auditor) {}
+      @Nullable Auditor auditor) {
+
+    /** Returns these parts for the console, whose own requests are no traffic of clients. */
+    public Parts uncounted() {
+      return new Parts(loop, access, passwords, budget, new HttpTraffic(), slowReaders, auditor);
+    }
+  }
 
   /** Learns of each reply, for metrics and the log. */
   @FunctionalInterface
@@ -69,12 +77,15 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     void replied(HttpServerRequest request, int status, @Nullable WireError error);
   }
 
+  private final String name;
   private final Parts parts;
   private final WebApi api;
   private final RouteTable routes;
   private final Observer observer;
 
-  public HttpPipeline(Parts parts, WebApi api, Observer observer) {
+  /** Creates the pipeline of an API, which has this name in the metrics. */
+  public HttpPipeline(String name, Parts parts, WebApi api, Observer observer) {
+    this.name = name;
     this.parts = parts;
     this.api = api;
     this.routes = api.routes();
@@ -94,7 +105,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     final HttpMemory.Reservation reservation = parts.budget.open();
 
     private final HttpServerRequest request;
-    private final long deadlineNs = parts.loop.nowNs() + api.timeoutNs();
+    private final HttpTraffic.Kind kind;
+    private final long beganNs = parts.loop.nowNs();
+    private final long deadlineNs = beganNs + api.timeoutNs();
     private final Loop.Timer deadline;
 
     /** Null until the login is checked. */
@@ -109,6 +122,11 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     /** Null unless a reply is being written in several steps. */
     private @Nullable ReplyWriter writer;
 
+    /** When the route began to hold the request. */
+    private long heldNs;
+
+    HttpTraffic.Interest interest = HttpTraffic.Interest.NONE;
+    private String user = "";
     private Holder holder;
     private boolean replied;
 
@@ -118,6 +136,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       this.holder = Holders.of(request);
       this.path = api.routedPath(Objects.requireNonNullElse(request.path(), ""));
       this.route = routes.find(request.method().name(), path);
+      this.kind =
+          new HttpTraffic.Kind(
+              name, route == null ? RouteTable.typeOf(request.method().name()) : route.type);
       this.deadline = parts.loop.timer(api.timeoutNs(), this::expire);
     }
 
@@ -186,6 +207,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
 
     @Override
     public void authenticated(String user) {
+      this.user = user;
       holder = holder.as(user);
     }
 
@@ -201,10 +223,32 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
       deadline.cancel();
       onDisconnect = whenDisconnected;
+      heldNs = parts.loop.nowNs();
       if (replied) {
         whenDisconnected.run(); // the deadline has passed, so the wait is of no use
       } else if (request.response().closed()) {
         disconnected();
+      } else {
+        countAsWatcher();
+      }
+    }
+
+    private void countAsWatcher() {
+      parts.traffic.add(this, new HttpTraffic.Watcher(kind, clientAddress(), user, interest));
+    }
+
+    private void countReply(int status, @Nullable WireError error) {
+      long endNs = onDisconnect == null ? parts.loop.nowNs() : heldNs;
+      parts.traffic.replied(kind, status, error, endNs - beganNs);
+    }
+
+    /** See {@link Exchange#streams}. */
+    void streams() {
+      HttpServerResponse response = request.response();
+      if (!replied && !response.ended() && !response.closed()) {
+        countReply(response.getStatusCode(), null);
+        countAsWatcher();
+        routing.addEndHandler(ended -> parts.traffic.remove(this));
       }
     }
 
@@ -228,6 +272,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       } else if (!replied) {
         abandon();
         if (onDisconnect != null) {
+          parts.traffic.remove(this);
           onDisconnect.run();
           replied = true;
           reservation.close();
@@ -262,6 +307,9 @@ public final class HttpPipeline implements Handler<RoutingContext> {
       }
       replied = true;
       deadline.cancel();
+      if (onDisconnect != null) {
+        parts.traffic.remove(this);
+      }
       if (body != null) {
         body.discardRest();
       }
@@ -290,6 +338,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
         writer = large;
         large.start();
       }
+      countReply(reply.status(), error);
       observer.replied(request, reply.status(), error);
       return true;
     }

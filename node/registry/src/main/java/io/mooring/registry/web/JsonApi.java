@@ -26,6 +26,7 @@ public abstract class JsonApi implements WebApi {
 
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(15);
 
+  private final String name;
   private final HttpPipeline.Parts parts;
   private final WireError otherSite;
   private final RouteTable routes = new RouteTable();
@@ -34,9 +35,10 @@ public abstract class JsonApi implements WebApi {
   /**
    * Creates an API without routes.
    *
-   * @param name as a refusal calls it, such as {@code console}
+   * @param name as refusals and metrics call it, such as {@code console}
    */
   protected JsonApi(String name, HttpPipeline.Parts parts) {
+    this.name = name;
     this.parts = parts;
     this.otherSite = HttpErrors.of(Code.PERMISSION_DENIED, "other sites may not call the " + name);
   }
@@ -52,7 +54,7 @@ public abstract class JsonApi implements WebApi {
       return;
     }
     if (pipeline == null) {
-      pipeline = new HttpPipeline(parts, this, (request, status, error) -> {});
+      pipeline = new HttpPipeline(name, parts, this, (request, status, error) -> {});
     }
     pipeline.handle(routing);
   }

@@ -45,12 +45,14 @@ public final class RouteTable {
     final Handler handler;
     int maxBodyBytes;
     Need need = Need.NOTHING;
+    HttpTraffic.Type type;
 
     private Route(String method, String pattern, Handler handler) {
       this.method = method;
       this.pattern = pattern;
       this.segments = List.of(pattern.substring(1).split("/", -1));
       this.handler = handler;
+      this.type = typeOf(method);
     }
 
     /**
@@ -68,6 +70,12 @@ public final class RouteTable {
      */
     public Route needs(Need least) {
       need = least;
+      return this;
+    }
+
+    /** States what its requests count as, where the method does not tell. */
+    public Route countsAs(HttpTraffic.Type counted) {
+      type = counted;
       return this;
     }
 
@@ -181,6 +189,10 @@ public final class RouteTable {
   private static @Nullable Route withMethod(Map<String, Route> routes, String method) {
     Route route = routes.get(method);
     return route == null ? routes.get(ANY_METHOD) : route;
+  }
+
+  static HttpTraffic.Type typeOf(String method) {
+    return method.equals("GET") ? HttpTraffic.Type.LIST : HttpTraffic.Type.WRITE;
   }
 
   private static int segmentEnd(String path, int start) {

@@ -83,6 +83,8 @@ class MonitoringIT {
           .untilAsserted(
               () -> {
                 use(cluster.client("a"));
+                MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/services");
+                MetricsPage.get(cluster.clientPort("a"), "/catalogue/v1/unknown");
                 unanswered.removeIf(query -> findsData(port, query));
                 assertThat(unanswered).isEmpty();
               });

@@ -1,5 +1,7 @@
 package io.mooring.dialect.consul.agent;
 
+import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
+
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
@@ -67,10 +69,13 @@ public final class AgentWrites {
     api.add("PUT", "agent/maintenance", this::maintenanceOfNode);
     api.add("PUT", "agent/check/register", this::registerCheck).body(bodyBytes);
     api.add("PUT", "agent/check/deregister/", this::deregisterCheck);
-    api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")));
-    api.add("PUT", "agent/check/warn/", call -> heartbeat(call, State.WARNING, call.text("note")));
-    api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")));
-    api.add("PUT", "agent/check/update/", this::updateCheck).body(bodyBytes);
+    api.add("PUT", "agent/check/pass/", call -> heartbeat(call, State.PASSING, call.text("note")))
+        .countsAs(RENEWAL);
+    api.add("PUT", "agent/check/warn/", call -> heartbeat(call, State.WARNING, call.text("note")))
+        .countsAs(RENEWAL);
+    api.add("PUT", "agent/check/fail/", call -> heartbeat(call, State.CRITICAL, call.text("note")))
+        .countsAs(RENEWAL);
+    api.add("PUT", "agent/check/update/", this::updateCheck).body(bodyBytes).countsAs(RENEWAL);
   }
 
   // Services.

@@ -32,6 +32,7 @@ import io.mooring.dialect.consul.http.ReadMode;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpMemory;
 import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.HttpTraffic;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -157,6 +158,12 @@ public final class CatalogRoutes {
     Shape shape = selected(call, ofRoute);
     Namespace namespace = call.namespace();
     Part key = new Part(call.selector(), name);
+    call.exchange()
+        .watches(
+            new HttpTraffic.Interest(
+                service ->
+                    service.namespace().equals(namespace) && service.name().equalsIgnoreCase(name),
+                /* byName= */ true));
     return serve(
         call,
         feeds.of(new ServiceName(namespace, name)),

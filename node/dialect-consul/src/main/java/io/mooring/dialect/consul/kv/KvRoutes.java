@@ -1,5 +1,7 @@
 package io.mooring.dialect.consul.kv;
 
+import static io.mooring.registry.web.HttpTraffic.Type.READ;
+
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.store.Keys;
@@ -43,7 +45,7 @@ public final class KvRoutes {
   }
 
   public void addTo(ConsulApi api) {
-    api.add("GET", "kv/", this::get);
+    api.add("GET", "kv/", this::get).countsAs(READ);
     api.add("PUT", "kv/", this::put).body(ConsulLimits.VALUE_BYTES);
     api.add("DELETE", "kv/", this::delete);
   }

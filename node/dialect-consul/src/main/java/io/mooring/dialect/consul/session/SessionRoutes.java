@@ -1,5 +1,8 @@
 package io.mooring.dialect.consul.session;
 
+import static io.mooring.registry.web.HttpTraffic.Type.READ;
+import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
+
 import io.mooring.api.error.EtcdError;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
@@ -68,11 +71,11 @@ public final class SessionRoutes {
 
   public void addTo(ConsulApi api) {
     api.add("PUT", "session/create", this::create).body(ConsulLimits.SESSION_BYTES);
-    api.add("PUT", "session/renew/", this::renew);
+    api.add("PUT", "session/renew/", this::renew).countsAs(RENEWAL);
     api.add("PUT", "session/destroy/", this::destroy);
-    api.add("GET", "session/info/", this::listOne);
-    api.add("GET", "session/list", this::listAll);
-    api.add("GET", "session/node/", this::listOfNode);
+    api.add("GET", "session/info/", this::listOne).countsAs(READ);
+    api.add("GET", "session/list", this::listAll).countsAs(READ);
+    api.add("GET", "session/node/", this::listOfNode).countsAs(READ);
   }
 
   /** A session serves only to lock keys, so its user must be allowed to write at least one. */
