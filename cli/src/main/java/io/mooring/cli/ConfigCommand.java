@@ -95,6 +95,8 @@ final class ConfigCommand {
     @Override
     public int run(Invocation invocation) {
       StartPreview start = preview(invocation);
+      invocation.host().silenceLog();
+      start.checkFiles(Plugins.engines());
       PrintStream err = invocation.err();
       printRemarks(start, err);
       int count = start.warnings.size();

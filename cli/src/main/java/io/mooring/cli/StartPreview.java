@@ -7,6 +7,7 @@ import io.mooring.config.CommandLineParser;
 import io.mooring.config.ConfigException;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
+import io.mooring.member.StartCheck;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
@@ -33,6 +34,8 @@ final class StartPreview {
   /** The place that decides the engine. */
   String engineOrigin;
 
+  private boolean formatKnown = true;
+
   /**
    * Reads the settings. Changes no file.
    *
@@ -55,6 +58,16 @@ final class StartPreview {
     }
   }
 
+  /** Also reads the files that the settings name, and the store if it is to move to the heap. */
+  void checkFiles(Engines engines) {
+    StartCheck check = new StartCheck(config, warnings::add, notes::add);
+    check.checkFiles();
+
+    if (formatKnown) {
+      check.checkData(MemberFolder.format(config.dataDir()), engines);
+    }
+  }
+
   /** Only a note, since the member may get another heap than this command. */
   private void noteHeapLimit(EngineProvider provider) {
     long heapBytes = Resources.PROCESS.heapBytes();
@@ -72,6 +85,7 @@ final class StartPreview {
     Path format = DataFile.FORMAT.in(config.dataDir());
     if (!Files.isReadable(format) && !Files.notExists(format)) {
       notes.add("cannot read " + format + ", which names the engine of an existing store");
+      formatKnown = false;
       setEngine(UNKNOWN);
       return;
     }
@@ -87,6 +101,7 @@ final class StartPreview {
       }
     } catch (StartException e) {
       warnings.add(String.valueOf(e.getMessage()));
+      formatKnown = false;
       setEngine(UNKNOWN);
     }
   }

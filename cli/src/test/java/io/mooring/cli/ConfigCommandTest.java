@@ -118,6 +118,50 @@ class ConfigCommandTest {
         .hasMessageContaining("a file needs its flag: --config-file");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--cert-file=/none/a --key-file=/none/b",
+        "--audit-log=/none/a",
+        "--auth-token=jwt,sign-method=HS256,priv-key=/none/a"
+      })
+  void aMissingFileFailsTheCheckOnlyWhereTheDataIs(String flags) throws Exception {
+    Files.createDirectory(directory.resolve("member"));
+    Terminal member = new Terminal();
+    assertThat(member.run("config check " + flags, "--data-dir=" + directory)).isOne();
+    Terminal pipeline = new Terminal();
+    assertThat(pipeline.run("config check " + flags, "--data-dir=" + directory.resolve("absent")))
+        .isZero();
+    assertThat(pipeline.err()).containsPattern("note: .*(cert-file|key-file|audit-log|auth-token)");
+  }
+
+  @Test
+  void checkRefusesWhatAStartFindsInItsFiles() throws Exception {
+    Path junk =
+        Files.createFile(Files.createDirectories(directory.resolve("member/snap")).resolve("db"));
+    Terminal terminal = new Terminal();
+    assertThat(terminal.run("config check", "--data-dir=" + directory)).isOne();
+    assertThat(terminal.err()).contains("holds the data of etcd");
+    assertThat(terminal.run("config check", "--data-dir=" + junk)).isOne();
+    assertThat(terminal.err()).contains("is not a directory");
+    assertThat(terminal.run("config check", "--cert-file=" + junk, "--key-file=" + junk)).isOne();
+    assertThat(terminal.err()).contains("warning: cert-file");
+  }
+
+  @Test
+  void checkMeasuresAStoppedStoreForTheHeap() {
+    String[] flags = {"--data-dir=" + directory, "--storage-engine=memory"};
+    Terminal running = new Terminal();
+    TestNode member = TestNode.start(directory, "lmdb");
+    try (member) {
+      assertThat(running.run("config check", flags)).isZero();
+    }
+    assertThat(running.err()).contains("cannot tell whether the store fits the heap");
+    Terminal stopped = new Terminal();
+    assertThat(stopped.run("config check", flags)).isZero();
+    assertThat(stopped.err()).doesNotContain("cannot tell");
+  }
+
   @Test
   void checkPassesWithNotesAndChangesNothing() throws Exception {
     Path data = directory.resolve("data");

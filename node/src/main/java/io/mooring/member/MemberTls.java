@@ -43,9 +43,13 @@ public record MemberTls(Tls clients, Tls peers) {
     try {
       return new Tls(side, Instant::now);
     } catch (TlsException e) {
-      ConfigException refusal = ConfigException.rule(e.setting(), e.value(), e.rule());
-      throw new StartException(String.valueOf(refusal.getMessage()));
+      throw new StartException(refusal(e));
     }
+  }
+
+  static String refusal(TlsException fault) {
+    return String.valueOf(
+        ConfigException.rule(fault.setting(), fault.value(), fault.rule()).getMessage());
   }
 
   /**

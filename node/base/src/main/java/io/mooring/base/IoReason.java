@@ -1,12 +1,16 @@
 package io.mooring.base;
 
+import io.mooring.api.os.CurrentProcess;
+import io.mooring.api.os.FileModes;
 import io.mooring.api.os.OperatingSystem;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.List;
 
 /** Describes why a file operation failed, for log messages. */
@@ -40,13 +44,32 @@ public final class IoReason {
     return message.contains(described.substring(described.indexOf(": ") + 2));
   }
 
+  /**
+   * Returns words to append to a refusal, which name the owner of the file, or of the nearest
+   * directory that can be seen. Empty if that is this user.
+   */
+  public static String ownerHint(AccessDeniedException denied) {
+    Path seen = denied.getFile() == null ? null : Path.of(denied.getFile()).toAbsolutePath();
+    while (seen != null && !Files.exists(seen)) {
+      seen = seen.getParent();
+    }
+    try {
+      return seen == null || FileModes.ownerId(seen) == CurrentProcess.userId()
+          ? ""
+          : "; %s belongs to %s. Run this as that user, or give %s access"
+              .formatted(seen, Files.getOwner(seen), System.getProperty("user.name"));
+    } catch (IOException unknown) {
+      return "";
+    }
+  }
+
   /** Returns the reason in words; some exceptions of the JDK have only a class name and a path. */
   public static String of(IOException fault) {
     if (fault instanceof NoSuchFileException missing) {
       return missing.getFile() + ": no such file or directory";
     }
     if (fault instanceof AccessDeniedException denied) {
-      return denied.getFile() + ": permission denied";
+      return denied.getFile() + ": permission denied" + ownerHint(denied);
     }
     boolean wordless = fault instanceof FileSystemException named && named.getReason() == null;
     return fault.getMessage() == null || wordless ? fault.toString() : fault.getMessage();

@@ -26,6 +26,7 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.LogDirectory;
+import io.mooring.member.datadir.Ownership;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
@@ -130,6 +131,7 @@ public final class BackupRestore {
       try (DataDirectory directory = DataDirectory.open(target, format, config.disk().walDir())) {
         directory.seal();
       }
+      Ownership.restore(target, config.disk().walDir());
       return new Restored(target, bootstrap.identity(), loaded);
     } catch (IOException | LogException | EngineException e) {
       throw new StartException("snapshot restore: " + snapshot + ": " + reason(e));

@@ -33,12 +33,8 @@ public final class EtcdDirectory {
    */
   public static void check(NodeConfig config, boolean firstStart) {
     Path root = config.dataDir().toAbsolutePath().normalize();
-    if (holdsData(root) && firstStart) {
-      throw DataDirectory.refuse(
-          root,
-          "holds the data of etcd itself. After a clean stop of etcd, convert it (all members of a"
-              + " cluster from a copy of the same db) with: "
-              + conversion(root, config));
+    if (firstStart) {
+      refuseItsData(config);
     }
     if (holdsData(root)) {
       LOG.warn(
@@ -52,6 +48,18 @@ public final class EtcdDirectory {
               + " as --data-dir, which prints the command",
           root,
           etcdDefault);
+    }
+  }
+
+  /** The part of {@link #check} that refuses a first start. */
+  public static void refuseItsData(NodeConfig config) {
+    Path root = config.dataDir().toAbsolutePath().normalize();
+    if (holdsData(root)) {
+      throw DataDirectory.refuse(
+          root,
+          "holds the data of etcd itself. After a clean stop of etcd, convert it (all members of a"
+              + " cluster from a copy of the same db) with: "
+              + conversion(root, config));
     }
   }
 

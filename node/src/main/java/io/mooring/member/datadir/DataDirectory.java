@@ -5,6 +5,7 @@ import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.api.os.CurrentProcess;
 import io.mooring.api.os.FileModes;
 import io.mooring.api.os.FileOps;
+import io.mooring.base.IoReason;
 import io.mooring.base.StartException;
 import io.mooring.damage.Damage;
 import io.mooring.membership.CopyDecision.Location;
@@ -38,7 +39,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
-  private static final List<String> OWN_ENTRIES =
+  static final List<String> OWN_ENTRIES =
       List.of(
           DataFile.LOCK.path(),
           DataFile.FORMAT_COPY.path(),
@@ -51,6 +52,7 @@ public final class DataDirectory implements AutoCloseable {
   private final Syncs syncs;
   private final EngineGenerations engines;
   private final boolean fresh;
+  private final boolean readOnly;
   private final Path log;
   private volatile FormatFile format;
   private volatile boolean closed;
@@ -65,6 +67,7 @@ public final class DataDirectory implements AutoCloseable {
     this.engines = new EngineGenerations(root, syncs);
     FormatFile stored = MemberFolder.format(root);
     this.fresh = stored == null;
+    this.readOnly = false;
     if (stored == null) {
       this.format = wanted;
       this.log = createMember();
@@ -85,6 +88,7 @@ public final class DataDirectory implements AutoCloseable {
     this.syncs = Syncs.ON;
     this.engines = new EngineGenerations(root, syncs);
     this.fresh = false;
+    this.readOnly = true;
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
       throw refuse(root, "holds no member");
@@ -453,6 +457,9 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw refuse(root, e);
     }
+    if (!readOnly) {
+      Ownership.restoreAfterRun(root, log);
+    }
   }
 
   /** Creates the directory if it is absent; refuses a wrong one before anything is written. */
@@ -560,7 +567,7 @@ public final class DataDirectory implements AutoCloseable {
       return "is not a directory";
     }
     if (e instanceof AccessDeniedException denied) {
-      return "no permission for " + denied.getFile();
+      return "no permission for " + denied.getFile() + IoReason.ownerHint(denied);
     }
     if (e instanceof FileSystemException fault) {
       return "cannot use " + fault.getFile() + ": " + reason(fault);

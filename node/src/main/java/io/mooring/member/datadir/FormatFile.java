@@ -122,7 +122,7 @@ public record FormatFile(
   }
 
   /** Refuses a directory of another engine or a newer format. */
-  void checkReadableBy(FormatFile wanted, Path root) {
+  public void checkReadableBy(FormatFile wanted, Path root) {
     if (isNewer()) {
       throw DataDirectory.refuse(
           root,

@@ -336,7 +336,7 @@ public final class LogDirectory implements Closeable {
     }
   }
 
-  private static boolean isOwnFile(String name) {
+  static boolean isOwnFile(String name) {
     return SegmentLog.isFile(name)
         || SegmentLog.isTemporary(name)
         || name.equals(SegmentLog.LOCK_FILE)

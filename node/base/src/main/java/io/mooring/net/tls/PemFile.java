@@ -2,6 +2,7 @@ package io.mooring.net.tls;
 
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.Check;
+import io.mooring.base.IoReason;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,7 +68,7 @@ public record PemFile(String flag, Path path) {
     } catch (NoSuchFileException e) {
       throw refuse("no such file");
     } catch (AccessDeniedException e) {
-      throw refuse("no permission to read it");
+      throw refuse("no permission to read it" + IoReason.ownerHint(e));
     } catch (IOException e) {
       throw refuse("cannot be read: " + e.getMessage());
     }

@@ -1,0 +1,150 @@
+package io.mooring.member;
+
+import io.mooring.admission.DiskSpace;
+import io.mooring.api.storage.EngineConfig;
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.api.storage.PinRegistry;
+import io.mooring.auth.Logins;
+import io.mooring.base.Resources;
+import io.mooring.base.StartException;
+import io.mooring.config.ConfigException;
+import io.mooring.config.NodeConfig;
+import io.mooring.member.bootstrap.EtcdDirectory;
+import io.mooring.member.datadir.ConfiguredEngine;
+import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.DataFile;
+import io.mooring.member.datadir.EngineGenerations;
+import io.mooring.member.datadir.Engines;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.Ownership;
+import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsConfig;
+import io.mooring.net.tls.TlsException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds what a start would refuse in the files that its settings name, by the checks of the start.
+ * It changes no file, and opens no port. Blocks.
+ *
+ * @param refusals takes each reason for which a start fails
+ * @param doubts takes what cannot be decided here
+ */
+public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<String> doubts) {
+
+  /** Checks certificates, the keys of tokens, and access to the audit log and the data. */
+  public void checkFiles() {
+    checkTls(config.tls().clients());
+    checkTls(config.tls().peers());
+    checkTokenKeys();
+    checkAuditLog();
+    try {
+      Ownership.checkUsable(config.dataDir());
+    } catch (StartException e) {
+      refusals.accept(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void checkTls(TlsConfig side) {
+    try {
+      new Tls(side, Instant::now).close();
+    } catch (TlsException e) {
+      reportFile(MemberTls.refusal(e), Path.of(e.value()));
+    }
+  }
+
+  private void checkTokenKeys() {
+    try {
+      var unused = Logins.readKeys(config.auth());
+    } catch (StartException | ConfigException e) {
+      reportFile(String.valueOf(e.getMessage()), null);
+    }
+  }
+
+  private void checkAuditLog() {
+    Path file = config.audit().file();
+    if (file == null) {
+      return;
+    }
+    Path needed = Files.exists(file) ? file : file.resolveSibling(".");
+    String fault =
+        "audit-log: cannot append to " + file + "; its directory must exist and be writable";
+    if (Files.notExists(needed) && Files.notExists(DataFile.MEMBER.in(config.dataDir()))) {
+      doubts.accept(fault + ", unless the service creates it at its first start");
+    } else if (!Files.isWritable(needed)) {
+      reportFile(fault, null);
+    }
+  }
+
+  /**
+   * A pipeline checks settings whose files are on another machine, or belong to another user. So a
+   * fault is certain only in a file that was read, or for the user who has the data directory.
+   */
+  private void reportFile(String fault, @Nullable Path file) {
+    if (Files.isWritable(config.dataDir()) || (file != null && Files.isReadable(file))) {
+      refusals.accept(fault);
+    } else {
+      doubts.accept("a start by this user on this machine would fail: " + fault);
+    }
+  }
+
+  /**
+   * Checks what the data directory holds.
+   *
+   * @param stored its format; null before the first start
+   */
+  public void checkData(@Nullable FormatFile stored, Engines engines) {
+    try {
+
+      if (stored == null) {
+        EtcdDirectory.refuseItsData(config);
+      } else {
+        checkStore(stored, engines);
+      }
+    } catch (StartException e) {
+      refusals.accept(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void checkStore(FormatFile stored, Engines engines) {
+    ConfiguredEngine held = engines.configureStored(stored.engine(), config).asReadOnly();
+    EngineProvider target = engines.provider(MemberFolder.engine(config));
+    FormatFile wanted = held.format(stored.identity());
+    stored.checkReadableBy(wanted, config.dataDir());
+    if (target.name().equals(stored.engine())
+        || target.defaultQuotaBytes(Resources.PROCESS.heapBytes()) <= 0) {
+      return;
+    }
+    try (DataDirectory directory =
+        DataDirectory.openReadOnly(config.dataDir(), wanted, config.disk().walDir())) {
+      checkConversion(directory.engines(), held, target);
+    } catch (StartException e) {
+      doubts.accept("cannot tell whether the store fits the heap: " + e.getMessage());
+    } catch (IOException | EngineException e) {
+      refusals.accept(
+          "storage-engine: cannot convert the store from %s to %s: %s"
+              .formatted(stored.engine(), target.name(), e.getMessage()));
+    }
+  }
+
+  private static void checkConversion(
+      EngineGenerations stores, ConfiguredEngine held, EngineProvider target) throws IOException {
+    Path files = stores.live();
+    try (MvccEngine store =
+        held.openVerified(EngineConfig.of(files, failure -> {}, new PinRegistry()), () -> {})) {
+      new ConversionCapacity(
+              target,
+              Resources.PROCESS.heapBytes(),
+              () -> DiskSpace.Disk.of(files),
+              stores.liveBytes())
+          .admit(store.state());
+    }
+  }
+}
