@@ -218,7 +218,7 @@ public final class StatusCommand extends ClientCommand {
     if (status == null) {
       RuntimeException failure =
           answer.failure instanceof MooringException known
-              ? cluster.explain(known)
+              ? cluster.explain(known, answer.url)
               : answer.failure;
       return List.of(String.valueOf(failure == null ? null : failure.getMessage()));
     }

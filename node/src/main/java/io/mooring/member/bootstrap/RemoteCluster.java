@@ -191,6 +191,15 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** Returns the exception that {@link #await} throws. For TLS it takes another connection. */
   public StartException explain(MooringException failure) {
+    return explain(failure, endpoints);
+  }
+
+  /** Like {@link #explain(MooringException)}, for a call that went to one member. */
+  public StartException explain(MooringException failure, String url) {
+    return explain(failure, List.of(endpoint(url)));
+  }
+
+  private StartException explain(MooringException failure, List<Endpoint> called) {
     String text = String.valueOf(failure.getMessage());
     StatusException refusal = StatusException.in(failure);
     if (refusal != null && refusal.code() == Code.UNIMPLEMENTED.number()) {
@@ -200,14 +209,14 @@ public final class RemoteCluster implements AutoCloseable {
       case INVALID_REQUEST, COMPACTED, UNAUTHENTICATED, PERMISSION_DENIED, INTERRUPTED ->
           new StartException(text);
       case UNAVAILABLE ->
-          new UnavailableException(refusal == null ? unreachable(failure, text) : text);
+          new UnavailableException(refusal == null ? unreachable(failure, text, called) : text);
       default -> new UnavailableException(text);
     };
   }
 
-  private String unreachable(MooringException failure, String text) {
+  private String unreachable(MooringException failure, String text, List<Endpoint> called) {
     if (wasCutOff(failure)) {
-      return diagnose(text);
+      return diagnose(called, text);
     }
     return endpointsGiven
         ? text
@@ -227,8 +236,8 @@ public final class RemoteCluster implements AutoCloseable {
         || root instanceof UnknownHostException);
   }
 
-  private String diagnose(String otherwise) {
-    for (Endpoint endpoint : endpoints) {
+  private String diagnose(List<Endpoint> called, String otherwise) {
+    for (Endpoint endpoint : called) {
       String cause =
           endpoint.socketPath() == null
               ? TlsDiagnosis.explain(endpoint.host(), endpoint.port(), tls)

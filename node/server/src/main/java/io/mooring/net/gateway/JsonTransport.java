@@ -358,7 +358,7 @@ final class JsonTransport implements CallTransport {
             ? JsonErrors.ofUnary(error)
             : JsonErrors.ofStream(error);
     if (begun) {
-      channel.end(text);
+      channel.fail(httpStatus(error), text);
     } else {
       channel.refuse(httpStatus(error), error, text);
     }

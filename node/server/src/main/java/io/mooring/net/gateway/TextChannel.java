@@ -39,6 +39,11 @@ interface TextChannel {
    */
   Future<Void> refuse(int httpStatus, WireError error, Buffer text);
 
+  /** Ends an exchange that has begun with an error, which would have had this status of HTTP. */
+  default Future<Void> fail(int httpStatus, Buffer text) {
+    return end(text);
+  }
+
   /** Ends the exchange at once, in the middle of what was written. */
   void reset();
 

@@ -1,6 +1,8 @@
 package io.mooring.net.gateway;
 
 import io.mooring.api.error.WireError;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
@@ -52,15 +54,27 @@ final class WebSocketChannel implements TextChannel {
 
   @Override
   public Future<Void> end(Buffer text) {
+    return close(text, WebSocketCloseStatus.NORMAL_CLOSURE);
+  }
+
+  private Future<Void> close(Buffer text, WebSocketCloseStatus status) {
     Future<Void> written =
         text.length() > 0 || inMessage ? write(text, true) : Future.succeededFuture();
-    socket.close();
+    socket.close((short) status.code());
     return written;
   }
 
   @Override
   public Future<Void> refuse(int httpStatus, WireError error, Buffer text) {
-    return end(text);
+    return fail(httpStatus, text);
+  }
+
+  @Override
+  public Future<Void> fail(int httpStatus, Buffer text) {
+    boolean tooLarge = httpStatus == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code();
+    return close(
+        text,
+        tooLarge ? WebSocketCloseStatus.MESSAGE_TOO_BIG : WebSocketCloseStatus.NORMAL_CLOSURE);
   }
 
   @Override

@@ -334,6 +334,15 @@ class JsonStreamTest {
     assertThat(failed.next()).isEqualTo(TextMessages.CLOSED);
   }
 
+  @Test
+  void anOversizedMessageClosesItsWebSocketAsTooBig() throws Exception {
+    TextMessages replies = new TextMessages();
+    String request = "{\"create_request\":{\"key\":\"" + "A".repeat(6 << 20) + "\"}}";
+    var unused = connect("/v3/watch", replies).sendText(request, true);
+    assertThat(replies.next()).contains("\"code\":8");
+    assertThat(replies.next()).isEqualTo(TextMessages.TOO_BIG);
+  }
+
   private WebSocket connect(String path, TextMessages replies) throws Exception {
     return HttpClient.newHttpClient()
         .newWebSocketBuilder()

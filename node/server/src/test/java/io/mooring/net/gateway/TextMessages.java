@@ -13,6 +13,8 @@ public final class TextMessages implements WebSocket.Listener {
   /** Stands for the end of the connection. */
   public static final String CLOSED = "closed";
 
+  public static final String TOO_BIG = "closed: message too big";
+
   private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
   private final StringBuilder incomplete = new StringBuilder();
 
@@ -29,7 +31,7 @@ public final class TextMessages implements WebSocket.Listener {
 
   @Override
   public @Nullable CompletionStage<?> onClose(WebSocket socket, int status, String reason) {
-    messages.add(CLOSED);
+    messages.add(status == 1009 ? TOO_BIG : CLOSED);
     return null;
   }
 
