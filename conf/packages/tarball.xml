@@ -41,7 +41,22 @@
         <include>SECURITY.md</include>
         <include>CHANGELOG.md</include>
         <include>docs/**</include>
+        <!-- What the manual links to. -->
+        <include>CONTRIBUTING.md</include>
+        <include>bench/README.md</include>
+        <include>testing/README.md</include>
+        <include>examples/**</include>
+        <include>conf/packages/image/mooring.yml</include>
+        <include>node/server/src/main/java/io/mooring/net/http/ClientVerticle.java</include>
+        <include>node/store/src/main/java/io/mooring/raft/RaftVerticle.java</include>
+        <include>node/store/src/main/java/io/mooring/lease/LeaseVerticle.java</include>
+        <include>api/src/main/java/io/mooring/api/storage/MvccEngine.java</include>
+        <include>testing/tests/src/test/java/io/mooring/it/AcceptanceIT.java</include>
+        <include>testing/tests/src/test/java/io/mooring/it/blocking/EventLoopsIT.java</include>
       </includes>
+      <excludes>
+        <exclude>**/target/**</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
@@ -51,6 +66,8 @@
       <includes>
         <include>*.yml</include>
         <include>monitoring/*</include>
+        <include>compose/*</include>
+        <include>kubernetes/**</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
@@ -58,6 +75,17 @@
     <fileSet>
       <directory>${project.basedir}/../licenses</directory>
       <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/deb</directory>
+      <outputDirectory>share/systemd</outputDirectory>
+      <includes>
+        <include>*.service</include>
+        <include>*.timer</include>
+        <include>*default</include>
+      </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
