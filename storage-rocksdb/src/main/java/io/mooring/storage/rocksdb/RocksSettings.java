@@ -64,7 +64,7 @@ final class RocksSettings implements AutoCloseable {
   private static final int MAX_WRITE_BUFFERS = 6;
 
   /** Each compaction of level 0 rewrites the next level, so it should bring much with it. */
-  private static final int LEVEL0_COMPACTION_FILES = 8;
+  static final int LEVEL0_COMPACTION_FILES = 8;
 
   private static final int LEVEL0_SLOWDOWN_FILES = 32;
   private static final int LEVEL0_STOP_FILES = 48;

@@ -52,6 +52,7 @@ final class RocksStore implements OrderedStore {
   private final Flusher flusher;
   private final FileCompactor compactor;
   private final StoreThread compactorThread;
+  private final Level0Trigger level0 = new Level0Trigger(this);
   private final Preloader preloader;
   private final long closeWaitMs;
 
@@ -210,6 +211,7 @@ final class RocksStore implements OrderedStore {
     compactorThread.eachSecond(
         () -> {
           try {
+            level0.poll();
             compactor.poll(usage, System::nanoTime);
           } catch (RocksDBException e) {
             compactionFailed(errors.ofWrite("cannot compact", e));
@@ -256,6 +258,7 @@ final class RocksStore implements OrderedStore {
     commits++;
     written();
     flusher.committed(sequence, batch.getDataSize());
+    level0.written(batch.getDataSize());
     compactor.committed(batch.getDataSize(), deleted);
   }
 
@@ -355,6 +358,9 @@ final class RocksStore implements OrderedStore {
   }
 
   RocksIterator iterator(Space space, ReadOptions options) {
+    if (space == Space.LATEST) {
+      level0.listed();
+    }
     return db.newIterator(family(space), options);
   }
 
@@ -430,6 +436,11 @@ final class RocksStore implements OrderedStore {
   /** For tests, which poll it themselves. */
   FileCompactor compactor() {
     return compactor;
+  }
+
+  /** For tests, which poll it themselves. */
+  Level0Trigger level0() {
+    return level0;
   }
 
   @Override

@@ -89,6 +89,29 @@ class FileCompactorTest {
   }
 
   @Test
+  void level0IsKeptSmallOnlyWhileListsPrevail() throws RocksDBException {
+    assertThat(triggerAfterLists(10)).isEqualTo(RocksSettings.LEVEL0_COMPACTION_FILES);
+    assertThat(triggerAfterLists(2_000)).isEqualTo(Level0Trigger.FILES_FOR_LISTS);
+    assertThat(triggerAfterLists(0)).isEqualTo(Level0Trigger.FILES_FOR_LISTS);
+    put("/k/", 30, 200_000);
+    assertThat(triggerAfterLists(10)).isEqualTo(RocksSettings.LEVEL0_COMPACTION_FILES);
+
+    close();
+    open();
+    assertThat(engine.state().keyCount()).isEqualTo(30);
+  }
+
+  private int triggerAfterLists(int count) throws RocksDBException {
+    try (StoreView view = store.view()) {
+      for (int i = 0; i < count; i++) {
+        view.cursor(Space.LATEST).close();
+      }
+    }
+    store.level0().poll();
+    return store.db().getOptions(store.family(Space.LATEST)).level0FileNumCompactionTrigger();
+  }
+
+  @Test
   void aFewDeletesRewriteNothing() throws RocksDBException {
     put("/k/", KEYS, VALUE_BYTES);
     delete("/k/", 10);
