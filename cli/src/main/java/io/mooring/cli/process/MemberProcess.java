@@ -104,7 +104,9 @@ public final class MemberProcess {
       terminal.println(ready);
     }
     HeapGrowth.limit(
-        Check.present(node, "no member after its start")::deletesInBackground, this::fatal);
+        MemberFolder.engine(config).equals("memory"),
+        Check.present(node, "no member after its start")::deletesInBackground,
+        this::fatal);
   }
 
   /**

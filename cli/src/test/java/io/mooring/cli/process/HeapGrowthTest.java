@@ -6,24 +6,28 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class HeapGrowthTest {
-  private static final long PAUSE_MS = 50;
+  private long pauseMs = 50;
 
   private long liveMib = 20;
   private long garbageMib;
   private long nowMs;
   private int collections;
   private boolean deleting;
-  private final HeapGrowth growth =
-      new HeapGrowth(
-          () -> (liveMib + garbageMib) << 20,
-          () -> deleting,
-          this::collect,
-          () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
+  private HeapGrowth growth = within(HeapGrowth.Budget.USUAL);
+
+  private HeapGrowth within(HeapGrowth.Budget budget) {
+    return new HeapGrowth(
+        budget,
+        () -> (liveMib + garbageMib) << 20,
+        () -> deleting,
+        this::collect,
+        () -> TimeUnit.MILLISECONDS.toNanos(nowMs));
+  }
 
   private void collect() {
     collections++;
     garbageMib = 0;
-    nowMs += PAUSE_MS;
+    nowMs += pauseMs;
   }
 
   private void run(int seconds, int garbageMibPerSecond) {
@@ -43,9 +47,26 @@ class HeapGrowthTest {
   }
 
   @Test
-  void collectionsTakeHalfAPercentOfTheTimeAtMost() {
+  void aStoreOnTheHeapKeepsLessGarbageThanHalfItsSize() {
+    growth = within(HeapGrowth.Budget.STORE_ON_HEAP);
+    liveMib = 400;
+    run(101, 40);
+    assertThat(garbageMib).isLessThan(200);
+    assertThat(collections).isEqualTo(21);
+  }
+
+  @Test
+void aPauseThatCouldCauseAnElectionIsNotRepeatedSoon() {
+growth = within(HeapGrowth.Budget.STORE_ON_HEAP);
+liveMib = 400;
+pauseMs = 1_000;
+run(180, 5);
+assertThat(collections).isOne();
+}
+
+@Test void collectionsTakeHalfAPercentOfTheTimeAtMost() {
     run(1_000, 20);
-    assertThat(collections * PAUSE_MS).isBetween(nowMs / 400, nowMs / 200);
+    assertThat(collections * pauseMs).isBetween(nowMs / 400, nowMs / 200);
   }
 
   @Test
