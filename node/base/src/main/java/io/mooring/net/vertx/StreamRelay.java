@@ -83,6 +83,8 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     // The backend has read the first settings of the real client. These replace them.
     toBackend.setting(SETTINGS_HEADER_TABLE_SIZE, 0);
     toBackend.setting(SETTINGS_INITIAL_WINDOW_SIZE, RESPONSE_WINDOW_BYTES);
+    // Its acknowledgement is written already, and can share a packet with the first responses.
+    added.executor().schedule(added::flush, 0, TimeUnit.NANOSECONDS);
   }
 
   /** Lets the backend serve a new stream. */
@@ -135,6 +137,10 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
     writes.add(promise);
     scheduleExchange();
   }
+
+  /** The backend flushes after each read of the connection, but its frames end in the relay. */
+  @Override
+  public void flush(ChannelHandlerContext unused) {}
 
   /** The backend closes when its own streams have ended, but there may be others. */
   @Override
