@@ -6,6 +6,7 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.NullServer;
 import io.mooring.bench.options.Arguments;
+import io.mooring.bench.options.Login;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.TextReport;
@@ -50,13 +51,14 @@ public final class Benchmark {
   public static void run(
       List<String> loads,
       Arguments arguments,
+      Login login,
       String commandLine,
       Program program,
       PrintStream out,
       BiConsumer<String, String> ignored)
       throws IOException {
     Progress progress = new Progress(out);
-    Plan plan = new Plan(loads, arguments, program, progress);
+    Plan plan = new Plan(loads, arguments, login, program, progress);
     plan.ignored.forEach(ignored);
     Benchmark benchmark = new Benchmark(plan, commandLine, program, out, progress);
     try (benchmark.interruption) {

@@ -7,6 +7,7 @@ import io.mooring.bench.load.Dataset;
 import io.mooring.bench.options.Arguments;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.options.KeyOptions;
+import io.mooring.bench.options.Login;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.options.RunOptions;
 import io.mooring.bench.target.Recipients;
@@ -69,11 +70,12 @@ final class Plan {
    * @param named the loads of the command line
    * @throws IllegalArgumentException names the load or option that is wrong, and what is allowed
    */
-  Plan(List<String> named, Arguments arguments, Program program, Progress progress) {
+  Plan(List<String> named, Arguments arguments, Login login, Program program, Progress progress) {
     this.arguments = arguments;
     this.program = program;
     arguments.applyTo(run);
-    credentials = run.credentials();
+    boolean logsIn = !run.endpoints().isEmpty();
+    credentials = logsIn || run.like() != null ? login.credentials(logsIn) : Credentials.NONE;
     loads = new ArrayList<>(named);
     addObservedMix();
     if (loads.isEmpty()) {
@@ -199,7 +201,8 @@ final class Plan {
 
   /** Finds the options that no load declares, or that a backup replaces. */
   private void findUnusedOptions() {
-    Set<String> used = new HashSet<>();
+    Set<String> used = new HashSet<>(Login.USER_OPTIONS);
+    used.addAll(Login.TLS_OPTIONS);
     arguments.declaredBy(run).forEach(option -> used.add(option.longestName()));
     for (Workload load : steps.get(0).workloads()) {
       Workloads.optionsOf(load, arguments).forEach(option -> used.add(option.longestName()));
@@ -222,11 +225,11 @@ final class Plan {
       ignore("--to", "there is only one member");
     }
     if (run.endpoints().isEmpty()) {
-      ignore("--user", "it is for --endpoints");
+      Login.USER_OPTIONS.forEach(option -> ignore(option, "it is for --endpoints"));
     }
     if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.like()))
         .noneMatch(Endpoint::tls)) {
-      for (String option : List.of("--cacert", "--cert", "--key")) {
+      for (String option : Login.TLS_OPTIONS) {
         ignore(option, "no URL of --endpoints or --like begins with https://");
       }
     }

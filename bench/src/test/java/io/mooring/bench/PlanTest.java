@@ -34,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -103,6 +104,9 @@ class PlanTest {
     CommandSpec command = CommandSpec.create();
     command.addPositional(PositionalParamSpec.builder().type(String[].class).build());
     USAGE.declare(command);
+    for (String ofLogin : List.of("--user", "--cacert")) {
+      command.addOption(OptionSpec.builder(ofLogin).type(String.class).build());
+    }
     return new CommandLine(command);
   }
 
@@ -111,7 +115,12 @@ class PlanTest {
     List<String> loads = List.of(parsed.matchedPositionalValue(0, new String[0]));
     PrintStream nowhere =
         new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    return new Plan(loads, USAGE.arguments(parsed), PROGRAM, new Progress(nowhere));
+    return new Plan(
+        loads,
+        USAGE.arguments(parsed),
+        withUser -> Credentials.NONE,
+        PROGRAM,
+        new Progress(nowhere));
   }
 
   private static Setup setup(String line) {
@@ -315,13 +324,10 @@ class PlanTest {
         "--seconds 1.5s         | --seconds: 1.5s is not a time of whole seconds",
         "--value-size 2MiB      | --value-size: 2MiB must be from 10 to 1MiB",
         "--values text          | --values: write random or records, not text",
-        "--cacert /none         | --cacert: cannot read /none: no such file",
         "range-21 --from pom.xml | needs at least as many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
         "quiet-faults --members 1 | quiet-faults needs a cluster",
         "quiet --library rust   | --library: write go or java, not rust",
-        "--user root            | --user is written NAME:PASSWORD",
-        "--cert pom.xml            | --cert and --key belong together",
         "--data-dir /none      | --data-dir: no directory to write to: /none",
         "--output /none/a.html | --output: cannot write /none/a.html",
         "--to somebody         | --to: write leader, followers or all, not somebody",

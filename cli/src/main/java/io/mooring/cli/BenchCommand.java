@@ -4,15 +4,22 @@ import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.bench.Benchmark;
 import io.mooring.bench.Usage;
+import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.LoginOptions;
 import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
+import io.mooring.net.tls.ClientTls;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
@@ -41,6 +48,9 @@ final class BenchCommand implements Command {
   private final Usage usage = new Usage(program);
   private CommandSpec spec = CommandSpec.create();
 
+  /** ETCDCTL_ENDPOINTS is left out: a variable must not aim a benchmark at a running cluster. */
+  @Mixin private final LoginOptions login = new LoginOptions();
+
   @Parameters(paramLabel = "LOAD", description = "see above [the calls of a service registry]")
   private List<String> loads = new ArrayList<>();
 
@@ -63,12 +73,39 @@ final class BenchCommand implements Command {
     String line = "./mooring " + Secrets.hideInCommand(parsed.originalArgs());
     try {
       Benchmark.run(
-          loads, usage.arguments(parsed), line, program, invocation.out(), invocation::noteIgnored);
+          loads,
+          usage.arguments(parsed),
+          withUser -> credentials(invocation, withUser),
+          line,
+          program,
+          invocation.out(),
+          invocation::noteIgnored);
       return 0;
     } catch (IllegalArgumentException e) {
       throw UsageException.invalid("bench: " + e.getMessage());
     } catch (IOException e) {
       throw new StartException("bench: " + e.getMessage());
     }
+  }
+
+  private Credentials credentials(Invocation invocation, boolean withUser) {
+    Map<String, String> values =
+        withUser ? login.valuesWithPassword(invocation) : login.values(invocation.environment());
+    String user = withUser ? values.get("user") : null;
+    String password = values.get("password");
+    return new Credentials(
+        file(values, "cacert"),
+        file(values, "cert"),
+        file(values, "key"),
+        user == null || password == null || user.contains(":") ? user : user + ":" + password,
+        !"true".equals(values.get(ClientTls.SKIP_VERIFY)));
+  }
+
+  private static @Nullable Path file(Map<String, String> values, String name) {
+    String path = values.get(name);
+    if (path != null && !Files.isReadable(Path.of(path))) {
+      throw UsageException.invalid(name, path, "is no readable file");
+    }
+    return path == null ? null : Path.of(path);
   }
 }

@@ -14,6 +14,7 @@ import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.datadir.Engines;
+import io.mooring.net.tls.ClientTls;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.UnknownHostException;
@@ -88,6 +89,7 @@ final class BenchProgram implements io.mooring.bench.options.Program {
       putFile(options, "cacert", credentials.trusted());
       putFile(options, "cert", credentials.certificate());
       putFile(options, "key", credentials.key());
+      options.put(ClientTls.SKIP_VERIFY, String.valueOf(!credentials.verifies()));
     }
     try (RemoteCluster cluster = new RemoteCluster(options, METRICS_TIMEOUT)) {
       HttpURLConnection request =

@@ -31,6 +31,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,12 +56,28 @@ public final class Connector implements AutoCloseable {
    * @param certificate the client's certificate, or null
    * @param key its private key, or null
    * @param user {@code name:password}, or null
+   * @param verifies whether the certificate of the server is checked
    */
   public record Credentials(
       @Nullable Path trusted,
       @Nullable Path certificate,
       @Nullable Path key,
-      @Nullable String user) {
+      @Nullable String user,
+      boolean verifies) {
+
+    public Credentials {
+      if ((certificate == null) != (key == null)) {
+        throw new IllegalArgumentException("--cert and --key belong together");
+      }
+    }
+
+    public Credentials(
+        @Nullable Path trusted,
+        @Nullable Path certificate,
+        @Nullable Path key,
+        @Nullable String user) {
+      this(trusted, certificate, key, user, /* verifies= */ true);
+    }
 
     /** No certificate and no user. */
     public static final Credentials NONE = new Credentials(null, null, null, null);
@@ -114,7 +131,9 @@ public final class Connector implements AutoCloseable {
   private static SslContext tlsContext(Credentials credentials) throws SSLException {
     // Netty would take BoringSSL, which accepts fewer kinds of certificates.
     SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-    if (credentials.trusted() != null) {
+    if (!credentials.verifies()) {
+      builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
+    } else if (credentials.trusted() != null) {
       builder.trustManager(credentials.trusted().toFile());
     }
     if (credentials.certificate() != null && credentials.key() != null) {
@@ -148,12 +167,21 @@ public final class Connector implements AutoCloseable {
    * Gets a token for the user of the credentials, if there is one. Connections that are opened
    * afterwards send it with each call.
    *
+   * @return false if the server has no users, and so needs no token
    * @throws IOException when the server refuses the user
    */
-  public void logIn(Endpoint server) throws IOException {
+  public boolean logIn(Endpoint server) throws IOException {
     @Nullable String user = credentials.user();
-    if (user != null) {
-      token = call(server, AUTHENTICATE, login(user), AuthenticateResponse.parser()).getToken();
+    try {
+      if (user != null) {
+        token = call(server, AUTHENTICATE, login(user), AuthenticateResponse.parser()).getToken();
+      }
+      return true;
+    } catch (IOException e) {
+      if (String.valueOf(e.getMessage()).contains("authentication is not enabled")) {
+        return false;
+      }
+      throw e;
     }
   }
 

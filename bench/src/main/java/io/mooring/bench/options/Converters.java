@@ -71,7 +71,7 @@ final class Converters {
       case "--value-size" -> new Type("SIZE", text -> (int) bytes(SIZE, text));
       case "--quota" -> new Type("SIZE", text -> bytes(QUOTA, text));
       case "--from" -> new Type("BACKUP", Path::of);
-      case "--cacert", "--cert", "--key", "--peer" -> new Type("FILE", Converters::input);
+      case "--peer" -> new Type("FILE", Converters::input);
       case "--output", "--markdown" -> new Type("FILE", Converters::output);
       case "--data-dir" -> new Type("DIRECTORY", Converters::directory);
       case "--against" -> new Type("etcd", Converters::etcd);

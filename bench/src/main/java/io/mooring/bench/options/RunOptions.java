@@ -1,6 +1,5 @@
 package io.mooring.bench.options;
 
-import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.target.Machine;
 import java.nio.file.Path;
@@ -49,22 +48,6 @@ public final class RunOptions {
       description = "measures running members; the keys they get are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
 
-  @Option(names = "--user", paramLabel = "NAME:PASSWORD", description = "for --endpoints")
-  private @Nullable String user;
-
-  @Option(
-      names = "--cacert",
-      description = "for --endpoints and --like: the CA of their certificates")
-  private @Nullable Path cacert;
-
-  @Option(
-      names = "--cert",
-      description = "for --endpoints and --like: the certificate of the clients")
-  private @Nullable Path cert;
-
-  @Option(names = "--key", description = "its key")
-  private @Nullable Path key;
-
   /** Two cores are best shared with one. */
   @Option(names = "--threads", description = "of the load generator [a quarter of the cores]")
   private int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
@@ -108,21 +91,6 @@ public final class RunOptions {
   /** Returns the running members that are measured. */
   public List<Endpoint> endpoints() {
     return endpoints;
-  }
-
-  /**
-   * Returns how the clients identify themselves to running servers.
-   *
-   * @throws IllegalArgumentException if a part is missing
-   */
-  public Credentials credentials() {
-    if (user != null && !user.contains(":")) {
-      throw new IllegalArgumentException("--user is written NAME:PASSWORD");
-    }
-    if ((cert == null) != (key == null)) {
-      throw new IllegalArgumentException("--cert and --key belong together");
-    }
-    return new Credentials(cacert, cert, key, user);
   }
 
   /** Returns the number of event loops of the load generator. */

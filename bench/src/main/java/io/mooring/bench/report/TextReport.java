@@ -3,7 +3,10 @@ package io.mooring.bench.report;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The report for a terminal: the warnings, the verdict, and then the main figures. */
+/**
+ * The report for a terminal: the warnings, the verdict and the rows that it rests on, or else the
+ * main figures.
+ */
 public final class TextReport {
 
   private final StringBuilder out = new StringBuilder("\n");
@@ -28,6 +31,11 @@ public final class TextReport {
           List.of(advice.text(), advice.steps(), "", advice.setting().indent(4).stripTrailing()));
     }
     for (Section section : report.sections()) {
+      List<Metric> decisive = section.metrics().stream().filter(it -> it.need != null).toList();
+      if (verdict != null && !decisive.isEmpty()) {
+        figures(section.name(), decisive);
+        continue;
+      }
       paragraph(List.of(section.headline()));
       List<Metric> rows = new ArrayList<>(section.metrics());
       rows.add(section.latencies().samples());

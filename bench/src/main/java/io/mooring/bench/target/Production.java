@@ -69,12 +69,7 @@ public record Production(Path certificates) {
 
   /** Logs both users in. A new cluster first gets them and their roles. */
   public static void logIn(Endpoint member, Connector root, Connector user) throws IOException {
-    try {
-      root.logIn(member);
-    } catch (IOException e) {
-      if (!String.valueOf(e.getMessage()).contains("authentication is not enabled")) {
-        throw e;
-      }
+    if (!root.logIn(member)) {
       enableUsers(new Auth(member, root));
       root.logIn(member);
     }

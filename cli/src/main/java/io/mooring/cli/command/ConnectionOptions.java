@@ -1,6 +1,5 @@
 package io.mooring.cli.command;
 
-import io.mooring.config.ConfigException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.time.Duration;
 import java.util.Map;
@@ -13,7 +12,7 @@ import picocli.CommandLine.Option;
     footer =
         "The options of the connection are those of etcdctl, with its environment variables, such"
             + " as ETCDCTL_ENDPOINTS and ETCDCTL_PASSWORD.")
-public final class ConnectionOptions extends TlsOptions {
+public final class ConnectionOptions extends LoginOptions {
 
   private static final Duration JOB_TIMEOUT = Duration.ofSeconds(30);
 
@@ -25,23 +24,6 @@ public final class ConnectionOptions extends TlsOptions {
           "members of Mooring or etcd [127.0.0.1:2379, and the others of ./default.cluster]")
   private @Nullable String endpoints;
 
-  @Option(
-      names = "--user",
-      order = 101,
-      paramLabel = "NAME[:PASSWORD]",
-      description = "logs in as this user; a terminal asks for a missing password")
-  private @Nullable String user;
-
-  @Option(
-      names = "--password",
-      order = 102,
-      paramLabel = "PASSWORD",
-      description = "if --user has only the name")
-  private @Nullable String password;
-
-  /** Asked for once, even if a command opens several connections. */
-  private @Nullable String typedPassword;
-
   /**
    * Returns the cluster for a command that runs no member, and so has no use for a log.
    *
@@ -50,7 +32,7 @@ public final class ConnectionOptions extends TlsOptions {
   public RemoteCluster open(Invocation invocation, Duration timeout) {
     RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
     noteIgnoredTls(invocation, cluster.tls());
-    if (password != null && cluster.login() == null) {
+    if (hasPasswordFlag() && cluster.login() == null) {
       invocation.noteIgnored("--password", "there is no --user");
     }
     return cluster;
@@ -65,25 +47,10 @@ public final class ConnectionOptions extends TlsOptions {
 
   private Map<String, String> completeValues(Invocation invocation) {
     invocation.host().silenceLog();
-    Map<String, String> values = values(invocation.environment());
+    Map<String, String> values = valuesWithPassword(invocation);
     values.computeIfAbsent("endpoints", name -> invocation.host().defaultEndpoints().orElse(null));
-    String name = values.getOrDefault("user", "");
-    if (!name.isEmpty() && !name.contains(":") && !values.containsKey("password")) {
-      values.put("password", askPassword(invocation, name));
-    }
-    return values;
-  }
 
-  private String askPassword(Invocation invocation, String name) {
-    if (typedPassword == null) {
-      String rule = "must be name:password, or ETCDCTL_PASSWORD or --password must be set";
-      typedPassword =
-          invocation
-              .host()
-              .askPassword("Password of " + SafeText.of(name) + ": ")
-              .orElseThrow(() -> ConfigException.rule("user", name, rule));
-    }
-    return typedPassword;
+    return values;
   }
 
   /** Returns the cluster with a timeout that suits a job, which a busy cluster should not fail. */
@@ -95,8 +62,6 @@ public final class ConnectionOptions extends TlsOptions {
   public Map<String, String> values(Map<String, String> environment) {
     Map<String, String> values = super.values(environment);
     put(values, "endpoints", endpoints, environment);
-    put(values, "user", user, environment);
-    put(values, "password", password, environment);
     return values;
   }
 }

@@ -120,11 +120,13 @@ class BenchIT {
             .contains("Metrics cannot tell", "No advice on speed", "storage-engine: rocksdb")
             .containsPattern("Least RAM .*\n +Least disk ")
             .containsPattern("Engine's files +[1-9].* [1-9]")
-            .containsPattern("Busiest thread +[1-9]")
-            .containsPattern("Its time for each request +[0-9.,]+ [µm]s \\(\\S.*\\)")
-            .containsPattern("Ceiling, estimated +[1-9]")
-            .containsPattern("Latency samples +[1-9]")
-            .doesNotContain("failed", "secret", "To switch");
+            .doesNotContain("failed", "secret", "To switch", "Busiest thread", "Resident");
+        assertThat(pages.resolve("a.md"))
+            .content(StandardCharsets.UTF_8)
+            .containsPattern("Busiest thread[^|]*\\| \\**[1-9]")
+            .containsPattern("Its time for each request[^|]*\\| \\**[0-9.,]+ [µm]s")
+            .containsPattern("Ceiling, estimated[^|]*\\| \\**[1-9]")
+            .containsPattern("Latency samples[^|]*\\| \\**[1-9]");
       }
     }
     for (String file : List.of("a.html", "a.json", "a.md")) {
