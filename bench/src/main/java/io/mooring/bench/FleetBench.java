@@ -1,6 +1,7 @@
 package io.mooring.bench;
 
 import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.support.Waits.during;
 
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
@@ -13,10 +14,11 @@ import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Production;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,11 +35,12 @@ final class FleetBench extends RoundsWorkload {
   private static final int PATIENCE_SECONDS = 600;
   private static final int EVENT_PATIENCE_SECONDS = 30;
   private static final int CONNECTING_AT_ONCE = 32;
+  private static final int MOST_WARM_UP_PASSES = 3;
 
   @Option(names = "--instances", description = "ten for each client [10000]")
   private int instances = 10_000;
 
-  @Option(names = "--seconds", description = "of each job's warm-up, and again of the job [5s]")
+  @Option(names = "--seconds", description = "of each job, also in each pass of the warm-up [5s]")
   private int seconds = 5;
 
   private final Job firstClients = new Job("Connections, new members", "each with five watches");
@@ -89,10 +92,16 @@ final class FleetBench extends RoundsWorkload {
           registration,
           subject,
           withEvents(registry, () -> registry.register().thenApply(done -> instances)));
-      measureWarm(deploy, subject, withEvents(registry, () -> registry.replaceAtOnce(forAWhile())));
-      measureWarm(lists, subject, () -> registry.list(forAWhile()));
-      measureWarm(laterClients, subject, () -> programs.connect(forAWhile()));
-      measureWarm(starts, subject, () -> programs.start(forAWhile()));
+
+      Map<Job, Work> warmJobs = new LinkedHashMap<>();
+      warmJobs.put(deploy, withEvents(registry, () -> registry.replaceAtOnce(during(seconds))));
+      warmJobs.put(lists, () -> registry.list(during(seconds)));
+      warmJobs.put(laterClients, () -> programs.connect(during(seconds)));
+      warmJobs.put(starts, () -> programs.start(during(seconds)));
+      warmUp(subject, warmJobs.values());
+      for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
+        measure(job.getKey(), subject, job.getValue());
+      }
       warnings.addAll(await(registry.outcome(0), PATIENCE_SECONDS).warnings(subject.name()));
       warnings.addAll(await(registry.calls(), PATIENCE_SECONDS).warnings(subject.name()));
     }
@@ -106,14 +115,22 @@ final class FleetBench extends RoundsWorkload {
                 count -> registry.outcome(EVENT_PATIENCE_SECONDS).thenApply(seen -> count));
   }
 
-  private IntPredicate forAWhile() {
-    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    return number -> System.nanoTime() - endNs < 0;
-  }
-
-  private void measureWarm(Job job, Subject subject, Work work) throws IOException {
-    await(work.get(), seconds + PATIENCE_SECONDS);
-    measure(job, subject, work);
+  /**
+   * Runs all jobs until the compilers rest. The jobs share code, so one that is new to a member
+   * makes it compile the others again.
+   */
+  private void warmUp(Subject subject, Collection<Work> jobs) throws IOException {
+    List<Long> members = subject.target.processes();
+    long restingMs = WarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
+    for (int pass = 0; pass < MOST_WARM_UP_PASSES; pass++) {
+      long compilerMs = ProcessUsage.compilerMs(members);
+      for (Work job : jobs) {
+        await(job.get(), seconds + PATIENCE_SECONDS);
+      }
+      if (ProcessUsage.compilerMs(members) - compilerMs <= restingMs) {
+        return;
+      }
+    }
   }
 
   private void measure(Job job, Subject subject, Work work) throws IOException {
@@ -132,7 +149,7 @@ final class FleetBench extends RoundsWorkload {
         Text.format(
             "%,d clients with one connection each watch %d services, and keep %,d instances of %,d"
                 + " services, with records of %d bytes. %d jobs are under way, or %d where they"
-                + " connect. A replacement is a grant, a put of a new key and a revocation.",
+                + " connect. A replacement is a revocation, a grant and a put of a new key.",
             shape.clients(),
             Programs.SERVICES,
             instances,

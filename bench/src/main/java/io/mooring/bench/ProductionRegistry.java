@@ -1,6 +1,7 @@
 package io.mooring.bench;
 
 import static io.mooring.bench.support.Waits.await;
+import static io.mooring.bench.support.Waits.during;
 
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.load.Registry;
@@ -90,9 +91,9 @@ final class ProductionRegistry implements AutoCloseable {
 
   /** Returns how many instances are replaced in a second, after a warm-up of the same length. */
   double bestRate(int seconds) throws IOException {
-    await(clients.reregisterAtOnce(seconds), seconds + PATIENCE_SECONDS);
+    await(clients.reregisterAtOnce(during(seconds)), seconds + PATIENCE_SECONDS);
     long beganNs = System.nanoTime();
-    long replaced = await(clients.reregisterAtOnce(seconds), seconds + PATIENCE_SECONDS);
+    long replaced = await(clients.reregisterAtOnce(during(seconds)), seconds + PATIENCE_SECONDS);
     return replaced * 1e9 / (System.nanoTime() - beganNs);
   }
 

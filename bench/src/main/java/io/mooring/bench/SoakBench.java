@@ -4,7 +4,6 @@ import static io.mooring.bench.ProductionRegistry.EACH_ENGINE;
 import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
 import static io.mooring.bench.support.Waits.await;
 
-import io.mooring.bench.load.PastInstances;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Metric;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -43,19 +41,6 @@ final class SoakBench extends RoundsWorkload {
   private static final int SECONDS_PER_BACKUP = 300;
   private static final int MOST_SAMPLES = 720;
   private static final int MOST_BEST_RATE_SECONDS = 20;
-
-  /** The fill ends here. Without a twelfth of that, the history is at its margin. */
-  private static final double FULL = 0.95;
-
-  private static final int TIMED_DROP_PART = 12;
-
-  /** With less free space in its file, a defragmentation of lmdb would return at once. */
-  private static final double DEFRAGMENTED = 0.65;
-
-  private static final int DROP_STEPS = 25;
-
-  private static final String USED_BYTES = "mooring_quota_used_bytes";
-  private static final String COMPACT_REVISION = "etcd_debugging_mvcc_compact_revision";
 
   @Option(names = "--instances", description = "each with a lease [10000]")
   private int instances = 10_000;
@@ -85,12 +70,10 @@ final class SoakBench extends RoundsWorkload {
       new Metric(
           "History", "how far back it reaches before the routine work", Unit.MICROSECONDS, true);
   private final Metric newRate = Metric.rate("Best rate, new store", "instances replaced");
-  private final Metric fullRate = Metric.rate("Best rate, full history", "instances replaced");
+  private final Metric fullRate =
+      Metric.rate("Best rate, full history", "with the time to drop as much history");
   private final Map<String, Metric> times = new LinkedHashMap<>();
   private final List<Footprints> footprints = new ArrayList<>();
-
-  /** The last revision of the fill. */
-  private long filledRevision;
 
   private interface Work {
     void run() throws IOException;
@@ -147,14 +130,20 @@ final class SoakBench extends RoundsWorkload {
 
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
-    progress.now("a new store");
-    try (ProductionRegistry registry = start(subject, /* bySpace= */ true)) {
-      newRate.add(TARGET, registry.bestRate(bestRateSeconds()));
-    }
     // The margin for a rate like that of the fill would keep half of the quota free.
-    try (ProductionRegistry registry = start(subject, /* bySpace= */ false)) {
+    try (ProductionRegistry registry = start(subject)) {
       RoutineWork work = new RoutineWork(registry);
-      long filledBytes = fill(work);
+      FullHistory history = new FullHistory(work, shape(), progress);
+      history.bestRates(bestRateSeconds()).forEach(it -> newRate.add(TARGET, it));
+      history.fill();
+      // Each watcher gets an event, or it would resume at a revision from before the fill.
+      registry.clients.deploy(shape().services());
+      warnings.addAll(registry.outcome().warnings(TARGET));
+      List<Double> dropUs = history.timeDrop();
+      for (int member = 0; member < MEMBERS; member++) {
+        addTime(nameOf(member) + ": dropping a MiB", dropUs.get(member));
+      }
+      history.bestRates(bestRateSeconds()).forEach(it -> fullRate.add(TARGET, it));
       for (int i = 0; i < MEMBERS; i++) {
         int member = i;
         time(
@@ -164,9 +153,7 @@ final class SoakBench extends RoundsWorkload {
                     member, "--auto-compaction-by-space=true", "--initial-cluster-state=join"));
       }
       peers.add(registry.facts(TARGET));
-      progress.now("the best rate");
-      fullRate.add(TARGET, registry.bestRate(bestRateSeconds()));
-      serve(work);
+      serve(work, history);
 
       Registry.Outcome outcome = registry.outcome();
       Registry.Calls calls = await(registry.clients.calls(), PATIENCE_SECONDS);
@@ -174,73 +161,20 @@ final class SoakBench extends RoundsWorkload {
       expired.add(TARGET, (double) outcome.expired());
       missed.add(TARGET, (double) outcome.missed());
       written.add(
-          TARGET, (double) (filledBytes + calls.reregistered() * shape().valueBytes()) / quota());
+          TARGET,
+          (double) (history.filledBytes() + calls.reregistered() * shape().valueBytes()) / quota());
       warnings.addAll(outcome.warnings(TARGET));
       warnings.addAll(calls.warnings(TARGET));
     }
   }
 
-  private ProductionRegistry start(Subject subject, boolean bySpace) throws IOException {
+  private ProductionRegistry start(Subject subject) throws IOException {
     List<String> flags =
-        List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=" + bySpace);
+        List.of("--quota-backend-bytes=" + quota(), "--auto-compaction-by-space=false");
     return new ProductionRegistry(subject, setup, engines(), flags, shape());
   }
 
-  /** Fills the store, and times a compaction at rest. Returns the bytes that it has written. */
-  private long fill(RoutineWork work) throws IOException {
-    ProductionRegistry registry = work.registry();
-    Subject members = registry.cluster;
-    long firstRevision = members.revision();
-    long writtenBytes = 0;
-    Use use = fullest(registry);
-    try (PastInstances past = new PastInstances(members.connector, members.endpoint())) {
-      for (; use.part() < FULL; use = fullest(registry)) {
-        progress.now(Text.format("filling, %.0f %%", 100 * use.part()));
-        // A record takes more than its size, most of all on the heap.
-        long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.part()) / 4));
-        await(past.write(bytes), PATIENCE_SECONDS);
-        writtenBytes += bytes;
-      }
-    }
-    Subject.awaitRest(List.of(members));
-    filledRevision = members.revision();
-    // Each watcher gets an event, or it would resume at a revision from before the fill.
-    registry.clients.deploy(shape().services());
-    warnings.addAll(registry.outcome().warnings(TARGET));
-    work.compact(firstRevision + (filledRevision - firstRevision) / TIMED_DROP_PART);
-    double droppedMib = (double) writtenBytes / TIMED_DROP_PART / (1 << 20);
-    for (int member = 0; member < MEMBERS; member++) {
-      double ms =
-          registry
-              .metrics(member)
-              .applyAsDouble("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_sum");
-      addTime(nameOf(member) + ": dropping a MiB", 1e3 * ms / droppedMib);
-    }
-    return writtenBytes;
-  }
-
-  /** What a member has of its quota, or of its limit of heap. */
-  private record Use(double usedBytes, double limitBytes) {
-    double part() {
-      return usedBytes / limitBytes;
-    }
-  }
-
-  private static Use fullest(ProductionRegistry registry) throws IOException {
-    Use fullest = new Use(0, 1);
-    for (int member = 0; member < MEMBERS; member++) {
-      registry.cluster.awaitWrite(registry.cluster.target.endpoints().get(member)); // it may lag
-      ToDoubleFunction<String> metrics = registry.metrics(member);
-      Use use =
-          new Use(
-              metrics.applyAsDouble(USED_BYTES),
-              metrics.applyAsDouble("etcd_server_quota_backend_bytes"));
-      fullest = use.part() >= fullest.part() ? use : fullest;
-    }
-    return fullest;
-  }
-
-  private void serve(RoutineWork work) throws IOException {
+  private void serve(RoutineWork work, FullHistory history) throws IOException {
     Registry instanceClients = work.registry().clients;
     long beganNs = System.nanoTime();
     long before = await(instanceClients.calls(), PATIENCE_SECONDS).reregistered();
@@ -248,7 +182,7 @@ final class SoakBench extends RoundsWorkload {
     CompletableFuture<Void> load = instanceClients.redeploy(perSecond(), ended::get);
     try {
       stayUp(work);
-      operate(work);
+      operate(work, history);
     } finally {
       ended.set(true);
     }
@@ -310,7 +244,7 @@ final class SoakBench extends RoundsWorkload {
   }
 
   /** The first member keeps its files, which have aged, until the defragmentation. */
-  private void operate(RoutineWork work) throws IOException {
+  private void operate(RoutineWork work, FullHistory history) throws IOException {
     time(
         "Rolling restart",
         () -> {
@@ -322,23 +256,9 @@ final class SoakBench extends RoundsWorkload {
     String other = engines().get(1).equals("lmdb") ? "rocksdb" : "lmdb";
     time(nameOf(1) + ": change to " + other, () -> work.restart(1, "--storage-engine=" + other));
 
-    leaveFreePages(work);
+    history.leaveFreePages();
     time(
         "Defragmentation", () -> addTime("Slowest put in a defragmentation", work.defragmentAll()));
-  }
-
-  /**
-   * Drops history in small steps, since the revisions of the fill are far larger than later ones.
-   */
-  private void leaveFreePages(RoutineWork work) throws IOException {
-    ProductionRegistry registry = work.registry();
-    long newest = registry.cluster.revision();
-    long revision = (long) registry.metrics(0).applyAsDouble(COMPACT_REVISION);
-    while (revision < newest && fullest(registry).part() > DEFRAGMENTED) {
-      long span = revision < filledRevision ? filledRevision - instances : newest - filledRevision;
-      revision = Math.min(newest, revision + span / DROP_STEPS + 1);
-      work.compact(revision);
-    }
   }
 
   private void time(String title, Work work) throws IOException {

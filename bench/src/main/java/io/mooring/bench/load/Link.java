@@ -1,6 +1,9 @@
 package io.mooring.bench.load;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.mooring.api.error.Code;
+import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.bench.client.Connection;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
@@ -8,6 +11,7 @@ import io.mooring.bench.client.Replies;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.bench.support.Waits;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,6 +176,30 @@ final class Link {
             retry(() -> callUntilDone(path, request, done));
           }
         });
+  }
+
+  /** Like {@link #callUntilDone}. The call leaves with the next {@link #flush}. */
+  CompletableFuture<Void> call(String path, MessageLite request) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    callUntilDone(path, Unpooled.wrappedBuffer(request.toByteArray()), () -> done.complete(null));
+    return done;
+  }
+
+  /** Like {@link #call}, and flushes. */
+  CompletableFuture<Void> send(String path, MessageLite request) {
+    CompletableFuture<Void> done = call(path, request);
+    flush();
+    return done;
+  }
+
+  /** Reads the keys with a prefix, linearizably. */
+  CompletableFuture<Void> list(String prefix) {
+    return send(
+        "/etcdserverpb.KV/Range",
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(Watcher.endOf(prefix))
+            .build());
   }
 
   /**

@@ -64,13 +64,7 @@ public final class PastInstances implements AutoCloseable {
   }
 
   private CompletableFuture<Void> send(TxnRequest txn) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    link.callUntilDone(
-        "/etcdserverpb.KV/Txn",
-        Unpooled.wrappedBuffer(txn.toByteArray()),
-        () -> done.complete(null));
-    link.flush();
-    return done;
+    return link.send("/etcdserverpb.KV/Txn", txn);
   }
 
   @Override

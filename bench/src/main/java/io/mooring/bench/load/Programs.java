@@ -1,11 +1,8 @@
 package io.mooring.bench.load;
 
-import com.google.protobuf.ByteString;
-import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.support.Waits;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +54,7 @@ public final class Programs implements AutoCloseable {
         (link, prefixes) ->
             connector
                 .logIn(Objects.requireNonNull(link.usable(), "the member has closed a connection"))
-                .thenCompose(in -> Waits.all(prefixes.stream().map(it -> list(link, it)).toList()))
+                .thenCompose(in -> Waits.all(prefixes.stream().map(link::list).toList()))
                 .thenCompose(listed -> watch(link, prefixes)));
   }
 
@@ -85,22 +82,6 @@ public final class Programs implements AutoCloseable {
     return IntStream.range(program * SERVICES, (program + 1) * SERVICES)
         .mapToObj(service -> shape.prefix(service % shape.services()))
         .toList();
-  }
-
-  /** Reads the instances of a service, linearizably. */
-  static CompletableFuture<Void> list(Link link, String prefix) {
-    RangeRequest range =
-        RangeRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(prefix))
-            .setRangeEnd(Watcher.endOf(prefix))
-            .build();
-    CompletableFuture<Void> listed = new CompletableFuture<>();
-    link.callUntilDone(
-        "/etcdserverpb.KV/Range",
-        Unpooled.wrappedBuffer(range.toByteArray()),
-        () -> listed.complete(null));
-    link.flush();
-    return listed;
   }
 
   private static CompletableFuture<Void> watch(Link link, List<String> prefixes) {

@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
@@ -187,7 +186,8 @@ public final class Registry implements AutoCloseable {
   private CompletableFuture<Void> register(int instance) {
     long id = renewals.nextLease(instance);
     var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(shape.ttlSeconds()).build();
-    return send(instance, "/etcdserverpb.Lease/LeaseGrant", grant)
+    return client(instance)
+        .send("/etcdserverpb.Lease/LeaseGrant", grant)
         .thenCompose(
             granted -> {
               renewals.keep(instance);
@@ -264,10 +264,9 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  /** Restarts instances as fast as the members answer, and returns how many in that time. */
-  public CompletableFuture<Integer> reregisterAtOnce(int seconds) {
-    long endNs = System.nanoTime() + SECONDS.toNanos(seconds);
-    return atOnce(number -> System.nanoTime() - endNs < 0, number -> reregister(nextIdle()));
+  /** Restarts instances as fast as the members answer, and returns how many. */
+  public CompletableFuture<Integer> reregisterAtOnce(IntPredicate more) {
+    return atOnce(more, number -> reregister(nextIdle()));
   }
 
   /** Like {@link #reregisterAtOnce}, but an instance leaves by revoking its lease. */
@@ -278,13 +277,12 @@ public final class Registry implements AutoCloseable {
   /** Lets the clients list services as fast as the members answer, and returns how many. */
   public CompletableFuture<Integer> list(IntPredicate more) {
     return atOnce(
-        more,
-        number -> Programs.list(client(number), service(random.nextInt(services.size())).prefix));
+        more, number -> client(number).list(service(random.nextInt(services.size())).prefix));
   }
 
   private CompletableFuture<Integer> atOnce(
       IntPredicate more, IntFunction<CompletionStage<?>> job) {
-    Lanes lanes = new Lanes(more, job);
+    Lanes lanes = new Lanes(number -> !closed && more.test(number), job);
     return lanes
         .start(Math.min(shape.callsAtOnce(), shape.instances()), loop)
         .thenApply(end -> lanes.started());
@@ -304,12 +302,12 @@ public final class Registry implements AutoCloseable {
 
   private CompletableFuture<Void> delete(int instance) {
     var request = DeleteRangeRequest.newBuilder().setKey(key(instance)).build();
-    return send(instance, "/etcdserverpb.KV/DeleteRange", request);
+    return client(instance).send("/etcdserverpb.KV/DeleteRange", request);
   }
 
   private CompletableFuture<Void> revoke(int instance) {
     var request = LeaseRevokeRequest.newBuilder().setID(renewals.lease(instance)).build();
-    return send(instance, "/etcdserverpb.Lease/LeaseRevoke", request);
+    return client(instance).send("/etcdserverpb.Lease/LeaseRevoke", request);
   }
 
   private CompletableFuture<Void> replace(
@@ -439,21 +437,7 @@ public final class Registry implements AutoCloseable {
       }
       put.setValue(ByteString.copyFrom(value.nioBuffer()));
     }
-    return call(instance, "/etcdserverpb.KV/Put", put.build());
-  }
-
-  /** Makes a call that leaves with the next flush of the instance's client. */
-  private CompletableFuture<Void> call(int instance, String path, MessageLite request) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    ByteBuf encoded = Unpooled.wrappedBuffer(request.toByteArray());
-    client(instance).callUntilDone(path, encoded, () -> done.complete(null));
-    return done;
-  }
-
-  private CompletableFuture<Void> send(int instance, String path, MessageLite request) {
-    CompletableFuture<Void> done = call(instance, path, request);
-    client(instance).flush();
-    return done;
+    return client(instance).call("/etcdserverpb.KV/Put", put.build());
   }
 
   /** Runs a task for each number, a bounded number at a time. */

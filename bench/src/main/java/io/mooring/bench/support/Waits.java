@@ -9,6 +9,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntPredicate;
 
 /** Waits for servers. Whatever goes wrong is an {@link IOException}. Not on an event loop. */
 public final class Waits {
@@ -48,6 +49,12 @@ public final class Waits {
       }
       LockSupport.parkNanos((long) (pollMs * 1e6));
     }
+  }
+
+  /** Returns a condition for further jobs, which holds for some seconds from now. */
+  public static IntPredicate during(int seconds) {
+    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    return job -> System.nanoTime() - endNs < 0;
   }
 
   public static void pause(long ms) throws IOException {

@@ -8,6 +8,7 @@ import io.mooring.bench.load.Load;
 import io.mooring.bench.load.Mix;
 import io.mooring.bench.load.Programs;
 import io.mooring.bench.load.Recorder;
+import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.Production;
@@ -20,8 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   private static final int CLIENTS = 50;
   private static final int PROGRAMS_AT_ONCE = 16;
   private static final RegistryShape SERVICES = RegistryShape.fleet(200);
+  private static final RegistryShape DEPLOYED = RegistryShape.fleet(20);
   private static final KeySpace KEYS = KeySpace.of(500, 256, CLIENTS);
   private static final String MIX = "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
   private static final long MEMORY_BYTES = EmbeddedMember.MIN_MEMORY_BYTES;
@@ -118,8 +120,8 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
         sendRequests(connector, address);
       } else {
         Production.logIn(address, connector.with(security.root()), connector);
-        sendRequestsBesidePrograms(
-            tls == TlsProvider.JDK ? connector : security.forCrowd(connector), address);
+        sendRequestsBesideFleet(
+            connector, tls == TlsProvider.JDK ? connector : security.forCrowd(connector), address);
       }
     } finally {
       member.close(false);
@@ -148,19 +150,27 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     return flags;
   }
 
-  /** When another member stops or dies, all its clients connect at once, within their TTL. */
-  private void sendRequestsBesidePrograms(Connector connector, Endpoint member) throws IOException {
-    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(length.maxSeconds);
-    try (Programs programs = new Programs(connector, List.of(member), SERVICES, PROGRAMS_AT_ONCE)) {
-      CompletableFuture<Integer> started =
-          programs.start(
-              number ->
-                  number < length.programs
-                      && System.nanoTime() - endNs < 0
-                      && hasTime.getAsBoolean());
-      sendRequests(connector, member);
-      int count = Waits.await(started, length.maxSeconds);
-      LOG.debug("the warm-up had {} programs", count);
+  /**
+   * When another member stops or dies, all its clients connect at once, within their TTL.
+   *
+   * @param withJdk for a deploy, which so also warms up the TLS that members use with each other
+   */
+  private void sendRequestsBesideFleet(Connector withJdk, Connector crowd, Endpoint member)
+      throws IOException {
+    IntPredicate more =
+        Waits.during(length.maxSeconds)
+            .and(number -> number < length.programs && hasTime.getAsBoolean());
+    try (Programs programs = new Programs(crowd, List.of(member), SERVICES, PROGRAMS_AT_ONCE);
+        Registry registry = new Registry(withJdk, List.of(member), DEPLOYED)) {
+      CompletableFuture<Integer> started = programs.start(more);
+      CompletableFuture<Integer> replaced =
+          registry
+              .watch()
+              .thenCompose(watching -> registry.register())
+              .thenCompose(registered -> registry.replaceAtOnce(more));
+      sendRequests(crowd, member);
+      Waits.await(Waits.all(List.of(started, replaced)), length.maxSeconds);
+      LOG.debug("the warm-up had {} programs and {} replacements", started.join(), replaced.join());
     }
   }
 

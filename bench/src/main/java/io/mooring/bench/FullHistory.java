@@ -1,0 +1,167 @@
+package io.mooring.bench;
+
+import static io.mooring.bench.ProductionRegistry.PATIENCE_SECONDS;
+import static io.mooring.bench.support.Waits.await;
+
+import io.mooring.bench.load.PastInstances;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.support.Text;
+import io.mooring.bench.support.Waits;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/** Fills the quota of a registry with history, and measures what that history costs. */
+final class FullHistory {
+
+  /** The fill ends here. Without a twelfth of that, the history is at its margin. */
+  private static final double FULL = 0.95;
+
+  private static final int TIMED_DROP_PART = 12;
+
+  /** With less free space in its file, a defragmentation of lmdb would return at once. */
+  private static final double DEFRAGMENTED = 0.65;
+
+  private static final int DROP_STEPS = 25;
+
+  private static final String USED_BYTES = "mooring_quota_used_bytes";
+  private static final String COMPACT_REVISION = "etcd_debugging_mvcc_compact_revision";
+
+  private static final String COMPACTION_MS =
+      "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_sum";
+
+  /** They outlast the compilers, and the leases that the first of them leaves to lapse. */
+  private static final int WARM_UP_ROUNDS = 4;
+
+  private static final int ROUNDS = 3;
+
+  /** A round writes at most this part of the quota, since nothing is dropped meanwhile. */
+  private static final int ROUND_PART = 64;
+
+  private final RoutineWork work;
+  private final ProductionRegistry registry;
+  private final Subject members;
+  private final RegistryShape shape;
+  private final Progress progress;
+
+  // Of the fill.
+  private long firstRevision;
+  private long lastRevision;
+  private long filledBytes;
+  private long droppedBytes;
+
+  /** Takes a registry whose members do not compact for space yet. */
+  FullHistory(RoutineWork work, RegistryShape shape, Progress progress) {
+    this.work = work;
+    this.registry = work.registry();
+    this.members = registry.cluster;
+    this.shape = shape;
+    this.progress = progress;
+  }
+
+  long filledBytes() {
+    return filledBytes;
+  }
+
+  void fill() throws IOException {
+    firstRevision = members.revision();
+    work.compact(firstRevision);
+    try (PastInstances past = new PastInstances(members.connector, members.endpoint())) {
+      for (Use use = fullest(); use.part() < FULL; use = fullest()) {
+        progress.now(Text.format("filling, %.0f %%", 100 * use.part()));
+        // A record takes more than its size, most of all on the heap.
+        long bytes = (long) (use.limitBytes * Math.min(0.1, (1 - use.part()) / 4));
+        await(past.write(bytes), PATIENCE_SECONDS);
+        filledBytes += bytes;
+      }
+    }
+    Subject.awaitRest(List.of(members));
+    lastRevision = members.revision();
+  }
+
+  /** Compacts at rest, and returns the microseconds of each member for a dropped MiB. */
+  List<Double> timeDrop() throws IOException {
+    long bytes = filledBytes / TIMED_DROP_PART;
+    List<Double> beforeMs = compactionMs();
+    drop(bytes);
+    List<Double> afterMs = compactionMs();
+    return IntStream.range(0, afterMs.size())
+        .mapToObj(i -> 1e3 * (afterMs.get(i) - beforeMs.get(i)) * (1 << 20) / bytes)
+        .toList();
+  }
+
+  private List<Double> compactionMs() throws IOException {
+    List<Double> all = new ArrayList<>();
+    for (int member = 0; member < members.target.endpoints().size(); member++) {
+      all.add(registry.metrics(member).applyAsDouble(COMPACTION_MS));
+    }
+    return all;
+  }
+
+  private void drop(long bytes) throws IOException {
+    droppedBytes = Math.min(filledBytes, droppedBytes + bytes);
+    work.compact(
+        firstRevision
+            + (long) ((double) droppedBytes / filledBytes * (lastRevision - firstRevision)));
+  }
+
+  /**
+   * Returns how many instances are replaced in a second, in each round. After the fill, a round
+   * includes dropping as much history as it has written. The members' own drops are minutes apart,
+   * so a round would have all of one or nothing.
+   */
+  List<Double> bestRates(int seconds) throws IOException {
+    progress.now("the best rate");
+    double mostInstances = fullest().limitBytes / ROUND_PART / shape.valueBytes();
+    List<Double> rates = new ArrayList<>();
+    while (rates.size() < WARM_UP_ROUNDS + ROUNDS) {
+      long beganNs = System.nanoTime();
+      IntPredicate more = Waits.during(seconds).and(number -> number < mostInstances);
+      long replaced = await(registry.clients.reregisterAtOnce(more), PATIENCE_SECONDS);
+      if (filledBytes > 0) {
+        drop(replaced * shape.valueBytes());
+      }
+      rates.add(replaced * 1e9 / (System.nanoTime() - beganNs));
+    }
+    // The fill's compaction must not pass a watcher.
+    registry.outcome();
+    return rates.subList(WARM_UP_ROUNDS, rates.size());
+  }
+
+  /**
+   * Drops history in small steps, since the revisions of the fill are far larger than later ones.
+   */
+  void leaveFreePages() throws IOException {
+    long newest = members.revision();
+    long revision = (long) registry.metrics(0).applyAsDouble(COMPACT_REVISION);
+    while (revision < newest && fullest().part() > DEFRAGMENTED) {
+      long span = revision < lastRevision ? lastRevision - firstRevision : newest - lastRevision;
+      revision = Math.min(newest, revision + span / DROP_STEPS + 1);
+      work.compact(revision);
+    }
+  }
+
+  /** What a member has of its quota, or of its limit of heap. */
+  private record Use(double usedBytes, double limitBytes) {
+    double part() {
+      return usedBytes / limitBytes;
+    }
+  }
+
+  private Use fullest() throws IOException {
+    Use fullest = new Use(0, 1);
+    for (int member = 0; member < members.target.endpoints().size(); member++) {
+      members.awaitWrite(members.target.endpoints().get(member)); // it may lag
+      ToDoubleFunction<String> metrics = registry.metrics(member);
+      Use use =
+          new Use(
+              metrics.applyAsDouble(USED_BYTES),
+              metrics.applyAsDouble("etcd_server_quota_backend_bytes"));
+      fullest = use.part() >= fullest.part() ? use : fullest;
+    }
+    return fullest;
+  }
+}
