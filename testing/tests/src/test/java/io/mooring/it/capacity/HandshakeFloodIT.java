@@ -1,0 +1,79 @@
+package io.mooring.it.capacity;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.bench.client.Connector;
+import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.load.Programs;
+import io.mooring.bench.load.Registry;
+import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.target.ProcessUsage;
+import io.mooring.bench.target.Production;
+import io.mooring.cli.cert.CertCommand;
+import io.mooring.it.ServerProcess;
+import io.mooring.testing.Tools;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Programs connect to a member with BoringSSL as fast as they can, while others only renew. */
+@Tag("capacity")
+@Tag("alone")
+@EnabledOnOs(OS.LINUX)
+class HandshakeFloodIT {
+  private static final int FIRST_CONNECTIONS = 20_000;
+  private static final int CONNECTIONS = 100_000;
+  private static final int AT_ONCE = 200;
+
+  /** A leak of 350 bytes for each connection exceeds it. */
+  private static final int MAX_GROWTH_KIB = 32 << 10;
+
+  @Test
+  @Timeout(value = 30, unit = MINUTES)
+  void nativeMemoryStaysLevelAndNoRenewedLeaseEnds(@TempDir Path temp) throws Exception {
+    Production security = new Production(CertCommand.forLoopback(temp.resolve("certs")));
+    Endpoint endpoint = new Endpoint("127.0.0.1", Tools.freePort(), true);
+    RegistryShape shape = RegistryShape.quiet(300, 50, 6, RegistryShape.Style.JAVA).withTtl(5);
+    try (ServerProcess member = start(temp.resolve("data"), endpoint, security);
+        Connector flood = new Connector(1, security.user());
+        Connector bystanders = new Connector(1, security.user());
+        Registry instances = new Registry(bystanders, List.of(endpoint), shape);
+        Programs programs =
+            new Programs(security.forCrowd(flood), List.of(endpoint), shape, AT_ONCE)) {
+      instances.register().thenCompose(done -> instances.watch()).get(1, MINUTES);
+      programs.connect(number -> number < FIRST_CONNECTIONS).get(5, MINUTES);
+      double beforeKib = ProcessUsage.of(List.of(member.pid())).privateKib();
+
+      programs.connect(number -> number < CONNECTIONS).get(20, MINUTES);
+      double afterKib = ProcessUsage.of(List.of(member.pid())).privateKib();
+      System.out.println("own memory, in KiB: " + beforeKib + ", then " + afterKib);
+      assertThat(afterKib - beforeKib).isLessThan(MAX_GROWTH_KIB);
+      assertThat(instances.renewed()).isGreaterThan(shape.instances());
+      assertThat(instances.outcome(0).get(1, MINUTES).expired()).isZero();
+    }
+  }
+
+  /** The whole heap is resident from the start, so all growth is native. */
+  private static ServerProcess start(Path data, Endpoint endpoint, Production security) {
+    List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    command.addAll(security.flags());
+    command.addAll(
+        List.of(
+            "--data-dir=" + data,
+            "--listen-client-urls=" + endpoint,
+            "--advertise-client-urls=" + endpoint,
+            "--listen-peer-urls=https://127.0.0.1:0"));
+    Map<String, String> heap = Map.of("_JAVA_OPTIONS", "-Xms256m -Xmx256m -XX:+AlwaysPreTouch");
+    return ServerProcess.run(command, heap, endpoint.port())
+        .whenReady("TLS for clients is provided by BoringSSL")
+        .whenReady("ready to serve client requests");
+  }
+}
