@@ -23,7 +23,9 @@ class ConfigCommandTest {
 
   private static final Path MODULE = Path.of("").toAbsolutePath();
 
-  @TempDir Path directory;
+  private static final String HTTPS = "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://a:1";
+
+@TempDir Path directory;
 
   private static String run(Map<String, String> environment, String... arguments) {
     return new Terminal().environment(environment).output("config", arguments);
@@ -121,7 +123,7 @@ class ConfigCommandTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "--cert-file=/none/a --key-file=/none/b",
+        HTTPS + " --cert-file=/none/a --key-file=/none/b",
         "--audit-log=/none/a",
         "--auth-token=jwt,sign-method=HS256,priv-key=/none/a"
       })
@@ -144,8 +146,8 @@ class ConfigCommandTest {
     assertThat(terminal.err()).contains("holds the data of etcd");
     assertThat(terminal.run("config check", "--data-dir=" + junk)).isOne();
     assertThat(terminal.err()).contains("is not a directory");
-    assertThat(terminal.run("config check", "--cert-file=" + junk, "--key-file=" + junk)).isOne();
-    assertThat(terminal.err()).contains("warning: cert-file");
+    assertThat(terminal.run("config check " + HTTPS, "--cert-file=" + junk, "--key-file=" + junk)).isOne();
+    assertThat(terminal.err()).containsPattern("warning: (cert|key)-file").doesNotContain("no effect");
   }
 
   @Test

@@ -37,8 +37,8 @@ class HttpClientsIT {
           "POST register",
           "{'service':'pay','id':'a','endpoints':['http://h:1'],'checks':[{'ttl':'1h'}]}");
       api.call("POST renew", "{'service':'pay','id':'a'}");
-      new CatalogueClient(consul).outcome("PUT /v1/agent/check/pass/unknown", "");
-      new CatalogueClient(eureka).outcome("PUT /eureka/apps/UNKNOWN/a", "");
+      new CatalogueClient(consul).open("PUT /v1/agent/check/pass/unknown", "").body().close();
+      new CatalogueClient(eureka).open("PUT /eureka/apps/UNKNOWN/a", "").body().close();
       await().atMost(PATIENCE).until(() -> renewals(api) == 3);
       assertThat(MetricsPage.get(port, "/metrics"))
           .contains(
