@@ -23,9 +23,10 @@ class ConfigCommandTest {
 
   private static final Path MODULE = Path.of("").toAbsolutePath();
 
-  private static final String HTTPS = "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://a:1";
+  private static final String HTTPS =
+      "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://a:1";
 
-@TempDir Path directory;
+  @TempDir Path directory;
 
   private static String run(Map<String, String> environment, String... arguments) {
     return new Terminal().environment(environment).output("config", arguments);
@@ -146,8 +147,11 @@ class ConfigCommandTest {
     assertThat(terminal.err()).contains("holds the data of etcd");
     assertThat(terminal.run("config check", "--data-dir=" + junk)).isOne();
     assertThat(terminal.err()).contains("is not a directory");
-    assertThat(terminal.run("config check " + HTTPS, "--cert-file=" + junk, "--key-file=" + junk)).isOne();
-    assertThat(terminal.err()).containsPattern("warning: (cert|key)-file").doesNotContain("no effect");
+    assertThat(terminal.run("config check " + HTTPS, "--cert-file=" + junk, "--key-file=" + junk))
+        .isOne();
+    assertThat(terminal.err())
+        .containsPattern("warning: (cert|key)-file")
+        .doesNotContain("no effect");
   }
 
   @Test

@@ -51,9 +51,9 @@ final class HeapGrowth {
   private static final long GROWTH_BYTES = 64 << 20;
 
   /** Near the default election timeout. Such pauses are rare with any budget. */
-private static final long LONG_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(750);
+  private static final long LONG_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(750);
 
-/** A large delete keeps a row for each key alive, until the store has merged them all. */
+  /** A large delete keeps a row for each key alive, until the store has merged them all. */
   private static final long AFTER_DELETE_NS = TimeUnit.MINUTES.toNanos(1);
 
   private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -141,6 +141,6 @@ private static final long LONG_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(750);
     collect.run();
     liveBytes = usedBytes.getAsLong();
     long pauseNs = clockNs.getAsLong() - beganNs;
-notBeforeNs = beganNs + pauseNs * (pauseNs < LONG_PAUSE_NS ? budget : Budget.USUAL).timePart;
+    notBeforeNs = beganNs + pauseNs * (pauseNs < LONG_PAUSE_NS ? budget : Budget.USUAL).timePart;
   }
 }

@@ -56,15 +56,16 @@ class HeapGrowthTest {
   }
 
   @Test
-void aPauseThatCouldCauseAnElectionIsNotRepeatedSoon() {
-growth = within(HeapGrowth.Budget.STORE_ON_HEAP);
-liveMib = 400;
-pauseMs = 1_000;
-run(180, 5);
-assertThat(collections).isOne();
-}
+  void aPauseThatCouldCauseAnElectionIsNotRepeatedSoon() {
+    growth = within(HeapGrowth.Budget.STORE_ON_HEAP);
+    liveMib = 400;
+    pauseMs = 1_000;
+    run(180, 5);
+    assertThat(collections).isOne();
+  }
 
-@Test void collectionsTakeHalfAPercentOfTheTimeAtMost() {
+  @Test
+  void collectionsTakeHalfAPercentOfTheTimeAtMost() {
     run(1_000, 20);
     assertThat(collections * pauseMs).isBetween(nowMs / 400, nowMs / 200);
   }
