@@ -10,7 +10,6 @@ import io.mooring.net.grpc.EtcdApi;
 import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.grpc.GrpcStats;
 import io.mooring.registry.web.HttpTraffic;
-import io.mooring.registry.web.HttpTraffic.Type;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -102,9 +101,9 @@ public final class Traffic {
     GrpcMethod renew =
         Check.present(EtcdApi.byPath("/etcdserverpb.Lease/LeaseKeepAlive"), "an RPC of the API");
     // The other reads and the writes over HTTP pass the services, which count them.
-    List<DurationsByResult> reads = new ArrayList<>(http.durations(Type.LIST));
+    List<DurationsByResult> reads = new ArrayList<>(http.durations(HttpTraffic.Type.LIST));
     reads.addAll(List.of(services.rangeRequests(), services.readOnlyTxns()));
-    long heartbeats = http.count(reply -> reply.kind().type() == Type.RENEWAL);
+    long heartbeats = http.count(reply -> reply.kind().type() == HttpTraffic.Type.RENEWAL);
     return new JsonObject()
         .put("reads", succeeded(reads))
         .put("writes", succeeded(writes))
@@ -114,7 +113,9 @@ public final class Traffic {
 
   /** Returns the watchers over HTTP that follow the catalogue, and so are unknown to the store. */
   long catalogueWatchers() {
-    return http.watchers().filter(watcher -> watcher.kind().type() == Type.LIST).count();
+    return http.watchers()
+        .filter(watcher -> watcher.kind().type() == HttpTraffic.Type.LIST)
+        .count();
   }
 
   /** Adds histograms with equal buckets; the last bucket has no bound. */
