@@ -47,9 +47,7 @@ public final class Mailbox<T> {
     this(loop, capacity, 0, receiver);
   }
 
-  /**
-   * Creates a mailbox that {@linkplain Linger lingers} for up to some time while its loop is busy.
-   */
+  /** Creates a mailbox that lingers for up to some time while its loop is busy. */
   public Mailbox(Loop loop, int capacity, long maxLingerNs, Consumer<List<T>> receiver) {
     this.loop = loop;
     this.linger = maxLingerNs == 0 ? null : new Linger(maxLingerNs);
