@@ -419,7 +419,7 @@ class PlanTest {
       String line =
           command
               .replaceFirst(".*mooring bench ?", "")
-              .replaceAll(" ?--(against|output)[= ]\\S+", "")
+              .replaceAll(" ?--(against|output|markdown)[= ]\\S+", "")
               .replaceAll("--(peer|from)[= ]\\S+", "--$1=pom.xml"); // any file that exists
       assertThat(ignored(line)).as(command).isEmpty();
     }
