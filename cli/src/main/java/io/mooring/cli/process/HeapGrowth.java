@@ -28,7 +28,7 @@ final class HeapGrowth {
     /** A collection is much shorter than an election timeout. */
     USUAL(96, 384, 200),
     /**
-     * For a store on a heap that nobody has bounded. Its values are large, and so quick to collect.
+     * For the engine memory when no -Xmx is set. Its values are large, and so are quick to collect.
      */
     STORE_ON_HEAP(768, 1_536, 15);
 
@@ -37,7 +37,7 @@ final class HeapGrowth {
     /** A larger old generation is never collected here: all of it might be live. */
     private final long maxUsedBytes;
 
-    /** The collections take at most one part in so many of the time. */
+    /** The collections take at most 1/timePart of the time. */
     private final int timePart;
 
     Budget(long maxLiveMib, long maxUsedMib, int timePart) {
