@@ -69,6 +69,9 @@
 
     <!-- Libraries of several modules. The pom of a module has those that it uses alone. -->
     <vertx.version>5.2.3</vertx.version>
+    <!-- Patch releases of the lines that Vert.x is built with. -->
+    <netty.version>4.2.21.Final</netty.version>
+    <jackson.version>2.21.9</jackson.version>
     <!-- The flavour on grpc-java, which only jetcd in the tests wants; it ended with this release. -->
     <vertx-grpc.version>5.0.7</vertx-grpc.version>
     <protobuf.version>4.29.3</protobuf.version>
@@ -173,6 +176,21 @@
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpc</artifactId>
         <version>${vertx-grpc.version}</version>
+      </dependency>
+      <dependency>
+        <!-- The first import that names a library decides, so these two precede that of Vert.x. -->
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
