@@ -124,6 +124,18 @@ class CommandTlsTest {
     assertThatThrownBy(() -> save(url, options)).hasMessageContaining(cause);
   }
 
+  @Test
+  void statusNamesTheCauseOfEachEndpoint() {
+    String untrusted = "https://127.0.0.1:" + secure.clientPort();
+    String withoutTls = "https://127.0.0.1:" + plain.clientPort();
+    Terminal terminal = new Terminal();
+    assertThat(terminal.run("status", "--endpoints=" + untrusted + "," + withoutTls)).isOne();
+    assertThat(terminal.err().lines())
+        .satisfiesExactlyInAnyOrder(
+            line -> assertThat(line).contains(untrusted, "give its CA with --cacert"),
+            line -> assertThat(line).contains(withoutTls, "has no TLS"));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theDirectoriesOfMooringCertReplaceAllOtherFlags(boolean clientAuth, @TempDir Path temp) {
