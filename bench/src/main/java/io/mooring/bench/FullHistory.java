@@ -124,7 +124,9 @@ final class FullHistory {
       if (filledBytes > 0) {
         drop(replaced * shape.valueBytes());
       }
-      rates.add(replaced * 1e9 / (System.nanoTime() - beganNs));
+      double rate = replaced * 1e9 / (System.nanoTime() - beganNs);
+      rates.add(rate);
+      progress.now(Text.format("the best rate, %,.0f/s in round %d", rate, rates.size()));
     }
     // The fill's compaction must not pass a watcher.
     registry.outcome();

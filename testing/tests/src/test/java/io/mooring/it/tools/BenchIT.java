@@ -124,7 +124,7 @@ class BenchIT {
         assertThat(pages.resolve("a.md"))
             .content(StandardCharsets.UTF_8)
             .containsPattern("Busiest thread[^|]*\\| \\**[1-9]")
-            .containsPattern("Its time for each request[^|]*\\| \\**[0-9.,]+ [µm]s")
+            .containsPattern("Its time for each request[^|]*\\| \\**[0-9.,]+ [µm]s\\** \\([a-z]")
             .containsPattern("Ceiling, estimated[^|]*\\| \\**[1-9]")
             .containsPattern("Latency samples[^|]*\\| \\**[1-9]");
       }
