@@ -6,6 +6,7 @@ import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineProvider;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.audit.AuditFile;
 import io.mooring.auth.Logins;
 import io.mooring.base.Resources;
 import io.mooring.base.StartException;
@@ -75,7 +76,8 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
     }
     Path needed = Files.exists(file) ? file : file.resolveSibling(".");
     String fault =
-        "audit-log: cannot append to " + file + "; its directory must exist and be writable";
+        AuditFile.refusal(
+            file, Files.notExists(needed) ? "no such directory" : "permission denied");
     if (Files.notExists(needed) && Files.notExists(DataFile.MEMBER.in(config.dataDir()))) {
       doubts.accept(fault + ", unless the service creates it at its first start");
     } else if (!Files.isWritable(needed)) {
@@ -102,7 +104,6 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
    */
   public void checkData(@Nullable FormatFile stored, Engines engines) {
     try {
-
       if (stored == null) {
         EtcdDirectory.refuseItsData(config);
       } else {
@@ -137,6 +138,7 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
   private static void checkConversion(
       EngineGenerations stores, ConfiguredEngine held, EngineProvider target) throws IOException {
     Path files = stores.live();
+    // The conversion of a start also refuses a damaged store.
     try (MvccEngine store =
         held.openVerified(EngineConfig.of(files, failure -> {}, new PinRegistry()), () -> {})) {
       new ConversionCapacity(

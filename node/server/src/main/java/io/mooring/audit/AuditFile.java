@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.mooring.api.os.FileModes;
+import io.mooring.base.IoReason;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.StartException;
 import io.vertx.core.json.JsonObject;
@@ -92,12 +93,16 @@ public final class AuditFile implements AutoCloseable {
     try {
       file.openChannel().close();
     } catch (IOException e) {
-      throw new StartException(
-          "audit-log: cannot append to %s (%s); its directory must exist and be writable"
-              .formatted(path, e.getClass().getSimpleName()));
+      throw new StartException(refusal(path, IoReason.of(e)));
     }
     file.start();
     return file;
+  }
+
+  /** Returns the message of a start that cannot open the file. */
+  public static String refusal(Path path, String reason) {
+    return "audit-log: cannot append to %s (%s); its directory must exist and be writable"
+        .formatted(path, reason);
   }
 
   void start() {
