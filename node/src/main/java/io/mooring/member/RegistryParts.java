@@ -46,6 +46,7 @@ import io.mooring.watch.WatchHub;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -120,6 +121,7 @@ final class RegistryParts {
       apis.put(settings.name(), dialect.open(new Dialect.Settings(settings, budget)));
     }
     if (!apis.isEmpty()) {
+      HttpMetrics.registerDialects(opened.metrics, traffic, Set.copyOf(apis.keySet()));
       CatalogueMetrics.registerDialects(opened.metrics, requests);
     }
   }
@@ -225,7 +227,7 @@ final class RegistryParts {
               new DialectLoop.Shared(name, catalogue, readers, dialectResolver, duties, requests);
           DialectLoop ofDialect = new DialectLoop(loop, firstLoop, shared);
           WebApi api = factory.create(access(name, loop, hub, own, readers), ofDialect);
-          servers.put(name, new DialectServer(name, ofDialect, api, pipeline(loop, own), requests));
+          servers.put(name, new DialectServer(name, ofDialect, api, pipeline(loop, own)));
         });
     return servers;
   }

@@ -132,11 +132,6 @@ public final class CatalogueMetrics {
   /** Registers what the protocols of other registries count. */
   public static void registerDialects(Registrar metrics, DialectMeter requests) {
     metrics.counters(
-        "mooring_dialect_requests_total",
-        "Answered requests in the protocols of other registries.",
-        new String[] {"dialect", "code"},
-        series -> requests.forEach((labels, count) -> series.show(count, labels)));
-    metrics.counters(
         "mooring_dialect_query_rereads_total",
         "Reads that blocking queries have made while they waited. Equal queries share one.",
         new String[] {"dialect"},

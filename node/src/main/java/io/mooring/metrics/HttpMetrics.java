@@ -2,6 +2,7 @@ package io.mooring.metrics;
 
 import io.mooring.registry.web.HttpTraffic;
 import java.util.List;
+import java.util.Set;
 
 /** The metrics of the JSON API, Eureka and Consul. */
 public final class HttpMetrics {
@@ -34,5 +35,20 @@ public final class HttpMetrics {
         "mooring_http_watchers",
         "Open streams of the JSON API, and blocking queries that wait.",
         () -> (double) traffic.watchers().count());
+  }
+
+  /** Registers the same replies for the protocols of other registries alone, without their type. */
+  public static void registerDialects(Registrar metrics, HttpTraffic traffic, Set<String> names) {
+    metrics.counters(
+        "mooring_dialect_requests_total",
+        "Answered requests in the protocols of other registries.",
+        new String[] {"dialect", "code"},
+        series -> {
+          for (String name : names) {
+            traffic
+                .countByStatus(name)
+                .forEach((status, count) -> series.show(count, name, status.toString()));
+          }
+        });
   }
 }

@@ -15,7 +15,9 @@ import io.mooring.damage.RepairService;
 import io.mooring.dialect.DialectMeter;
 import io.mooring.metrics.CatalogueMetrics;
 import io.mooring.metrics.DamageMetrics;
+import io.mooring.metrics.HttpMetrics;
 import io.mooring.metrics.Registrar;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.MethodOrderer;
@@ -144,11 +147,14 @@ class MetricsManualTest {
   /** No member of this module has a dialect, since those depend on it; and none is damaged. */
   private static String pageOfOtherSeries() throws IOException {
     DialectMeter requests = new DialectMeter();
-    requests.count("any", 200);
+
     requests.countPeerRefusal("any");
     requests.countReread("any");
     Registrar metrics = new Registrar();
     CatalogueMetrics.registerDialects(metrics, requests);
+    HttpTraffic traffic = new HttpTraffic();
+    traffic.replied(new HttpTraffic.Kind("any", HttpTraffic.Type.READ), 200, null, 1);
+    HttpMetrics.registerDialects(metrics, traffic, Set.of("any"));
     DamageMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     ExpositionFormats.init()

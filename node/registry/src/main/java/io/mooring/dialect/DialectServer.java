@@ -13,22 +13,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves one dialect on one client loop, counts its replies, and logs refused writes. */
+/** Serves one dialect on one client loop, and logs refused writes. */
 public final class DialectServer implements Handler<RoutingContext> {
 
   private static final Logger LOG = LoggerFactory.getLogger(DialectServer.class);
 
   private final String name;
   private final DialectLoop loop;
-  private final DialectMeter meter;
   private final HttpPipeline pipeline;
   private final LogThrottle warnings = new LogThrottle(TimeUnit.SECONDS.toNanos(10));
 
-  public DialectServer(
-      String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts, DialectMeter meter) {
+  public DialectServer(String name, DialectLoop loop, WebApi api, HttpPipeline.Parts parts) {
     this.name = name;
     this.loop = loop;
-    this.meter = meter;
     this.pipeline = new HttpPipeline(name, parts, api, this::replied);
   }
 
@@ -44,7 +41,6 @@ public final class DialectServer implements Handler<RoutingContext> {
 
   /** Some clients say nothing about a refused registration, so the member does. */
   private void replied(HttpServerRequest request, int status, @Nullable WireError error) {
-    meter.count(name, status);
     if (error != null
         && status < 500
         && !request.method().equals(HttpMethod.GET)

@@ -70,7 +70,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
     }
   }
 
-  /** Learns of each reply, for metrics and the log. */
+  /** Learns of each reply, for the log. */
   @FunctionalInterface
   public interface Observer {
     /** The error is null unless the reply is a refusal. */

@@ -4,6 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.WireError;
 import io.mooring.base.DurationsByResult;
 import io.mooring.catalogue.ServiceName;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -95,6 +96,17 @@ public final class HttpTraffic {
         .filter(entry -> wanted.test(entry.getKey()))
         .mapToLong(entry -> entry.getValue().sum())
         .sum();
+  }
+
+  public Map<Integer, Long> countByStatus(String api) {
+    Map<Integer, Long> counts = new HashMap<>();
+    forEachReply(
+        (reply, count) -> {
+          if (reply.kind.api.equals(api)) {
+            counts.merge(reply.status, count, Long::sum);
+          }
+        });
+    return counts;
   }
 
   /** Returns the durations of a type, for each API that has served it. */
