@@ -93,11 +93,6 @@ final class SoakBench extends RoundsWorkload {
     }
   }
 
-  @Override
-  double expectedSeconds() {
-    return seconds;
-  }
-
   private List<String> engines() {
     return List.of(memberEngines.split(",", -1));
   }

@@ -120,9 +120,12 @@ public final class Metric {
     return label(title);
   }
 
-  /** Returns a title for people, to whom "memory" in a table is the engine of that name. */
+  /**
+   * Returns a title for people, to whom "memory" in a table is the engine of that name. The words
+   * before a colon name a member, and stay.
+   */
   static String label(String title) {
-    return title.replaceAll("[Mm]emory(?!:)", "RAM");
+    return title.replaceAll("[Mm]emory(?![^:]*:)", "RAM");
   }
 
   /** Returns the names of the targets that have values, in the order of their first. */

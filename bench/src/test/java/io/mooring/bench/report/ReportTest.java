@@ -248,4 +248,10 @@ class ReportTest {
     assertThat(MarkdownReport.of(report())).contains("- commit: 0a1b2c3d");
     assertThat(JsonReport.of(report())).contains("\"commit\":\"0a1b2c3d\"");
   }
+
+  @Test
+  void aMemberOnTheEngineMemoryKeepsItsName() {
+    assertThat(Metric.label("memory: memory, last third")).isEqualTo("memory: RAM, last third");
+    assertThat(Metric.label("memory 3: memory, last third")).isEqualTo("memory 3: RAM, last third");
+  }
 }
