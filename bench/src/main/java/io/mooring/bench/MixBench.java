@@ -159,7 +159,9 @@ final class MixBench extends TwoPhaseWorkload {
     addDetails(target, recorder);
     double planned = fixedRate() * length;
     if (counting && recorder.unsentCalls() > MOST_UNSENT * planned) {
-      warnings.add(target + " could not keep up with " + Unit.PER_SECOND.format(fixedRate()) + ".");
+      warnings.add(
+          "In at least one round, %s could not keep up with %s."
+              .formatted(target, Unit.PER_SECOND.format(fixedRate())));
     }
     if (planned < FEWEST_SAMPLES) {
       warnings.add(

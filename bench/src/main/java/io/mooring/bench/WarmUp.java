@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Option;
 
 /**
@@ -139,10 +140,7 @@ final class WarmUp {
     Set<String> rising = new LinkedHashSet<>(risingCurves);
     List<String> targets = roundRates.targets();
     for (String target : targets) {
-      List<Double> all = roundRates.values(target);
-      List<Double> later = all.subList((all.size() + 1) / 2, all.size());
-      boolean gains = !later.isEmpty() && Ratio.of(later, all, Need.SPEED).isShown();
-      if (gains || compiles(target, BUSY_COMPILER_MS_PER_SECOND)) {
+      if (gains(target) || compiles(target, BUSY_COMPILER_MS_PER_SECOND)) {
         rising.add(target);
       }
     }
@@ -150,6 +148,33 @@ final class WarmUp {
       rising.addAll(targets);
     }
     return rising;
+  }
+
+  /** A gain that all targets share is the machine's, and cancels out in the ratios of a round. */
+  private boolean gains(String target) {
+    List<Double> own = growth(target);
+    List<List<Double>> others =
+        roundRates.targets().stream()
+            .filter(other -> !other.equals(target))
+            .map(this::growth)
+            .filter(growth -> !growth.isEmpty())
+            .toList();
+    return !own.isEmpty()
+        && exceeds(own, Collections.nCopies(own.size(), 1.0))
+        && (others.isEmpty() || others.stream().anyMatch(other -> exceeds(own, other)));
+  }
+
+  /** Returns the rate of each round of the later half, divided by its like in the earlier half. */
+  private List<Double> growth(String target) {
+    List<Double> all = roundRates.values(target);
+    int firstLater = (all.size() + 1) / 2;
+    return IntStream.range(firstLater, all.size())
+        .mapToObj(round -> all.get(round) / Math.max(1, all.get(round - firstLater)))
+        .toList();
+  }
+
+  private static boolean exceeds(List<Double> growth, List<Double> other) {
+    return Ratio.of(growth, other, Need.SPEED).isShown();
   }
 
   private boolean beginsSlowly(String target) {

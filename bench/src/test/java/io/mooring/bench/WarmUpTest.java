@@ -102,6 +102,15 @@ class WarmUpTest {
   }
 
   @Test
+  void aMachineThatSpeedsUpIsNoWarmUp() {
+    // Thousands of calls a second, on cores that other machines share.
+    List<Integer> lmdb = List.of(26, 33, 29, 22, 30, 32, 25, 37, 36, 36, 37, 40, 34, 37);
+    List<Integer> memory = List.of(51, 52, 46, 45, 60, 45, 49, 58, 54, 67, 64, 49, 71, 69);
+    assertThat(risingIn(Map.of("a", lmdb, "b", memory), 0)).isEmpty();
+    assertThat(risingIn(Map.of("a", lmdb), 0)).as("with none to compare").containsExactly("a");
+  }
+
+  @Test
   void noticesAFirstRoundThatIsSlowForAll() {
     // Puts of lmdb and rocksdb, after curves that had looked flat.
     List<Integer> lmdb = List.of(16_700, 29_500, 26_900);

@@ -10,6 +10,9 @@ import java.util.Set;
  */
 public record Doubts(Set<Doubt> all, Set<String> rising) {
 
+  /** What an engine may still gain on another that has had the same warm-up. */
+  private static final double MOST_GAIN = 2;
+
   boolean spare(Answer answer) {
     return against(List.of(answer)).isEmpty();
   }
@@ -27,8 +30,14 @@ public record Doubts(Set<Doubt> all, Set<String> rising) {
     return switch (doubt) {
       case LOST_CANDIDATE, INTERRUPTED -> true;
       case ONE_ROUND, BUSY_MACHINE -> timed;
-      // A leader that still rises still leads.
-      case WARMING_UP -> timed && answer.ranking().stream().skip(1).anyMatch(rising::contains);
+      case WARMING_UP -> timed && couldBeOvertaken(answer);
     };
+  }
+
+  /** A leader that still rises still leads, and an engine that is far behind stays behind. */
+  private boolean couldBeOvertaken(Answer answer) {
+    return answer.ranking().stream()
+        .skip(1)
+        .anyMatch(engine -> rising.contains(engine) && answer.leadOver(engine).low() < MOST_GAIN);
   }
 }

@@ -134,6 +134,14 @@ class VerdictTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"17000, true", "30000, false"})
+  void aRisingEngineVoidsOnlyALeadWithinItsReach(int perSecond, boolean stands) {
+    Doubts doubts = new Doubts(Set.of(Doubt.WARMING_UP), Set.of(ZSTD));
+    Answer fastest = verdict(put(speed(40_000, 60_000, perSecond))).answers().get(0);
+    assertThat(doubts.spare(fastest)).isEqualTo(stands);
+  }
+
+  @ParameterizedTest
   @CsvSource({"WARMING_UP", "ONE_ROUND", "BUSY_MACHINE"})
   void aDoubtAboutSpeedLeavesTheSizes(Doubt doubt) {
     Verdict verdict = withDoubt(doubt, "lmdb");
