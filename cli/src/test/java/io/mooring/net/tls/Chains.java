@@ -167,6 +167,7 @@ final class Chains {
     Chains chains = new Chains();
     chains.extensions();
     chains.nameConstraints();
+    chains.baseDistances();
     chains.alternativeNames();
     chains.fields();
     chains.signatures();
@@ -277,6 +278,21 @@ final class Chains {
       add(
           "only localhost permitted, root named " + name,
           withNames(root().raw(nameConstraints, true, permitted), name).leaf());
+    }
+  }
+
+  /** RFC 5280 allows only the minimum 0, and no maximum. */
+  private void baseDistances() {
+    for (String distance : List.of("800100", "800101", "810100", "810101", "800101810102")) {
+      for (String base : List.of("localhost", "a.test")) {
+        for (int list : new int[] {0xa0, 0xa1}) {
+          String value = der(0x30, der(list, der(0x30, text(DNS, base), distance)));
+          atEachLevel(
+              "%s %s at the distance %s"
+                  .formatted(base, list == 0xa0 ? "permitted" : "excluded", distance),
+              it -> it.raw(nameConstraints, true, value));
+        }
+      }
     }
   }
 

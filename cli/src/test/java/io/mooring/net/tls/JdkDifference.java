@@ -69,6 +69,11 @@ enum JdkDifference {
       "name constraints check failed",
       anyPair(JdkDifference::constrainsSubdomain)),
 
+  BASE_DISTANCE(
+      "a minimum or maximum distance in a name constraint",
+      "BaseDistance",
+      any(JdkDifference::hasBaseDistance)),
+
   IRREGULAR_CONSTRAINT(
       "irregular name constraints, and irregular names below them",
       // The JDK also throws runtime exceptions for these.
@@ -167,6 +172,16 @@ enum JdkDifference {
     return anyOf(names, bases, (name, base) -> name.toLowerCase(Locale.ROOT).contains("." + base));
   }
 
+  private static boolean hasBaseDistance(X509Certificate ca) {
+    return Stream.concat(
+            subtrees(ca, Der.CONSTRUCTED).stream(), subtrees(ca, Der.CONSTRUCTED + 1).stream())
+        .anyMatch(
+            subtree -> {
+              subtree.next(); // the base
+              return subtree.hasNext();
+            });
+  }
+
   private static boolean hasIrregularNames(X509Certificate certificate, X509Certificate ca) {
     AlternativeNames names = parse(certificate).names;
     return Stream.of(bases(ca, Der.CONSTRUCTED), bases(ca, Der.CONSTRUCTED + 1))
@@ -247,17 +262,22 @@ enum JdkDifference {
     return kept.toByteArray();
   }
 
-  /** Returns the bases of the permitted or of the excluded names, by the tag of their list. */
   private static AlternativeNames bases(X509Certificate ca, int tag) {
     AlternativeNames bases = new AlternativeNames();
+    subtrees(ca, tag).forEach(subtree -> bases.add(subtree.next()));
+    return bases;
+  }
+
+  /** Returns the permitted or the excluded subtrees, by the tag of their list. */
+  private static List<Der> subtrees(X509Certificate ca, int tag) {
     Der lists = extension(ca, Extension.nameConstraints);
     while (lists != null && lists.hasNext()) {
       Der list = lists.next();
       if (list.tag() == tag) {
-        list.all(Der.SEQUENCE).forEach(subtree -> bases.add(subtree.next()));
+        return list.all(Der.SEQUENCE);
       }
     }
-    return bases;
+    return List.of();
   }
 
   private static CertificateExtensions parse(X509Certificate certificate) {
