@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,6 +65,7 @@ class FleetIT {
   private static final int USERS = PROGRAMS * 3 / 10;
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final long TRAINING_LIMIT_SECONDS = 600;
   private static final String TICK = "/config/tick";
   private static final String PASSWORD = "secret";
 
@@ -79,6 +81,14 @@ class FleetIT {
   private final Queue<String> watchFaults = new ConcurrentLinkedQueue<>();
   private String tokens;
   private SSLContext clientTls;
+
+  /** The launcher's training takes minutes, which are no part of a member's start. */
+  @BeforeAll
+  static void train() {
+    try (ServerProcess training = launch(List.of(), "only", 0)) {
+      assertThat(training.awaitEnd(TRAINING_LIMIT_SECONDS)).as(training::output).isZero();
+    }
+  }
 
   @AfterEach
   void close() {
@@ -223,6 +233,21 @@ class FleetIT {
         .orElseThrow();
   }
 
+  /** Runs the launcher, since its training and warm-up decide what the first handshakes cost. */
+  private static ServerProcess launch(List<String> flags, String training, int clientPort) {
+    List<String> command = new ArrayList<>(List.of(Sources.root().resolve("mooring").toString()));
+    command.addAll(flags);
+    Map<String, String> environment =
+        Map.of(
+            "JAVA_HOME",
+            System.getProperty("java.home"),
+            "MOORING_JAVA_OPTS",
+            "-Xmx1g",
+            "MOORING_TRAINING",
+            training);
+    return ServerProcess.run(command, environment, clientPort);
+  }
+
   private static String url(int port) {
     return "https://127.0.0.1:" + port;
   }
@@ -279,9 +304,7 @@ class FleetIT {
           members.stream()
               .map(one -> one.name + "=" + url(one.peerPort))
               .collect(Collectors.joining(","));
-      // The launcher, since its training and warm-up decide what the first handshakes cost.
-      List<String> command = new ArrayList<>(List.of(Sources.root().resolve("mooring").toString()));
-      command.addAll(
+      List<String> flags =
           List.of(
               "--name=" + name,
               "--data-dir=" + directory.resolve(name),
@@ -297,16 +320,8 @@ class FleetIT {
               "--quota-backend-bytes=2GiB",
               "--audit-log=" + directory.resolve(name + ".audit"),
               "--auth-token=" + tokens,
-              "--bcrypt-cost=4")); // only for the empty passwords that HASH replaces
-      Map<String, String> environment =
-          Map.of(
-              "JAVA_HOME",
-              System.getProperty("java.home"),
-              "MOORING_JAVA_OPTS",
-              "-Xmx1g",
-              "MOORING_TRAINING",
-              "wait");
-      process = ServerProcess.run(command, environment, clientPort);
+              "--bcrypt-cost=4"); // only for the empty passwords that HASH replaces
+      process = launch(flags, "off", clientPort);
     }
 
     void awaitReady() {
