@@ -4,10 +4,12 @@ import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.IoReason;
 import io.mooring.net.tls.CertifiedKey;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.JWTOptions;
 import io.vertx.ext.auth.PubSecKeyOptions;
+import io.vertx.ext.auth.User;
 import io.vertx.ext.auth.authentication.TokenCredentials;
 import io.vertx.ext.auth.jwt.JWTAuth;
 import io.vertx.ext.auth.jwt.JWTAuthOptions;
@@ -46,17 +48,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JwtKeys {
 
+  /** Checks tokens with one key and one algorithm. It ignores expiry. */
+  interface Verifier {
+    /** Returns null if the signature is wrong, and may throw for a malformed token. */
+    @Nullable JsonObject claimsOf(String token);
+  }
+
   private final JWTAuth provider;
+  private final Verifier verifier;
   private final boolean canSign;
 
-  private JwtKeys(JWTAuth provider, boolean canSign) {
+  private JwtKeys(JWTAuth provider, Verifier verifier, boolean canSign) {
     this.provider = provider;
+    this.verifier = verifier;
     this.canSign = canSign;
   }
 
-  /** Signs and checks tokens with these keys and no other algorithm. It ignores expiry. */
-  JWTAuth provider() {
-    return provider;
+  /** Returns a token. It needs a {@linkplain #canSign key that can sign}. */
+  String sign(JsonObject claims) {
+    return provider.generateToken(claims);
+  }
+
+  /** Returns the claims of a token, or null if its signature or form is wrong. Ignores expiry. */
+  @Nullable JsonObject verify(String token) {
+    try {
+      return verifier.claimsOf(token);
+    } catch (RuntimeException malformed) {
+      return null;
+    }
   }
 
   /** Whether there is more than a public key. */
@@ -81,25 +100,33 @@ public final class JwtKeys {
                     .setAlgorithm(algorithm)
                     .setNoTimestamp(true)
                     .setIgnoreExpiration(true));
+    AsymmetricKeyParameter verifying = null;
     if (algorithm.startsWith("HS")) {
       options.addPubSecKey(key(algorithm, secretIn(privateKey)));
     } else {
-      addPair(options, algorithm, publicKey, privateKey);
+      verifying = addPair(options, algorithm, publicKey, privateKey);
     }
     boolean canSign = privateKey != null;
     try {
       JWTAuth provider = JWTAuth.create(null, options);
-      if (canSign) {
-        String token = provider.generateToken(new JsonObject());
-        if (provider.authenticate(new TokenCredentials(token)).failed()) {
-          throw new IllegalStateException("its signatures are invalid");
-        }
+      Verifier verifier =
+          verifying instanceof Ed25519PublicKeyParameters key
+              ? new EdDsaVerifier(key)
+              : token -> claimsOf(token, provider);
+      JwtKeys keys = new JwtKeys(provider, verifier, canSign);
+      if (canSign && keys.verify(keys.sign(new JsonObject())) == null) {
+        throw new IllegalStateException("its signatures are invalid");
       }
-      return new JwtKeys(provider, canSign);
+      return keys;
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
       throw refuse(file, "cannot be used with " + algorithm + ": " + reason(unusable));
     }
+  }
+
+  private static @Nullable JsonObject claimsOf(String token, JWTAuth provider) {
+    Future<User> user = provider.authenticate(new TokenCredentials(token));
+    return user.failed() ? null : user.result().attributes().getJsonObject("accessToken");
   }
 
   private static String reason(Throwable failure) {
@@ -125,28 +152,30 @@ public final class JwtKeys {
     }
   }
 
-  private static void addPair(
+  /** Returns the public key. */
+  private static AsymmetricKeyParameter addPair(
       JWTAuthOptions options,
       String algorithm,
       @Nullable Path publicFile,
       @Nullable Path privateFile) {
-    byte[] verifying = publicFile == null ? null : encode(publicKeyIn(publicFile, algorithm));
+    AsymmetricKeyParameter verifying =
+        publicFile == null ? null : publicKeyIn(publicFile, algorithm);
     if (privateFile != null) {
       PrivateKeyInfo signing = privateKeyIn(privateFile);
       AsymmetricKeyParameter counterpart = publicKeyOf(signing, privateFile);
       checkFits(counterpart, algorithm, privateFile);
-      byte[] derived = encode(counterpart);
-      if (verifying != null && !Arrays.equals(verifying, derived)) {
+      if (verifying != null && !Arrays.equals(encode(verifying), encode(counterpart))) {
         throw refuse(publicFile, "is not the public key of " + privateFile);
       }
-      verifying = derived;
+      verifying = counterpart;
       options.addPubSecKey(
           key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signing, privateFile))));
     }
     if (verifying == null) {
       throw new IllegalArgumentException("priv-key or pub-key must name the file of a key");
     }
-    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", verifying)));
+    options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", encode(verifying))));
+    return verifying;
   }
 
   private static PrivateKeyInfo privateKeyIn(Path file) {
@@ -227,7 +256,7 @@ public final class JwtKeys {
         fits = isOn(SECObjectIdentifiers.secp521r1, key);
         needed = "an EC key on the curve P-521";
       }
-      case "EdDSA" -> {
+      case EdDsaVerifier.ALGORITHM -> {
         fits = key instanceof Ed25519PublicKeyParameters;
         needed = "an Ed25519 key";
       }

@@ -11,8 +11,6 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.auth.User;
-import io.vertx.ext.auth.authentication.TokenCredentials;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *   {"alg":"RS256","typ":"JWT"} . {"username":"alice","revision":7,"exp":1767225600} . signature
  * </pre>
  *
- * <p>The library vertx-auth-jwt encodes, signs, parses and verifies them. This class adds what is
- * etcd's: the claims, and when a token is too old. It checks the times itself, since a cached token
- * must expire, too, and by the member's clock.
+ * <p>{@link JwtKeys} signs and verifies them. This class adds what is etcd's: the claims, and when
+ * a token is too old. It checks the times itself, since a cached token must expire, too, and by the
+ * member's clock.
  *
  * <p>Clients send the same token with each request. Its signature is checked once, on a reader
  * thread, because that takes up to a few milliseconds. After that the token is found by its hash.
@@ -138,14 +136,8 @@ public final class JwtTokens implements Tokens {
     if (token.length() > MAX_CHARS || token.endsWith(".") || token.indexOf('=') >= 0) {
       return null;
     }
-    JsonObject claims;
-    try {
-      Future<User> user = keys.provider().authenticate(new TokenCredentials(token));
-      if (user.failed()) {
-        return null;
-      }
-      claims = user.result().attributes().getJsonObject("accessToken");
-    } catch (RuntimeException malformed) {
+    JsonObject claims = keys.verify(token);
+    if (claims == null) {
       return null;
     }
     Object notBefore = claims.getValue("nbf", 0);
@@ -173,11 +165,10 @@ public final class JwtTokens implements Tokens {
   }
 
   private String sign(Claims claims) {
-    return keys.provider()
-        .generateToken(
-            new JsonObject()
-                .put("username", claims.user)
-                .put("revision", claims.revision)
-                .put("exp", claims.expirySeconds));
+    return keys.sign(
+        new JsonObject()
+            .put("username", claims.user)
+            .put("revision", claims.revision)
+            .put("exp", claims.expirySeconds));
   }
 }

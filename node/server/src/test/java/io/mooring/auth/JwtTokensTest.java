@@ -283,12 +283,17 @@ class JwtTokensTest {
         .encodeToString(json.encode().getBytes(StandardCharsets.UTF_8));
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"HS256", "EdDSA"})
   @Covers("B58")
-  void cutForeignAndRandomTokensAreInvalid() throws Exception {
-    JwtTokens tokens = hmac();
+  void cutForeignAndRandomTokensAreInvalid(String algorithm) throws Exception {
+    JwtTokens tokens = tokens(algorithm, null, files.privateKey(algorithm));
     String token = issue(tokens);
-    assertThat(verify(tokens("HS256", null, files.secret("another key")), token)).isNull();
+    JwtTokens foreign =
+        algorithm.equals("HS256")
+            ? tokens(algorithm, null, files.secret("another key"))
+            : tokens(algorithm, files.otherPublicKey(algorithm), null);
+    assertThat(verify(foreign, token)).isNull();
     for (int length = 0; length < token.length(); length++) {
       assertThat(verify(tokens, token.substring(0, length))).as("cut after %s", length).isNull();
     }

@@ -1,0 +1,40 @@
+package io.mooring.auth;
+
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import org.bouncycastle.crypto.params.Ed25519PublicKeyParameters;
+import org.bouncycastle.crypto.signers.Ed25519Signer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies tokens that are signed with EdDSA. When a member dies, the others verify the tokens of
+ * all its clients while their leases run out. The JDK's Ed25519, to which vertx-auth-jwt is bound,
+ * takes 2 to 6 ms of a processor for each, and Bouncy Castle's a sixth of that.
+ */
+record EdDsaVerifier(Ed25519PublicKeyParameters key) implements JwtKeys.Verifier {
+
+  static final String ALGORITHM = "EdDSA";
+
+  @Override
+  public @Nullable JsonObject claimsOf(String token) {
+    String[] parts = token.split("\\.", -1);
+    if (parts.length != 3 || !isSigned(parts[0] + "." + parts[1], parts[2])) {
+      return null;
+    }
+    return ALGORITHM.equals(json(parts[0]).getValue("alg")) ? json(parts[1]) : null;
+  }
+
+  private boolean isSigned(String text, String signature) {
+    byte[] message = text.getBytes(StandardCharsets.UTF_8);
+    Ed25519Signer signer = new Ed25519Signer();
+    signer.init(false, key);
+    signer.update(message, 0, message.length);
+    return signer.verifySignature(Base64.getUrlDecoder().decode(signature));
+  }
+
+  private static JsonObject json(String part) {
+    return new JsonObject(Buffer.buffer(Base64.getUrlDecoder().decode(part)));
+  }
+}
