@@ -36,6 +36,9 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** The member that has answered. */
   @Nullable Endpoint answeredBy;
 
+  /** When the attempt began that was answered. */
+  long answeredAttemptNs;
+
   private final Rpc<Q, R> method;
   private final Q request;
   private final Function<R, T> mapper;
@@ -224,13 +227,14 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     deliver(() -> future.completeExceptionally(reported));
   }
 
-  private void succeed(R response, Connection connection) {
+  private void succeed(R response, Attempt attempt) {
     if (!finish()) {
       return;
     }
-    answeredBy = connection.endpoint;
+    answeredBy = attempt.connection.endpoint;
+    answeredAttemptNs = attempt.startedNs;
     if (rpc.needsLeader()) {
-      transport().members.onServed(connection, System.nanoTime());
+      transport().members.onServed(attempt.connection, System.nanoTime());
     }
     if (rpc.isWrite()) {
       transport().history.onWritten(request, response);
@@ -307,7 +311,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     public void onEnd(@Nullable Throwable cause, boolean sent) {
       attempts.remove(this);
       if (response != null) {
-        succeed(response, connection);
+        succeed(response, this);
         return;
       }
       Failure failure =

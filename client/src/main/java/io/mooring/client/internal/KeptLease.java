@@ -192,11 +192,11 @@ public final class KeptLease {
     }
     cancelTimer = transport.loop.schedule(delayNs, this::step);
     if (renewal == null && renewInNs <= 0) {
-      renew(nowNs);
+      renew();
     }
   }
 
-  private void renew(long sentNs) {
+  private void renew() {
     var rpc =
         patienceNs < BACKGROUND_PATIENCE_NS ? Rpc.LEASE_KEEP_ALIVE : Rpc.BACKGROUND_KEEP_ALIVE;
     var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
@@ -214,7 +214,7 @@ public final class KeptLease {
                   } else if (response.getTTL() <= 0) {
                     change(State.LOST);
                   } else {
-                    onRenewed(sentNs);
+                    onRenewed(call.answeredAttemptNs);
                   }
                   step();
                 });

@@ -405,6 +405,33 @@ class ClientFailoverIT {
   }
 
   @Test
+  void aRepeatedRenewalCountsFromTheAttemptThatWasAnswered() {
+    ClusterMember only = cluster.followers().get(0);
+    List<Session.State> states = new CopyOnWriteArrayList<>();
+    try (MooringClient client = Clients.builder(only).discoverMembers(false).build();
+        MooringClient other = atLeader()) {
+      await(client.get("/held"));
+      long openedNs = System.nanoTime();
+      Session session = await(client.openSession(Duration.ofSeconds(6)));
+      session.addListener(states::add);
+      await(other.execute(Put.of("/held", "").withLease(session.leaseId())));
+      CompletableFuture<Session.State> atDelete = new CompletableFuture<>();
+      await(other.watch(Watch.key("/held"), gone -> atDelete.complete(session.state())).ready());
+
+      only.dropResponses();
+      until(() -> states.lastIndexOf(Session.State.ACTIVE) > 0);
+      only.pause();
+      until(() -> session.state() == Session.State.LOST);
+
+      // The first attempt is made after 2 s, and the second after 3 s. A session then lasts 5.88 s.
+      assertThat(Duration.ofNanos(System.nanoTime() - openedNs))
+          .isGreaterThanOrEqualTo(Duration.ofMillis(3_000 + 5_880));
+      assertThat(await(atDelete)).isEqualTo(Session.State.LOST);
+      only.resume();
+    }
+  }
+
+  @Test
   void boundsPendingCallsAndTellsUnsentWritesFromSentOnes() {
     ClusterMember only = cluster.followers().get(0);
     Duration brief = Duration.ofMillis(300);
