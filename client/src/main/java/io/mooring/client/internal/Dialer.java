@@ -66,7 +66,8 @@ final class Dialer {
 
   /** Does what blocks: on one thread for each endpoint, so that a silent lookup delays no other. */
   private Future<List<SocketAddress>> prepare(Endpoint endpoint) {
-    if (!endpoint.secure() && (endpoint.socketPath() != null || endpoint.literal() != null)) {
+    boolean readsFiles = endpoint.secure() && tls != null && tls.hasFiles();
+    if (!readsFiles && (endpoint.socketPath() != null || endpoint.literal() != null)) {
       try {
         return Future.succeededFuture(addresses(endpoint));
       } catch (UnknownHostException e) {

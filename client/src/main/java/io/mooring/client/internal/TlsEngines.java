@@ -41,11 +41,19 @@ final class TlsEngines extends SslContext {
     current = withHttp2(loaded);
   }
 
+  /** Whether {@link #reload} has anything to read. */
+  boolean hasFiles() {
+    return source.caFile() != null || source.certFile() != null;
+  }
+
   /** Reads the files again. Blocks. While they are being replaced, the last good ones serve. */
   void reload() {
     try {
-      loaded = source.load(vertx, loaded);
-      current = withHttp2(loaded);
+      TlsSource.Loaded read = source.load(vertx, loaded);
+      if (!read.equals(loaded)) {
+        current = withHttp2(read);
+        loaded = read;
+      }
       lastProblem = "";
     } catch (IllegalArgumentException e) {
       String problem = String.valueOf(e.getMessage());
