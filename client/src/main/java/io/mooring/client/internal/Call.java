@@ -36,7 +36,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** The member that has answered. */
   @Nullable Endpoint answeredBy;
 
-  /** When the attempt began that was answered. */
+  /** The start of the attempt that got the answer, by {@link System#nanoTime}. */
   long answeredAttemptNs;
 
   private final Rpc<Q, R> method;

@@ -423,7 +423,8 @@ class ClientFailoverIT {
       only.pause();
       until(() -> session.state() == Session.State.LOST);
 
-      // The first attempt is made after 2 s, and the second after 3 s. A session then lasts 5.88 s.
+      // The renewal is sent after 2 s, and again after 3 s. A session is lost 98 % of its TTL after
+      // the attempt that was answered.
       assertThat(Duration.ofNanos(System.nanoTime() - openedNs))
           .isGreaterThanOrEqualTo(Duration.ofMillis(3_000 + 5_880));
       assertThat(await(atDelete)).isEqualTo(Session.State.LOST);
