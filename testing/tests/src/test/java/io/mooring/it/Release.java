@@ -38,10 +38,13 @@ public enum Release {
   REPAIRS("a7cd60e4"),
 
   /** The first whose log names its owner, and whose RocksDB writes no log of its own. */
-  LOG_OWNER("05921620");
+  LOG_OWNER("05921620"),
+
+  /** The first that serves TLS with BoringSSL. It adds no format. */
+  BORING_SSL("642677bf");
 
   /** The only release that the gate has. A test that needs another has the tag "releases". */
-  public static final Release NEWEST = LOG_OWNER;
+  public static final Release NEWEST = BORING_SSL;
 
   private final String commit;
 

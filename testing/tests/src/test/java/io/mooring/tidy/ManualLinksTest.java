@@ -59,7 +59,8 @@ class ManualLinksTest {
           "docs/reference/flags.md",
           "docs/reference/guarantees.md",
           "docs/reference/membership.md#a-lost-disk",
-          "docs/reference/outages.md");
+          "docs/reference/outages.md",
+          "docs/reference/sizing.md");
 
   @Test
   void everyReferenceLeadsToAFileAndAHeading() throws IOException {

@@ -100,7 +100,12 @@ class StoredDataIT {
     "LEADER_HASH, memory, 0,",
     "REPAIRS, lmdb, 3, " + SEPARATE,
     "REPAIRS, rocksdb, 3, " + SEPARATE,
-    "REPAIRS, memory, 0,"
+    "REPAIRS, memory, 0,",
+    "LOG_OWNER, lmdb, 2, " + INLINE,
+    "LOG_OWNER, lmdb, 3, " + SEPARATE,
+    "LOG_OWNER, rocksdb, 2, " + INLINE,
+    "LOG_OWNER, rocksdb, 3, " + SEPARATE,
+    "LOG_OWNER, memory, 0,"
   })
   @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
@@ -177,7 +182,7 @@ class StoredDataIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE, "AUTO_MEMBERSHIP,"})
+  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE, "AUTO_MEMBERSHIP,", "LOG_OWNER,"})
   @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {
     List<String> old = release.command(temp);
