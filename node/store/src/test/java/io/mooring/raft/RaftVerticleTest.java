@@ -128,8 +128,14 @@ class RaftVerticleTest {
     verticle.abort();
     vertx
         .deployVerticle(verticle)
+        .onFailure(context::failNow)
         .compose(id -> verticle.serving())
-        .onComplete(context.failing(cause -> context.completeNow()));
+        .onComplete(
+            context.failing(
+                cause -> {
+                  context.verify(() -> assertThat(cause).hasMessage(EtcdError.STOPPED.text()));
+                  context.completeNow();
+                }));
   }
 
   @Test
