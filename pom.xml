@@ -367,6 +367,8 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${surefire-plugin.version}</version>
           <configuration>
+            <!-- Test the jar even if an earlier Maven invocation packaged it, as in CI. -->
+            <classesDirectory>${project.build.directory}/${project.build.finalName}.jar</classesDirectory>
             <forkCount>${test.forks}</forkCount>
             <groups>${test.tags}</groups>
             <argLine>${test.jvm.speed} ${test.jvm.pool} ${test.jvm.opens} ${test.jvm.coverage} ${test.volume} -XX:+ExitOnOutOfMemoryError</argLine>
@@ -551,6 +553,10 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
+              <additionalJOptions>
+                <option>-J-XX:TieredStopAtLevel=1</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
               <use>false</use>
               <notimestamp>true</notimestamp>
               <detectOfflineLinks>false</detectOfflineLinks>

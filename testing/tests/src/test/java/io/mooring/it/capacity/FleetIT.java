@@ -54,8 +54,10 @@ import org.junit.jupiter.api.io.TempDir;
  * members with the production guide's settings. They lose no lease and no event while members
  * restart and die. {@code PasswordSharingTest} is the short form.
  *
- * <p>This JVM stands for 1,000 machines, on the processors of the members. So its side of TLS is
- * {@link NativeClientTls}: with the JDK's, it takes longer than a TTL for its own handshakes.
+ * <p>This JVM stands in for 1,000 machines, but shares the members' CPUs. It therefore uses {@link
+ * NativeClientTls}: with the JDK's TLS, its own handshakes take longer than a TTL. {@code
+ * -Dfleet.jdkTls=true} selects the JDK's TLS that applications use, for a smaller {@code
+ * -Dfleet.programs}.
  */
 @Tag("alone")
 @Tag("fleet")
@@ -180,7 +182,10 @@ class FleetIT {
     peerCa.write("peer", peerCa.issue("member", Use.PEER));
     TestAuthority clientCa = new TestAuthority(directory, "clients");
     clientCa.write("server", clientCa.issue("member", Use.SERVER));
-    clientTls = NativeClientTls.trusting(directory.resolve("server.crt"));
+    clientTls =
+        Boolean.getBoolean("fleet.jdkTls")
+            ? clientCa.client()
+            : NativeClientTls.trusting(directory.resolve("server.crt"));
     members.forEach(Member::start);
     members.forEach(Member::awaitReady);
 
