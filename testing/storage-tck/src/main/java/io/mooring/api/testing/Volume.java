@@ -1,5 +1,7 @@
 package io.mooring.api.testing;
 
+import java.util.List;
+
 /**
  * How much a random or large test tries. {@code mvn verify} and the gate run its short form, by
  * {@code -Dvolume=short}; every other run has the full one.
@@ -17,5 +19,10 @@ public final class Volume {
   /** Returns the number of rounds, keys or the like for this run. */
   public static int of(int inShortForm, int inFullForm) {
     return SHORT ? inShortForm : inFullForm;
+  }
+
+  /** Returns all cases of a test, or only the first in the short form. */
+  public static <T> List<T> firstOrAll(List<T> cases) {
+    return SHORT ? cases.subList(0, 1) : cases;
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,9 +34,10 @@ class HostFaultsIT extends ProcessFaults {
    */
   @Test
   @Covers({"F25", "J3"})
+  @Tag("gate")
   void scarceMemorySlowsAMemberOrEndsIt() {
     String smallHeap = "-Xmx" + SMALL_HEAP_MIB + "m";
-    for (int member : List.of(LMDB, ROCKSDB)) {
+    for (int member : Volume.firstOrAll(List.of(LMDB, ROCKSDB))) {
       stopCleanly(member);
       restart(member, smallHeap, "-Xlog:gc");
       writeMebibytes(MEMORY, SMALL_HEAP_MIB * 2);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.cluster.SystemCallFaults.WriteFault;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,25 +17,29 @@ import org.junit.jupiter.api.condition.OS;
 
 /**
  * A random mix of faults. {@code -Dfaults.minutes=…} sets its length, and {@code -Dhistory.seed=…}
- * repeats its choices.
+ * repeats its choices. The short form injects each kind of fault once.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "its faults need Linux")
+@Tag("gate")
 @Tag("soak")
 class RandomFaultsIT extends ProcessFaults {
 
+  private static final int KINDS = 8;
+
   /** One member is never restarted, so that it would collect leaked threads and descriptors. */
   @Test
-  @Covers("F30")
+  @Covers({"F16", "F22", "F26", "F30"})
   void aRandomMixOfFaultsLeaksNothing() throws Exception {
     int survivor = random.nextInt(MEMBERS);
     long threads = resources(survivor, "task");
     long descriptors = resources(survivor, "fd");
     long beganNs = System.nanoTime();
-    while (since(beganNs).toMinutes() < Integer.getInteger("faults.minutes", 3)) {
+    int minutes = Integer.getInteger("faults.minutes", Volume.of(0, 3));
+    for (int round = 0; round < KINDS || since(beganNs).toMinutes() < minutes; round++) {
       int any = random.nextInt(MEMBERS);
       int victim = (survivor + 1 + random.nextInt(MEMBERS - 1)) % MEMBERS;
       String files = random.nextBoolean() ? SEGMENTS : ENGINE_FILES.get(victim);
-      switch (random.nextInt(8)) {
+      switch (round < KINDS ? round : random.nextInt(KINDS)) {
         case 0 -> failSync(victim, files);
         case 1 -> failWrites(victim, files, oneOf(WriteFault.values()));
         case 2 -> damage(victim, random.nextBoolean(), oneOf(FileDamage.values()));

@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.mooring.api.etcdserverpb.SnapshotRequest;
 import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.util.List;
@@ -23,13 +24,16 @@ class ThreadFaultsIT extends ProcessFaults {
 
   @Test
   @Covers({"F27", "J8"})
+  @Tag("gate")
   void aThreadThatFailsEndsTheMember() throws Exception {
     throwIn(LMDB, "log.SegmentLog.append");
-    throwIn(MEMORY, "machine.Machine.apply");
-    throwIn(ROCKSDB, "raft.core.Raft.tick");
-    throwIn(LMDB, "api.storage.ordered.StoreWriter.transaction");
-    throwIn(MEMORY, "lease.LeaseExpiry.followLeadership");
-    throwIn(ROCKSDB, "storage.rocksdb.Flusher.failOnBackgroundError");
+    if (!Volume.isShort()) {
+      throwIn(MEMORY, "machine.Machine.apply");
+      throwIn(ROCKSDB, "raft.core.Raft.tick");
+      throwIn(LMDB, "api.storage.ordered.StoreWriter.transaction");
+      throwIn(MEMORY, "lease.LeaseExpiry.followLeadership");
+      throwIn(ROCKSDB, "storage.rocksdb.Flusher.failOnBackgroundError");
+    }
     judge();
   }
 
@@ -74,9 +78,10 @@ class ThreadFaultsIT extends ProcessFaults {
 
   @Test
   @Covers("F28")
+  @Tag("gate")
   void aMemberStopsUnderLoadWhileItSendsABackup() {
     writeMebibytes(MEMORY, 24); // more than the buffers of a connection take
-    for (int round = 0; round <= MEMBERS; round++) {
+    for (int round = Volume.of(MEMBERS, 0); round <= MEMBERS; round++) {
       int member = round < MEMBERS ? round : cluster.awaitLeader();
       try (RawClient client = client(member)) {
         UnreadBackup backup = new UnreadBackup();

@@ -34,6 +34,7 @@ class WarmUpIT {
   private final int peerPort = Tools.freePort();
 
   @Test
+  @Tag("gate")
   void aNewMemberWarmsUpWithoutATraceAndARestartedSingleOneServesAtOnce() throws Exception {
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     try (ServerProcess member = start(temporary, "first")) {
@@ -86,6 +87,7 @@ class WarmUpIT {
   }
 
   @Test
+  @Tag("gate")
   void aMemberWithTlsWarmsUpWithTlsAndALogin() throws IOException {
     String url = "https://127.0.0.1:" + clientPort;
     try (ServerProcess member =
