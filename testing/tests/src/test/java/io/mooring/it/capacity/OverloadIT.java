@@ -78,7 +78,19 @@ class OverloadIT {
             .addCompare(allExist)
             .addSuccess(RequestOp.newBuilder().setRequestPut(put))
             .build();
-    assertThat(survivesStorm(1, Mix.repeating(write)))
+    assertThat(survivesStorm(1, Program.STEADY_LEADER, Mix.repeating(write)))
+        .as("answers in time, of all that was written")
+        .isGreaterThan(0.5);
+  }
+
+  /** A put of this size costs far more than its rejection, so admission control decides. */
+  @Test
+  @Tag("alone")
+  @Covers({"O14", "O15"})
+  @Tag("capacity")
+  void aRetryStormOfPutsLeavesUsefulWorkAndTheLeader() throws Exception {
+    Mix puts = Mix.parse("put", KeySpace.of(1_000, 8 << 10, 0));
+    assertThat(survivesStorm(3, "--election-timeout=500", puts))
         .as("answers in time, of all that was written")
         .isGreaterThan(0.5);
   }
@@ -88,18 +100,19 @@ class OverloadIT {
   @Covers({"O14", "O15"})
   @Tag("gate")
   void aRetryStormThatTakesAllProcessorsLeavesTheLeaderAndTheLeases() throws Exception {
-    survivesStorm(3, Mix.parse("put", KEYS));
+    // With both CPUs saturated, a member can be descheduled for a whole second.
+    survivesStorm(3, Program.STEADY_LEADER, Mix.parse("put", KEYS));
   }
 
   /**
    * Checks that the leader and the leases stay, and returns the part of the writes after the onset
    * that was answered in time.
    */
-  private double survivesStorm(int memberCount, Mix write) throws Exception {
-    // Proxies would stall with this JVM, which makes the storm. And beside the storm, a member can
-    // stand still for a second, which is twice the usual election timeout of tests.
+  private double survivesStorm(int memberCount, String electionTimeout, Mix write)
+      throws Exception {
+    // Proxies would stall with this JVM, which generates the storm.
     List<Program> programs =
-        Collections.nCopies(memberCount, Program.mooring("lmdb", Program.STEADY_LEADER));
+        Collections.nCopies(memberCount, Program.mooring("lmdb", electionTimeout));
     try (ServerCluster cluster = ServerCluster.startDirect(temp, programs);
         Connector connector = new Connector(2, Connector.Credentials.NONE);
         // The instances are other programs, which the storm's own event loops must not hold up.
