@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,7 @@ final class LoadClient implements Runnable {
   private final Endpoints endpoints;
   private final CountDownLatch stop;
   private final AtomicLong answered;
+  private final LongSupplier thinkTimeMs;
   private final List<Operation> history = new ArrayList<>();
 
   /** The mod revision of each register that this client saw last. */
@@ -57,6 +59,7 @@ final class LoadClient implements Runnable {
    * @param endpoints the client's own connections, which it closes at its end
    * @param stop the client ends when this reaches zero
    * @param answered counts the answers of all clients
+   * @param thinkTimeMs returns how long to wait after an answer
    */
   LoadClient(
       int id,
@@ -64,13 +67,15 @@ final class LoadClient implements Runnable {
       KeySpace keys,
       Endpoints endpoints,
       CountDownLatch stop,
-      AtomicLong answered) {
+      AtomicLong answered,
+      LongSupplier thinkTimeMs) {
     this.id = id;
     this.random = new Random(seed);
     this.keys = keys;
     this.endpoints = endpoints;
     this.stop = stop;
     this.answered = answered;
+    this.thinkTimeMs = thinkTimeMs;
   }
 
   /** Returns the recorded calls. Call this only after the thread has ended. */
@@ -87,6 +92,7 @@ final class LoadClient implements Runnable {
         if (operation.answered()) {
           answered.incrementAndGet();
           remember(operation);
+          stop.await(thinkTimeMs.getAsLong(), TimeUnit.MILLISECONDS);
         } else {
           endpoints.next();
           stop.await(PAUSE_MS, TimeUnit.MILLISECONDS);

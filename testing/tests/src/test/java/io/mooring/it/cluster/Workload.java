@@ -1,6 +1,7 @@
 package io.mooring.it.cluster;
 
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Change;
 import io.mooring.check.CommittedLog;
 import io.mooring.check.LeaseTape;
@@ -30,6 +31,10 @@ import org.awaitility.Awaitility;
  *     Report report = load.judge();
  *   }
  * </pre>
+ *
+ * <p>The clients run at full speed while the test awaits answers, and for a second afterwards,
+ * which is when it injects a fault. In the short form they slow down for the rest of the time.
+ * Otherwise they would compete for the CPUs with the members that are restarting.
  */
 public final class Workload implements AutoCloseable {
 
@@ -38,6 +43,8 @@ public final class Workload implements AutoCloseable {
   private static final Duration SILENCE = Duration.ofSeconds(2);
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration POLL = Duration.ofMillis(20);
+  private static final Duration FULL_SPEED = Duration.ofSeconds(1);
+  private static final long THINK_TIME_MS = Volume.of(200, 0);
 
   private final List<Integer> ports;
   private final long seed;
@@ -49,12 +56,14 @@ public final class Workload implements AutoCloseable {
   private final List<WatchFollower> watchers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final LeaseUser leaseUser;
+  private volatile long lastAwaitedNs = System.nanoTime();
 
   private Workload(List<Integer> ports, long seed, int clientCount) {
     this.ports = List.copyOf(ports);
     this.seed = seed;
     for (int i = 0; i < clientCount; i++) {
-      clients.add(new LoadClient(i, seed + i, keys, endpoints(i), stop, answered));
+      clients.add(
+          new LoadClient(i, seed + i, keys, endpoints(i), stop, answered, this::thinkTimeMs));
     }
     watchers.add(new WatchFollower("watch all", "", 1, endpoints(0)));
     watchers.add(new WatchFollower("watch lists", "l/", 1, endpoints(1)));
@@ -86,7 +95,8 @@ public final class Workload implements AutoCloseable {
     for (int port : ports) {
       Endpoints endpoints = new Endpoints(List.of(port), 0, LOYAL_TIMEOUT_MS);
       int id = clients.size();
-      LoadClient client = new LoadClient(id, seed + id, keys, endpoints, stop, answered);
+      LoadClient client =
+          new LoadClient(id, seed + id, keys, endpoints, stop, answered, this::thinkTimeMs);
       clients.add(client);
       thread("client", client);
     }
@@ -104,7 +114,15 @@ public final class Workload implements AutoCloseable {
         .atMost(LIMIT)
         .pollInterval(POLL)
         .failFast(this::failIfCrashed)
-        .until(() -> answered.get() >= target);
+        .until(
+            () -> {
+              lastAwaitedNs = System.nanoTime();
+              return answered.get() >= target;
+            });
+  }
+
+  private long thinkTimeMs() {
+    return System.nanoTime() - lastAwaitedNs < FULL_SPEED.toNanos() ? 0 : THINK_TIME_MS;
   }
 
   /**
