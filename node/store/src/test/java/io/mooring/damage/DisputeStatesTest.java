@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.internalpb.CompareAnswer;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.damage.ComparisonDecision.Cluster;
 import io.mooring.damage.ComparisonDecision.Conclusion;
 import java.util.ArrayList;
@@ -77,7 +78,11 @@ class DisputeStatesTest {
   @Test
   @Tag("gate")
   void fiveMembers() {
-    enumerate(new ArrayList<>(), 5, false, this::runWithEachEvent);
+    List<List<Start>> clusters = new ArrayList<>();
+    enumerate(new ArrayList<>(), 5, false, starts -> clusters.add(List.copyOf(starts)));
+    for (int i = 0; i < clusters.size(); i += Volume.of(7, 1)) {
+      runWithEachEvent(clusters.get(i));
+    }
     assertThat(List.of(alarms, agreements)).allMatch(count -> count > 1_000);
   }
 

@@ -9,12 +9,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Some tier runs each test, and every change meets a test of each guarantee. */
 class TiersTest {
 
   private static final List<Case> TESTS = Tiers.all();
+  private static final Pattern SHORTENED = Pattern.compile("\\bVolume\\.|\\bWorkload\\.start");
 
   @Test
   void mavenFindsEveryTestClass() {
@@ -45,6 +47,32 @@ class TiersTest {
     assertThat(guarantees)
         .contains("P1", "G10")
         .filteredOn(id -> !proofs.containsKey(id))
+        .isEmpty();
+  }
+
+  @Test
+  void everyRuleThatHasATestHasOneInTheGate() {
+    Map<String, TreeSet<String>> inAnyTier = new TreeMap<>();
+    Map<String, TreeSet<String>> inTheGate = new TreeMap<>();
+    for (Case test : TESTS) {
+      Invariants.addTest(test.annotations(), test.name(), inAnyTier);
+      if (test.isInTheGate()) {
+        Invariants.addTest(test.annotations(), test.name(), inTheGate);
+      }
+    }
+    assertThat(inAnyTier.keySet()).contains("F30").isSubsetOf(inTheGate.keySet());
+  }
+
+  /** The long run {@code seeds} has the full form of all unit tests. */
+  @Test
+  void aShortenedIntegrationTestRunsInFullInALongRun() {
+    assertThat(Sources.javaFiles())
+        .filteredOn(file -> file.toString().endsWith("IT.java"))
+        .filteredOn(file -> SHORTENED.matcher(Sources.read(file)).find())
+        .isNotEmpty()
+        .filteredOn(
+            file -> Tiers.declaredIn(Sources.read(file)).stream().noneMatch(Case::isInALongRun))
+        .map(Sources::name)
         .isEmpty();
   }
 

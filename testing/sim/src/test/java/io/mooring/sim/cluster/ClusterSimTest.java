@@ -3,6 +3,7 @@ package io.mooring.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Linearizability;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +91,8 @@ class ClusterSimTest {
   @Test
   @Tag("gate")
   void furtherSeedsMeetEveryKindOfEvent() {
-    assertThat(simulate(FIRST_SEED + SEEDS, 8, DEMANDED).get("ended leases")).isPositive();
+    assertThat(simulate(FIRST_SEED + SEEDS, Volume.of(3, 8), DEMANDED).get("ended leases"))
+        .isPositive();
   }
 
   /** Runs some seeds, and more until the demanded events have occurred. Returns what was judged. */
@@ -120,7 +122,7 @@ class ClusterSimTest {
   @Tag("gate")
   void aSeedAlwaysGivesTheSameRun() throws Exception {
     long first = 101;
-    int seeds = 3;
+    int seeds = Volume.of(1, 3);
     Path file = directory.resolve("hashes");
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.damage.Damage;
 import io.mooring.simulated.ConfigBuilder;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DamageSimTest {
 
   private static final long FIRST_SEED = Long.getLong("damage.seed", 1);
-  private static final int SEEDS = Integer.getInteger("damage.seeds", 25);
+  private static final int SEEDS = Integer.getInteger("damage.seeds", Volume.of(8, 25));
   private static final int MOST_SEEDS = 200;
 
   /** A test that begins with seed 1 runs further seeds until it has met all of these. */

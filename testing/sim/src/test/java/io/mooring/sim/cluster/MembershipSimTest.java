@@ -3,6 +3,7 @@ package io.mooring.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class MembershipSimTest {
 
   private static final long FIRST_SEED = Long.getLong("membership.seed", 1);
-  private static final int SEEDS = Integer.getInteger("membership.seeds", 12);
+  private static final int SEEDS = Integer.getInteger("membership.seeds", Volume.of(4, 12));
   private static final int MOST_SEEDS = 60;
 
   /** Further seeds run until all of these have occurred. */

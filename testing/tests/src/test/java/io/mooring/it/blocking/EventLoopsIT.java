@@ -142,7 +142,7 @@ class EventLoopsIT {
   }
 
   @Test
-  @Tag("gate")
+  @Tag("full")
   void noneBlocksWhileMembersAreReplacedAndRepaired() throws IOException {
     String[] agent = calls.jvmOptions().toArray(String[]::new);
     List<Program> programs =

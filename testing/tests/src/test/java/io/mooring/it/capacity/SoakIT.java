@@ -28,7 +28,7 @@ class SoakIT {
   }
 
   @Test
-  @Tag("gate")
+  @Tag("soak")
   void aRegistryWhoseHistoryFillsTheQuotaRefusesAndLosesNothing() {
     assertThat(bench("soak", "--rate=200", "--seconds=5", "--quota=16MiB"))
         .containsPattern("Refused calls +0\n")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
@@ -17,17 +18,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs three members under load while the test kills, pauses and partitions them. It also runs on
- * real etcd to validate the test itself: the faults must take effect, and the checker must find no
- * error in etcd.
+ * Runs three members under load while the test kills, pauses and partitions them. The full form
+ * also runs on real etcd to validate the test itself: the faults must take effect, and the checker
+ * must find no error in etcd.
  *
  * <p>{@code -Dhistory.rounds=…} runs more rounds, and {@code -Dhistory.engines=lmdb,lmdb,lmdb}
  * selects other engines.
  */
 @Tag("gate")
+@Tag("full")
 class ClusterHistoryIT {
 
   private static final int ROUNDS = Integer.getInteger("history.rounds", 1);
@@ -47,8 +49,12 @@ class ClusterHistoryIT {
   private final long seed = Seed.of("history.seed");
   private final Random random = new Random(seed);
 
+  static List<String> servers() {
+    return Volume.firstOrAll(List.of("mooring", "etcd"));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"etcd", "mooring"})
+  @MethodSource("servers")
   @Covers({"F1", "F3", "F7", "F9", "F10"})
   void historyUnderFaultsIsLinearizable(String name, TestReporter reporter) {
     try (ServerCluster cluster = ServerCluster.start(temp, programs(name));
@@ -155,7 +161,7 @@ class ClusterHistoryIT {
 
   /** A member that lost all its data rejoins under a new id, and a fourth member joins. */
   @ParameterizedTest
-  @ValueSource(strings = {"etcd", "mooring"})
+  @MethodSource("servers")
   void membersCanBeReplacedAndAdded(String name, TestReporter reporter) {
     try (ServerCluster cluster = ServerCluster.start(temp, programs(name));
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {

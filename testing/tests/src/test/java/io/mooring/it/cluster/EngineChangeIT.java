@@ -24,6 +24,7 @@ class EngineChangeIT {
   @Test
   @Covers("F24")
   @Tag("gate")
+  @Tag("full")
   void aRollingRestartChangesTheEngineWithoutEffectOnClients(TestReporter reporter) {
     changeEachMember(EngineChangeIT::restart, reporter);
   }

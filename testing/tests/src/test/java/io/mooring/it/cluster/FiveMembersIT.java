@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Five members lose two, including the leader, and continue to work. Then the two return. */
 @Tag("gate")
+@Tag("full")
 class FiveMembersIT {
 
   private static final int MEMBERS = 5;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dgrowth.members=5} grows the cluster to five.
  */
 @Tag("gate")
+@Tag("full")
 class GrowthIT {
 
   private static final int MEMBERS = Integer.getInteger("growth.members", 3);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Linearizability;
 import io.mooring.check.Report;
 import java.nio.file.Path;
@@ -18,19 +19,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Kills a single member, the leader of three members, or all three, again and again under load. The
- * history that clients saw must be linearizable. Real etcd takes part, to validate the checker.
+ * history that clients saw must be linearizable. The full form includes real etcd, to validate the
+ * checker.
  *
  * <p>{@code -Dhistory.kills=…} sets the number of kills, and {@code -Dhistory.killSeconds=…} the
  * time during which leaders are killed.
  */
 @Tag("gate")
+@Tag("full")
 class KillHistoryIT {
 
-  private static final int KILLS = Integer.getInteger("history.kills", 2);
+  private static final int KILLS = Integer.getInteger("history.kills", Volume.of(1, 2));
   private static final Duration KILLING =
       Duration.ofSeconds(Integer.getInteger("history.killSeconds", 5));
   private static final Duration BETWEEN_KILLS = Duration.ofSeconds(1);
@@ -40,8 +43,12 @@ class KillHistoryIT {
 
   @TempDir Path temp;
 
+  static List<String> servers() {
+    return Volume.firstOrAll(List.of("lmdb", "rocksdb", "memory", "etcd"));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"etcd", "memory", "lmdb", "rocksdb"})
+  @MethodSource("servers")
   @Covers({"P1", "P3", "P5", "P6", "P7", "P9", "P10", "P11", "P12", "P13", "C5"})
   void historyUnderKillsIsLinearizable(String name, TestReporter reporter) {
     long seed = Seed.of("history.seed");

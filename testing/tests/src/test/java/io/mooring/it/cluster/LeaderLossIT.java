@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Report;
 import io.mooring.sim.KeySpace;
 import io.mooring.testing.RawClient.Reply;
@@ -20,18 +21,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Measures how long writes stop when the leader is killed: from the kill to the first write that
- * another member answers. Other clients work meanwhile, and their history must be linearizable.
- * Real etcd takes part for comparison. {@code -Dleaderloss.kills=…} sets the number of kills. The
- * times are only reported; {@code LeaderChangeTest} asserts them on a simulated clock.
+ * another member answers. Other clients work meanwhile, and their history must be linearizable. The
+ * full form includes real etcd for comparison. {@code -Dleaderloss.kills=…} sets the number of
+ * kills. The times are only reported; {@code LeaderChangeTest} asserts them on a simulated clock.
  */
 @Tag("gate")
+@Tag("full")
 class LeaderLossIT {
 
-  private static final int KILLS = Integer.getInteger("leaderloss.kills", 3);
+  private static final int KILLS = Integer.getInteger("leaderloss.kills", Volume.of(1, 3));
   private static final int MEMBERS = 3;
   private static final int CLIENTS = 16;
   private static final long CALL_TIMEOUT_MS = 250;
@@ -45,8 +47,12 @@ class LeaderLossIT {
   @TempDir Path temp;
   private int attempts;
 
+  static List<String> servers() {
+    return Volume.firstOrAll(List.of("mooring", "etcd"));
+  }
+
   @ParameterizedTest
-  @ValueSource(strings = {"etcd", "mooring"})
+  @MethodSource("servers")
   @Covers("F2")
   void writesResumeAfterTheLeaderIsKilled(String name, TestReporter reporter) {
     Program program = name.equals("etcd") ? Program.etcd() : Program.mooring("lmdb");

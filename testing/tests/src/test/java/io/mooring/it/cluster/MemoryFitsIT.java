@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
  * hold all that they can, at the same time, and then comes a delete close to the limit of a
  * revision. A member exits at an OutOfMemoryError.
  */
-@Tag("gate")
+@Tag("capacity")
 class MemoryFitsIT {
 
   private static final int MEMBERS = 3;

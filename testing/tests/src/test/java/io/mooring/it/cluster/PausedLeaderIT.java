@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * outdated data. {@code -Dpauses.millis=200,500,…} sets other pauses.
  */
 @Tag("gate")
+@Tag("full")
 class PausedLeaderIT {
 
   private static final List<Duration> PAUSES =

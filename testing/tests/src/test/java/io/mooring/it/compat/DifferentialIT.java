@@ -18,6 +18,7 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.WatchTape;
 import io.mooring.testing.MetricsPage;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code -Ddifferential.seed=…} repeats a run.
  */
 @Tag("gate")
+@Tag("full")
 public class DifferentialIT {
 
   private static final int CALLS = Integer.getInteger("differential.calls", 2_000);
@@ -66,8 +68,13 @@ public class DifferentialIT {
     return TestNode.engines();
   }
 
+  /** {@code RecordedCallsIT} covers the other engines in the short form. */
+  static List<String> enginesForRandomCalls() {
+    return Volume.firstOrAll(List.of("lmdb", "rocksdb", "memory"));
+  }
+
   @ParameterizedTest
-  @MethodSource("engines")
+  @MethodSource("enginesForRandomCalls")
   @Covers({"P2", "P8", "P10", "P11", "P15", "P16", "S15", "M1", "M2", "M3", "M4"})
   void answersLikeEtcd(String engine, TestReporter reporter) {
     long seed = Seed.of("differential.seed");

@@ -19,6 +19,7 @@ import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.member.datadir.EngineGenerations;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
  * verification. A long run: {@code -Ddamage.trials=1000 -Dseeds=new}.
  */
 @Tag("gate")
+@Tag("full")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "it cuts and deletes open files")
 class ClusterDamageIT {
 
@@ -81,7 +83,9 @@ class ClusterDamageIT {
     members = TestNode.engines().map(engine -> new SupervisedMember(engine, temp)).toList();
     members.forEach(member -> member.found(members));
     write(40);
-    for (int number = 0; number < Integer.getInteger("damage.trials", 24); number++) {
+    for (int number = 0;
+        number < Integer.getInteger("damage.trials", Volume.of(10, 24));
+        number++) {
       runTrial(number);
     }
     reporter.publishEntry("outcomes", outcomes.toString());

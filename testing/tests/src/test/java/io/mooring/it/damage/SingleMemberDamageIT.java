@@ -10,6 +10,7 @@ import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
@@ -52,11 +53,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  * in native code would end. {@code -Ddamage.seeds=250} makes 1,000 trials of a start.
  */
 @Tag("gate")
+@Tag("full")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "each copy of LMDB's file would take 1 GiB")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SingleMemberDamageIT {
 
-  private static final int SEEDS = Integer.getInteger("damage.seeds", 10);
+  private static final int SEEDS = Integer.getInteger("damage.seeds", Volume.of(4, 10));
   private static final int KEYS = 5_000;
   private static final int TXN_KEYS = 100;
   private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -18,6 +18,7 @@ class DamagedFilesIT extends ProcessFaults {
 
   @Test
   @Tag("gate")
+  @Tag("full")
   @Covers("F18")
   void aDamagedLogAndADamagedStoreAreNeverServed() throws IOException {
     damage(ROCKSDB, true, FileDamage.ZEROED_PAGE);

@@ -1,7 +1,9 @@
 package io.mooring.it.faults;
 
 import io.mooring.api.testing.Covers;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.cluster.SystemCallFaults.WriteFault;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -14,14 +16,13 @@ class DiskErrorsIT extends ProcessFaults {
   @Test
   @Covers({"F15", "S2", "S12"})
   @Tag("gate")
+  @Tag("full")
   void aFailedSyncEndsTheMember() {
-    for (int member = 0; member < MEMBERS; member++) {
+    for (int member : Volume.firstOrAll(List.of(ROCKSDB, LMDB, MEMORY))) {
       failSync(member, SEGMENTS);
       failSync(member, ENGINE_FILES.get(member));
+      failSync(member, member == LMDB ? "log" : "engine-?");
     }
-    failSync(LMDB, "log");
-    failSync(ROCKSDB, "engine-?");
-    failSync(MEMORY, "engine-?");
     judge();
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.check.Report;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.Puts;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * load. Each fault is counted by the bytes that it has let through.
  */
 @Tag("gate")
+@Tag("full")
 @SuppressWarnings("NullAway.Init") // each test starts a cluster of its own size
 class NetworkFaultsIT {
 
@@ -82,7 +84,7 @@ class NetworkFaultsIT {
   @Covers({"F9", "R13"})
   void neitherHalfOfAClusterServes() {
     start(4);
-    for (int split = 0; split < Integer.getInteger("splits", 3); split++) {
+    for (int split = 0; split < Integer.getInteger("splits", Volume.of(1, 3)); split++) {
       cluster.net().heal(false);
       cluster.awaitLeader();
       load.awaitAnswers(CLIENTS);

@@ -47,7 +47,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A single member is killed at each step of a write, and restarted, while a {@link DiskRecorder}
@@ -101,8 +102,17 @@ class PowerLossIT {
     writers.shutdownNow();
   }
 
+  /** {@code EnginePowerLossIT} covers the other engines in the short form. */
+  static List<Arguments> enginesAndFiles() {
+    return Volume.firstOrAll(
+        List.of(
+            Arguments.of("lmdb", "data.mdb"),
+            Arguments.of("rocksdb", "*.sst"),
+            Arguments.of("memory", "*")));
+  }
+
   @ParameterizedTest
-  @CsvSource({"lmdb, data.mdb", "rocksdb, *.sst", "memory, *"})
+  @MethodSource("enginesAndFiles")
   @Covers({"F4", "F6", "P5"})
   void whatAClientHasSeenSurvives(String engine, String engineFiles, TestReporter reporter)
       throws Exception {

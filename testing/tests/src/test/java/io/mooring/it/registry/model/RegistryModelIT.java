@@ -4,6 +4,7 @@ import static io.mooring.it.registry.model.Instance.DEFAULT_WEIGHT;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
+import io.mooring.api.testing.Volume;
 import io.mooring.it.registry.model.Faults.Shape;
 import io.mooring.it.registry.model.Faults.Trouble;
 import io.mooring.it.registry.model.Instance.Kind;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.condition.OS;
  * repeat it.
  */
 @Tag("gate")
+@Tag("full")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "clients need several loopback addresses")
 class RegistryModelIT {
 
@@ -33,7 +35,7 @@ class RegistryModelIT {
   void aRandomWalkKeepsAllGuarantees() {
     long seed = Seed.of("registry.seed");
     boolean newSeed = "new".equals(System.getProperty("seeds"));
-    int steps = Integer.getInteger("registry.steps", newSeed ? 600 : 100);
+    int steps = Integer.getInteger("registry.steps", newSeed ? 600 : Volume.of(35, 100));
     World.run(
         seed % 2 == 0 ? Shape.THREE_THAT_DIFFER : Shape.THREE,
         "the walk of -Dregistry.seed=%s -Dregistry.steps=%s".formatted(seed, steps),
