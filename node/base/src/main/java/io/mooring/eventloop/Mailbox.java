@@ -17,21 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Mailbox<T> {
 
-  private final Loop loop;
   private final int capacity;
   private final Consumer<List<T>> receiver;
   private final ConcurrentLinkedQueue<T> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waiting = new AtomicInteger();
   private final CoalescingTask drainTask;
-
-  /** Null if each turn comes as soon as it can. */
-  private final @Nullable Linger linger;
-
-  /** When the next turn should begin. Kept only with a {@link #linger}. */
-  private volatile long dueNs;
-
-  /** Whether a timer will begin the next turn. */
-  private volatile boolean lingering;
 
   /** A loop that has a task queued which will wake the receiver. */
   private final AtomicReference<@Nullable Loop> waker = new AtomicReference<>();
@@ -44,13 +34,6 @@ public final class Mailbox<T> {
    * @param receiver takes the values of a turn, and owns the list
    */
   public Mailbox(Loop loop, int capacity, Consumer<List<T>> receiver) {
-    this(loop, capacity, 0, receiver);
-  }
-
-  /** Creates a mailbox that lingers for up to some time while its loop is busy. */
-  public Mailbox(Loop loop, int capacity, long maxLingerNs, Consumer<List<T>> receiver) {
-    this.loop = loop;
-    this.linger = maxLingerNs == 0 ? null : new Linger(maxLingerNs);
     this.drainTask = CoalescingTask.soon(loop, this::drain);
     this.capacity = capacity;
     this.receiver = receiver;
@@ -99,10 +82,7 @@ public final class Mailbox<T> {
   }
 
   private void schedule() {
-    if (!lingering && !drainTask.isScheduled() && !queue.isEmpty()) {
-      if (linger != null) {
-        dueNs = loop.nowNs();
-      }
+    if (!drainTask.isScheduled() && !queue.isEmpty()) {
       drainTask.schedule();
     }
   }
@@ -113,9 +93,6 @@ public final class Mailbox<T> {
   }
 
   private void drain() {
-    if (lingering) {
-      return; // scheduled during the last turn
-    }
     List<T> turn = new ArrayList<>();
     for (T value = queue.poll(); value != null; value = queue.poll()) {
       turn.add(value);
@@ -124,27 +101,9 @@ public final class Mailbox<T> {
       }
     }
     waiting.addAndGet(-turn.size());
-    if (linger != null) {
-      lingerAfter(linger, turn.size());
-    }
     schedule();
     if (!turn.isEmpty()) {
       receiver.accept(turn);
-    }
-  }
-
-  private void lingerAfter(Linger rule, int values) {
-    long nowNs = loop.nowNs();
-    long lingerNs = rule.afterTurn(values, Math.max(0, nowNs - dueNs));
-    if (lingerNs > 0) {
-      lingering = true;
-      dueNs = nowNs + lingerNs;
-      loop.timer(
-          lingerNs,
-          () -> {
-            lingering = false;
-            drain();
-          });
     }
   }
 }

@@ -12,8 +12,6 @@ class MailboxTest {
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
-  private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
-  private long nowNs;
   private final Loop loop =
       new Loop() {
         @Override
@@ -23,8 +21,7 @@ class MailboxTest {
 
         @Override
         public Timer timer(long delayNs, Runnable task) {
-          timers.add(task);
-          return () -> {};
+          throw new AssertionError("no timers here");
         }
 
         @Override
@@ -39,7 +36,7 @@ class MailboxTest {
 
         @Override
         public long nowNs() {
-          return nowNs;
+          return 0;
         }
       };
 
@@ -116,33 +113,5 @@ class MailboxTest {
     assertThat(mailbox.offer(0)).isTrue();
     run();
     assertThat(seen).containsExactly(0, 1, 2);
-  }
-
-  @Test
-  void aLateLoopGathersValuesUntilItsTimerAndThenServesALoneOneAtOnce() {
-    List<List<Integer>> turns = new ArrayList<>();
-    Mailbox<Integer> mailbox = new Mailbox<>(loop, 100, 10_000_000, turns::add);
-    for (int i = 0; i < 100 && timers.isEmpty(); i++) {
-      mailbox.offer(0);
-      mailbox.offer(0);
-      nowNs += 2_000_000;
-      run();
-    }
-    turns.clear();
-
-    mailbox.offer(1);
-    run();
-    mailbox.offer(2);
-    run();
-    assertThat(turns).isEmpty();
-    timers.remove().run();
-    assertThat(turns).containsExactly(List.of(1, 2));
-
-    while (!timers.isEmpty()) {
-      timers.remove().run();
-    }
-    mailbox.offer(3);
-    run();
-    assertThat(turns).containsExactly(List.of(1, 2), List.of(3));
   }
 }

@@ -12,7 +12,6 @@ import io.mooring.machine.CommandCodec;
 import io.mooring.machine.MembershipChange;
 import io.mooring.machine.Outcome;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread, except {@link #taken}.
  */
 final class ProposalInbox {
-
-  private static final long MAX_LINGER_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final DriverConfig config;
   private final Loop loop;
@@ -44,8 +41,8 @@ final class ProposalInbox {
     this.loop = loop;
     this.windows = windows;
     this.memory = inboxMemory.subaccount(config.maxWaitingBytes());
-    this.ordinary = new Mailbox<>(loop, config.maxWaiting(), MAX_LINGER_NS, receiver);
-    this.privileged = new Mailbox<>(loop, config.maxWaiting(), MAX_LINGER_NS, receiver);
+    this.ordinary = new Mailbox<>(loop, config.maxWaiting(), receiver);
+    this.privileged = new Mailbox<>(loop, config.maxWaiting(), receiver);
   }
 
   /**

@@ -70,7 +70,6 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private static final long MOST_MESSAGE_INBOX_BYTES = 128L << 20;
 
   private static final int MAX_MESSAGE_INBOX_BATCHES = 16_384;
-  private static final long MAX_READ_LINGER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final DriverConfig config;
   private final Loop loop;
@@ -175,7 +174,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
     this.lagGrace = new LagGrace(config);
     this.lag = new LagDetector(config, loop.nowNs());
-    this.readInbox = new Mailbox<>(loop, config.maxWaiting(), MAX_READ_LINGER_NS, this::onReads);
+    this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
     long maxMessageBytes =
         Math.max(

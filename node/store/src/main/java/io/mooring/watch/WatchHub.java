@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,8 +38,6 @@ public final class WatchHub implements EventSink {
 
   /** The golden ratio of 2^64: its multiples are spread evenly over all numbers. */
   private static final long SPREAD_STEP = 0x9e3779b97f4a7c15L;
-
-  private static final long MAX_LINGER_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Loop loop;
   private final Supplier<View> latestView;
@@ -109,7 +106,7 @@ public final class WatchHub implements EventSink {
         new RecentEvents(limits.recentRevisions(), limits.recentBytes(), revision + 1);
     this.catchUp = new CatchUp(this, limits, readers, pins);
     this.revisionReads = new RevisionReads(this, readers);
-    this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), MAX_LINGER_NS, this::receive);
+    this.mailbox = new Mailbox<>(loop, limits.maxQueuedBatches(), this::receive);
     this.nextDrain = CoalescingTask.soon(loop, this::drainBacklog);
     this.nextCatchUp = CoalescingTask.soon(loop, catchUp::startReads);
   }
