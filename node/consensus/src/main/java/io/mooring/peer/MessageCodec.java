@@ -79,7 +79,8 @@ public final class MessageCodec {
         out.setReadIndexReply(
             PeerMessage.ReadIndexReply.newBuilder()
                 .setContext(reply.context())
-                .setIndex(reply.index()));
+                .setIndex(reply.index())
+                .setLeaderBacklog(reply.leaderBacklog()));
       }
     }
     return out.build();
@@ -142,7 +143,8 @@ public final class MessageCodec {
               to,
               term,
               in.getReadIndexReply().getContext(),
-              in.getReadIndexReply().getIndex());
+              in.getReadIndexReply().getIndex(),
+              in.getReadIndexReply().getLeaderBacklog());
       case BODY_NOT_SET -> null;
     };
   }

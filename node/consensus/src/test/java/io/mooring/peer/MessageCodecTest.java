@@ -143,7 +143,7 @@ class MessageCodecTest {
             1 + random.nextInt(9),
             Refusal.values()[random.nextInt(Refusal.values().length)]),
         new Message.ReadIndex(from, to, term, id()),
-        new Message.ReadIndexReply(from, to, term, id(), index()));
+        new Message.ReadIndexReply(from, to, term, id(), index() + 1, 1));
   }
 
   @Test

@@ -166,6 +166,9 @@ public final class ElectionService {
    */
   public void observe(CallContext context, LeaderRequest request, ReplyStream replies) {
     LeaderWatchdog.begin(context, replies, consensus, leaderCheckNs);
+    if (replies.isClosed()) {
+      return;
+    }
     client
         .open(context, KeyQueue.below(request.getName()))
         .onSuccess(session -> new Observer(context, session, request.getName(), replies).begin())

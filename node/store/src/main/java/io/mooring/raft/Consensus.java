@@ -60,7 +60,7 @@ public interface Consensus extends Proposals {
 
   /**
    * The age of this member's state while it lags: it has failed for several seconds to apply what
-   * the cluster has committed, although it may know a leader. Otherwise 0. Never blocks.
+   * the leader has applied, although it may know a leader. Otherwise 0. Never blocks.
    */
   default long lagNs() {
     return 0;

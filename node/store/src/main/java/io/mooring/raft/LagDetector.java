@@ -1,12 +1,14 @@
 package io.mooring.raft;
 
 import io.mooring.base.Limits;
+import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds out whether this member lags, by the age of its state: the time since it asked for the
- * newest read index that it has applied. Its own commit index cannot tell, since behind a slow link
- * that is as old as its entries.
+ * Detects whether this member lags behind the leader. The age of its state is the time since the
+ * newest ReadIndex request for which it has applied as much as the leader had. A backlog that it
+ * shares with the leader is therefore no lag. The member's own commit index cannot tell, because on
+ * a slow link that index is as old as its entries.
  *
  * <p>A member with a stale state gets as much time to catch up as one without a leader gets for an
  * election. All times are those of the raft loop, so a test that advances the clock of the leases
@@ -21,10 +23,20 @@ final class LagDetector {
   /** A tick that is later than this follows a pause, in which the member could not catch up. */
   private static final long MAX_TICK_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  // Enough samples to cover a delay well beyond the point where a member lags.
+  private static final long SAMPLE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int MAX_SAMPLES = 256;
+
+  /** The leader's applied index at some time after a ReadIndex request was sent. */
+  private record Sample(long leaderAppliedIndex, long requestedNs) {}
+
+  /** The samples that this member has not caught up with, oldest first. */
+  private final ArrayDeque<Sample> samples = new ArrayDeque<>();
+
   private final long staleNs;
   private final long maxTickNs;
 
-  /** The state has everything that the cluster had committed by this time. */
+  /** The state has everything that the leader had applied by this time. */
   private long currentAtNs;
 
   private long probedAtNs;
@@ -49,7 +61,23 @@ final class LagDetector {
     return lagNs;
   }
 
-  /** Notes that the state has everything that was committed by some time. */
+  /** Records the leader's applied index from its reply to a ReadIndex request. */
+  void leaderApplied(long index, long requestedNs) {
+    boolean due =
+        samples.isEmpty() || requestedNs - samples.getLast().requestedNs >= SAMPLE_INTERVAL_NS;
+    if (due && samples.size() < MAX_SAMPLES) {
+      samples.add(new Sample(index, requestedNs));
+    }
+  }
+
+  /** Records this member's applied index. */
+  void applied(long index) {
+    while (!samples.isEmpty() && samples.element().leaderAppliedIndex <= index) {
+      currentAt(samples.remove().requestedNs);
+    }
+  }
+
+  /** Notes that the state has everything that the leader had applied by some time. */
   void currentAt(long timeNs) {
     if (timeNs - currentAtNs > 0) {
       currentAtNs = timeNs;

@@ -165,7 +165,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.status =
         new RaftStatusPublisher(config.core().memberId(), transport, recovery, loop::nowNs);
     this.proposals = new ProposalQueue(config, inboxMemory, replies);
-    this.reads = new ReadQueue(config, replies, status.meter());
+    this.lag = new LagDetector(config, loop.nowNs());
+    this.reads = new ReadQueue(config, replies, status.meter(), lag);
     this.leadershipTransfers = new LeadershipTransfers(replies);
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);
     this.truncation = new Truncation(this::truncateLog, config.retainedEntries());
@@ -173,7 +174,6 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.proposalInbox =
         new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
     this.lagGrace = new LagGrace(config);
-    this.lag = new LagDetector(config, loop.nowNs());
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
     long maxMessageBytes =
@@ -578,7 +578,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
       ready = core.ready();
       carryOut(core, ready);
     } while (!ready.isEmpty());
-    reads.resolve(now, lag);
+    reads.resolve(now);
+    lag.applied(now.appliedIndex());
   }
 
   /** Whether this loop has more to do as soon as the machine has applied more. */

@@ -32,12 +32,13 @@ final class ReadQueue {
   /** After this time an unconfirmed round is repeated; as in etcd. */
   private static final long RETRY_NS = 500_000_000;
 
-  /** Bounds the open rounds, and the probes that wait for the machine. */
+  /** Bounds the open rounds. */
   private static final int MAX_ROUNDS = 64;
 
   private final DriverConfig config;
   private final ReplyBatch replies;
   private final RaftMeter meter;
+  private final LagDetector lag;
 
   private List<Read> waiting = new ArrayList<>();
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
@@ -71,14 +72,15 @@ final class ReadQueue {
   private record Round(long context, long beganNs, List<Read> reads) {}
 
   /** The index is 0 for reads that take any view. */
-  private record Confirmed(long index, long beganNs, List<Read> reads) {}
+  private record Confirmed(long index, List<Read> reads) {}
 
-  ReadQueue(DriverConfig config, ReplyBatch replies, RaftMeter meter) {
+  ReadQueue(DriverConfig config, ReplyBatch replies, RaftMeter meter, LagDetector lag) {
     this.config = config;
     // Contexts begin at random, so that a late answer to a read from before a restart fits none.
     this.lastContext = config.processEpoch() & (Long.MAX_VALUE >> 1);
     this.replies = replies;
     this.meter = meter;
+    this.lag = lag;
   }
 
   /** Adds the reads of a turn; those above the bound are refused. */
@@ -149,10 +151,11 @@ final class ReadQueue {
         meter.slowRead(); // it has been repeated
       }
       round.reads.removeIf(this::skipsApply);
-      if (!round.reads.isEmpty() || confirmed.size() < MAX_ROUNDS) {
-        confirmed.add(new Confirmed(answer.index(), round.beganNs, round.reads));
+      if (!round.reads.isEmpty()) {
+        confirmed.add(new Confirmed(answer.index(), round.reads));
       }
     } while (round.context != answer.context());
+    lag.leaderApplied(answer.index() - answer.leaderBacklog(), round.beganNs);
   }
 
   private boolean isOpen(long context) {
@@ -167,19 +170,16 @@ final class ReadQueue {
   /** Puts a read in front of all others if any view will do for it. */
   private boolean skipsApply(Read read) {
     if (!read.waitsForApply) {
-      confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));
+      confirmed.addFirst(new Confirmed(0, new ArrayList<>(List.of(read))));
     }
     return !read.waitsForApply;
   }
 
   /** Answers the confirmed reads that a view is new enough for. */
-  void resolve(View view, LagDetector lag) {
+  void resolve(View view) {
     for (Confirmed first = confirmed.peek();
         first != null && first.index <= view.appliedIndex();
         first = confirmed.peek()) {
-      if (first.index > 0) {
-        lag.currentAt(first.beganNs);
-      }
       unanswered -= first.reads.size();
       for (Read read : confirmed.remove().reads) {
         replies.succeed(read.reply, view);

@@ -26,6 +26,7 @@ class LagTest {
   private final RaftFixture follower = new RaftFixture(1);
   private final ArrayDeque<InTransit> link = new ArrayDeque<>();
   private EntryId last = EntryId.ZERO;
+  private long leaderStallsAtIndex = Long.MAX_VALUE;
   private long delayNs;
   private long delayGrowthPerTickNs;
 
@@ -68,6 +69,17 @@ class LagTest {
     follower.machine.resume();
     lagsWithin(2);
     assertThat(lagsWithin(10)).isFalse();
+  }
+
+  @Test
+  @Covers("G6")
+  void aBacklogSharedWithTheLeaderIsNoLag() {
+    leaderStallsAtIndex = follower.driver.view().appliedIndex();
+    follower.machine.stalled = true;
+    assertThat(lagsWithin(30)).isFalse();
+
+    leaderStallsAtIndex = Long.MAX_VALUE;
+    assertThat(lagsWithin(10)).as("once the leader has caught up").isTrue();
   }
 
   @Test
@@ -143,7 +155,8 @@ class LagTest {
     last = EntryId.of(entry);
     for (Message message : follower.sent) {
       if (message instanceof Message.ReadIndex read) {
-        send(new Message.ReadIndexReply(LEADER, MEMBER, 1, read.context(), last.index()));
+        long backlog = Math.max(0, last.index() - leaderStallsAtIndex);
+        send(new Message.ReadIndexReply(LEADER, MEMBER, 1, read.context(), last.index(), backlog));
       }
     }
     follower.sent.clear();

@@ -36,7 +36,8 @@ class RaftMeterTest {
       new ReadQueue(
           DriverConfig.of(Resources.PROCESS, RaftConfig.of(1), 0, 1_000, SECOND_NS / 10, SECOND_NS),
           replies,
-          meter);
+          meter,
+          new LagDetector(RaftFixture.config(1), 0));
 
   private final Raft core =
       new Raft(
@@ -93,9 +94,9 @@ class RaftMeterTest {
     read(7 * SECOND_NS, EtcdError.TIMEOUT);
     reads.begin(core, 0);
     reads.begin(core, SECOND_NS);
-    reads.confirmed(new ReadState(1, 5));
+    reads.confirmed(new ReadState(1, 5, 0));
     assertThat(meter.slowReads()).isOne();
-    reads.confirmed(new ReadState(2, 5));
+    reads.confirmed(new ReadState(2, 5, 0));
     assertThat(meter.slowReads()).isOne();
   }
 

@@ -97,7 +97,7 @@ final class Follower implements Role {
       }
       case READ_INDEX_REPLY -> {
         Message.ReadIndexReply reply = (Message.ReadIndexReply) message;
-        raft.confirmRead(new ReadState(reply.context(), reply.index()));
+        raft.confirmRead(new ReadState(reply.context(), reply.index(), reply.leaderBacklog()));
       }
       case APPENDED,
           APPEND_REFUSED,

@@ -308,13 +308,19 @@ final class Leader implements Role {
     for (ReadIndexQueue.Round round : reads.confirmed(raft.quorum(), raft.memberId())) {
       Check.that(
           round.index() >= firstIndex, "a read before this term's commit (R12)", round.index());
+      long backlog = Math.max(0, round.index() - log.appliedIndex());
       for (ReadIndexQueue.Read read : round.reads()) {
         if (read.memberId() == raft.memberId()) {
-          raft.confirmRead(new ReadState(read.context(), round.index()));
+          raft.confirmRead(new ReadState(read.context(), round.index(), backlog));
         } else {
           raft.send(
               new Message.ReadIndexReply(
-                  raft.memberId(), read.memberId(), raft.term(), read.context(), round.index()));
+                  raft.memberId(),
+                  read.memberId(),
+                  raft.term(),
+                  read.context(),
+                  round.index(),
+                  backlog));
         }
       }
     }

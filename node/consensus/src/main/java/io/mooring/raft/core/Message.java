@@ -366,8 +366,12 @@ public sealed interface Message {
     }
   }
 
-  /** Answers a {@link ReadIndex}. A follower that has another leader by then ignores it. */
-  record ReadIndexReply(long from, long to, long term, long context, long index)
+  /**
+   * Answers a {@link ReadIndex}. A follower that has another leader by then ignores it.
+   *
+   * @param leaderBacklog see {@link ReadState#leaderBacklog}
+   */
+  record ReadIndexReply(long from, long to, long term, long context, long index, long leaderBacklog)
       implements Message {
     @Override
     public Kind kind() {
@@ -381,7 +385,7 @@ public sealed interface Message {
 
     @Override
     public boolean isWellFormed() {
-      return term > 0 && index > 0;
+      return term > 0 && index > 0 && leaderBacklog >= 0 && leaderBacklog <= index;
     }
   }
 }

@@ -5,5 +5,7 @@ package io.mooring.raft.core;
  *
  * @param context as passed to {@link Raft#readIndex}
  * @param index that must be applied before the read is answered
+ * @param leaderBacklog entries up to that index that the leader had not applied when it confirmed
+ *     the read. Used only to measure lag, never to answer a read
  */
-public record ReadState(long context, long index) {}
+public record ReadState(long context, long index, long leaderBacklog) {}

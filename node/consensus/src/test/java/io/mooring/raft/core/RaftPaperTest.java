@@ -106,7 +106,8 @@ class RaftPaperTest {
     Ready ready = raft.ready();
     assertThat(ready.reads()).isEmpty();
     raft.persisted(append(ready).persisted());
-    assertThat(raft.ready().reads()).containsExactly(new ReadState(1, 1));
+    // The leader has committed its first entry, but has not applied it yet.
+    assertThat(raft.ready().reads()).containsExactly(new ReadState(1, 1, 1));
     assertThatThrownBy(() -> raft.readIndex(1)).hasMessageContaining("(R13)");
   }
 

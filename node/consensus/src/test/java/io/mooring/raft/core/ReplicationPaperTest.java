@@ -253,7 +253,7 @@ class ReplicationPaperTest {
       c.raft(beat.to()).step(beat);
       c.sent(beat.to(), Message.HeartbeatReply.class).forEach(c.raft(1)::step);
     }
-    assertThat(c.turn(1).reads()).containsExactly(new ReadState(1, 1));
+    assertThat(c.turn(1).reads()).containsExactly(new ReadState(1, 1, 0));
   }
 
   @Test
@@ -265,7 +265,7 @@ class ReplicationPaperTest {
     c.raft(1).step(ask);
     c.settle(1, 3);
     c.work(1);
-    Message.ReadIndexReply answer = new Message.ReadIndexReply(1, 2, 1, 5, 1);
+    Message.ReadIndexReply answer = new Message.ReadIndexReply(1, 2, 1, 5, 1, 0);
     c.raft(2).step(new Message.Heartbeat(3, 2, 2, 0, 1));
     c.raft(2).step(answer);
     assertThat(c.turn(2).reads()).isEmpty();
@@ -284,6 +284,6 @@ class ReplicationPaperTest {
       c.sent(beat.to(), Message.HeartbeatReply.class).forEach(c.raft(1)::step);
     }
     c.raft(2).step(c.sent(1, Message.ReadIndexReply.class).get(0));
-    assertThat(c.turn(2).reads()).containsExactly(new ReadState(5, 1));
+    assertThat(c.turn(2).reads()).containsExactly(new ReadState(5, 1, 0));
   }
 }

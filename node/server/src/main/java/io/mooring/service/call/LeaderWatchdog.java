@@ -30,12 +30,16 @@ public final class LeaderWatchdog {
 
   /**
    * Starts the checks of a stream that reports this member's state, if the client requires a
-   * leader. A member that lags counts as one without a leader.
+   * leader. A lagging member counts as one without a leader, and fails the stream immediately.
    *
    * @param intervalNs between two checks: an election timeout
    */
   public static void begin(
       CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
+    if (context.requireLeader() && consensus.lagNs() > 0) {
+      replies.fail(EtcdError.NO_LEADER);
+      return;
+    }
     LongSupplier leaderlessNs = () -> Outages.leaderlessForReadsNs(consensus);
     new LeaderWatchdog(context, replies, leaderlessNs, intervalNs).start();
   }

@@ -47,8 +47,20 @@ class LeaderWatchdogTest {
     sim.advance(10 * ELECTION_TIMEOUT_NS);
     assertThat(failures).isEmpty();
 
+    consensus.lagNs = 0;
     loop.execute(() -> LeaderWatchdog.begin(context, replies(), consensus, ELECTION_TIMEOUT_NS));
+    sim.runReady();
+    consensus.lagNs = 8 * ELECTION_TIMEOUT_NS;
     sim.advance(4 * ELECTION_TIMEOUT_NS);
+    assertThat(failures).containsExactly(EtcdError.NO_LEADER);
+  }
+
+  @Test
+  void aLaggingMemberRejectsANewWatch() {
+    CallContext context = new CallContext(loop, CallContext.NO_DEADLINE, Credentials.NONE, true);
+    consensus.lagNs = 8 * ELECTION_TIMEOUT_NS;
+    loop.execute(() -> LeaderWatchdog.begin(context, replies(), consensus, ELECTION_TIMEOUT_NS));
+    sim.runReady();
     assertThat(failures).containsExactly(EtcdError.NO_LEADER);
   }
 
