@@ -44,10 +44,18 @@ final class BoringSsl {
     if (usage != null && !usage[DIGITAL_SIGNATURE]) {
       return "the certificate lacks the key usage digitalSignature";
     }
-    PublicKey own = key.certificate().getPublicKey();
-    return own instanceof ECPublicKey || own instanceof RSAPublicKey
+    return signsQuickly(key.certificate().getPublicKey())
         ? null
-        : "the key is neither ECDSA nor RSA";
+        : "BoringSSL is used only with ECDSA P-256 keys, and RSA keys of up to 2048 bits";
+  }
+
+  /**
+   * BoringSSL signs on the event loop, while the JDK uses the handshake pool. Larger keys take
+   * milliseconds per signature, so a burst of new clients would stall those that are connected.
+   */
+  private static boolean signsQuickly(PublicKey key) {
+    return (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() <= 256)
+        || (key instanceof RSAPublicKey rsa && rsa.getModulus().bitLength() <= 2048);
   }
 
   /** Returns an error of BoringSSL as the JDK words it, and any other text unchanged. */

@@ -196,6 +196,25 @@ class TlsTest {
   }
 
   @Test
+  void aKeyThatSignsSlowlyIsKeptOffTheEventLoop() throws Exception {
+    CertificateDraft root = CertificateDraft.root("one");
+    KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
+    rsa.initialize(3072);
+    for (CertificateDraft leaf :
+        List.of(
+            root.leaf().key(rsa.generateKeyPair()),
+            root.leaf().key("P-384"),
+            root.leaf().key("P-521"))) {
+      leaf.write(directory, "a");
+      assertThat(tls(ANYBODY, protocols(TlsProvider.BORINGSSL)).provider())
+          .startsWith("the JDK, since BoringSSL is used only with");
+    }
+    rsa.initialize(2048);
+    root.leaf().key(rsa.generateKeyPair()).write(directory, "a");
+    assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).provider()).isEqualTo("BoringSSL");
+  }
+
+  @Test
   void aNewKeyMayBeOfAnyKind() throws Exception {
     CertificateDraft root = CertificateDraft.root("one");
     Path ca = Files.writeString(directory.resolve("ca.crt"), root.pem());
