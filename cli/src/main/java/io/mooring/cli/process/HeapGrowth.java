@@ -102,7 +102,8 @@ final class HeapGrowth {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if (pool.getName().equals("PS Old Gen")) {
         Budget budget = Budget.USUAL;
-        if (storeOnHeap && isUnset("MaxHeapSize", "MaxRAMPercentage", "MaxHeapFreeRatio")) {
+        if (storeOnHeap
+            && isUnset("MaxHeapSize", "MaxRAMPercentage", "MinHeapFreeRatio", "MaxHeapFreeRatio")) {
           budget = Budget.STORE_ON_HEAP;
           // Any value but 100 also keeps the young generation below half of the old one.
           options().setVMOption("MaxHeapFreeRatio", "50");

@@ -1,6 +1,7 @@
 package io.mooring.it.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mooring.it.ServerProcess;
@@ -8,6 +9,7 @@ import io.mooring.testing.Sources;
 import io.mooring.testing.Tools;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,30 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LauncherIT {
 
   @TempDir Path temp;
+
+  @Test
+  void theMemoryEngineAcceptsAnyHeapFreeRatio() {
+    int port = Tools.freePort();
+    List<String> command =
+        List.of(
+            Sources.root().resolve("mooring").toString(),
+            "--storage-engine=memory",
+            "--data-dir=" + temp.resolve("data"),
+            "--listen-client-urls=" + ServerProcess.url(port),
+            "--advertise-client-urls=" + ServerProcess.url(port),
+            "--listen-peer-urls=" + ServerProcess.url(Tools.freePort()));
+    Map<String, String> environment =
+        Map.of(
+            "JAVA_HOME", System.getProperty("java.home"),
+            "MOORING_TRAINING", "off",
+            "MOORING_WARM_UP", "off",
+            "MOORING_JAVA_OPTS", "-XX:MinHeapFreeRatio=60 -XX:TieredStopAtLevel=1");
+    try (ServerProcess member = ServerProcess.run(command, environment, port)) {
+      member.awaitOutput("ready to serve client requests");
+      // The member adjusts the heap in the background, right after it becomes ready.
+      await().during(Duration.ofSeconds(2)).until(member::isAlive);
+    }
+  }
 
   @ParameterizedTest
   @CsvSource({
