@@ -395,7 +395,7 @@ final class ClientApi {
                 readers,
                 opened.storage.pins(),
                 opened.storage.temporaryFiles())
-            .rewritingWith(new StoreRewrite(core.replica(), opened.storage)),
+            .rewritingWith(new Defragmenter(core.replica(), opened.storage)),
         consensus,
         consensus.links(),
         new ReconfigCheck.Rules(rules.strictReconfigCheck(), rules.maxLearners()),

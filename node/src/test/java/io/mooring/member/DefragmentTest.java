@@ -9,6 +9,8 @@ import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DefragmentRequest;
 import io.mooring.api.etcdserverpb.DefragmentResponse;
+import io.mooring.api.etcdserverpb.DeleteRangeRequest;
+import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.HashKVRequest;
 import io.mooring.api.etcdserverpb.HashKVResponse;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
@@ -17,6 +19,8 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
+import io.mooring.api.etcdserverpb.TxnRequest;
+import io.mooring.api.etcdserverpb.TxnResponse;
 import io.mooring.api.os.FileOps;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
@@ -34,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
@@ -76,10 +81,14 @@ class DefragmentTest {
     cluster.put("a", "k", 1);
     long revision = cluster.status("a").getHeader().getRevision();
     cluster.put("a", "k", 2);
+    compact(revision);
+    assertThat(cluster.status("a").getDbSize()).isGreaterThan(8 * MIB);
+  }
+
+  private void compact(long revision) {
     CompactionRequest compaction =
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
     cluster.call("a", "KV/Compact", compaction, CompactionResponse.getDefaultInstance());
-    assertThat(cluster.status("a").getDbSize()).isGreaterThan(8 * MIB);
   }
 
   private void defragment() {
@@ -153,9 +162,90 @@ class DefragmentTest {
     LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(7).build();
     cluster.call("a", "Lease/LeaseRevoke", revoke, LeaseRevokeResponse.getDefaultInstance());
     assertThat(cluster.keys("a")).containsExactly("k", "later");
+  }
+
+  @Test
+  void partlyEmptyPagesAreReclaimed() {
+    cluster.found("a");
+    int keys = 12_000;
+    for (int first = 0; first < keys; first += 100) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = first; i < first + 100; i++) {
+        puts.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(key(i))
+            .setValue(ByteString.copyFrom(new byte[300]));
+      }
+      cluster.call("a", "KV/Txn", puts.build(), TxnResponse.getDefaultInstance());
+    }
+    // Compacting after each step lets the engine reuse the pages that become completely free.
+    for (int first = 0; first < keys; first += 200) {
+      TxnRequest.Builder deletes = TxnRequest.newBuilder();
+      for (int i = first; i < first + 200; i += 2) {
+        deletes.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key(i));
+      }
+      compact(
+          cluster
+              .call("a", "KV/Txn", deletes.build(), TxnResponse.getDefaultInstance())
+              .getHeader()
+              .getRevision());
+    }
+    long sizeBefore = cluster.status("a").getDbSize();
 
     defragment();
-    assertThat(engines()).as("there is nothing to gain").containsExactly("engine-2");
+
+    assertThat(cluster.status("a").getDbSize()).isLessThan(sizeBefore * 3 / 4);
+    assertThat(cluster.keys("a")).hasSize(keys / 2);
+  }
+
+  /** So the copy and a large delete never have a large revision on the heap at the same time. */
+  @Test
+  void aLargeRevisionIsCopiedOnTheDeleteLoop() {
+    cluster.found("a");
+    fragment();
+    for (int first = 0; first < 5_000; first += 100) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = first; i < first + 100; i++) {
+        puts.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(ByteString.copyFromUtf8("long/" + i + "x".repeat(1_000)));
+      }
+      cluster.call("a", "KV/Txn", puts.build(), TxnResponse.getDefaultInstance());
+    }
+    DeleteRangeRequest delete =
+        DeleteRangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("long/"))
+            .setRangeEnd(ByteString.copyFromUtf8("long0"))
+            .build();
+    cluster.call("a", "KV/DeleteRange", delete, DeleteRangeResponse.getDefaultInstance());
+    int hash = hash("a");
+    AtomicBoolean stepOnDeleteLoop = new AtomicBoolean();
+    member()
+        .alterStandbySpace(
+            real -> {
+              stepOnDeleteLoop.compareAndSet(
+                  false, member().core().apply().deleteLoop().isCurrent());
+              return real;
+            });
+
+    defragment();
+
+    assertThat(stepOnDeleteLoop).isTrue();
+    assertThat(hash("a")).isEqualTo(hash);
+  }
+
+  @Test
+  void aCompactStoreKeepsItsFile() throws IOException {
+    cluster.found("a");
+    fragment();
+    defragment();
+    until(() -> engines().equals(List.of("engine-2")));
+    defragment();
+    assertThat(engines()).containsExactly("engine-2");
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8("k" + (100_000 + number));
   }
 
   @Test

@@ -189,6 +189,11 @@ public final class ApplyDriver implements Applier {
     return pins;
   }
 
+  /** See {@link LargeDeleteDriver#deleteLoop}. */
+  public Loop deleteLoop() {
+    return largeDeletes.deleteLoop();
+  }
+
   /** Returns counts and times of commands and commits. Any thread. */
   public ApplyMeter meter() {
     return meter;

@@ -48,7 +48,7 @@ public final class StoreScans {
   private final int memoryBytes;
   private final AtomicInteger running = new AtomicInteger();
   private final ScanMeter meter = new ScanMeter();
-  private Rewrite rewrite = loop -> Future.succeededFuture();
+  private Rewrite rewrite = (loop, bytesBefore) -> Future.succeededFuture();
 
   /**
    * Prepares the scans of a member.
@@ -72,8 +72,12 @@ public final class StoreScans {
 
   /** Gives back the space that an engine cannot, by replacing it with a copy. */
   public interface Rewrite {
-    /** Completes on the loop; fails with an {@link EngineException}. */
-    Future<Void> run(Loop loop);
+    /**
+     * Completes on the loop; fails with an {@link EngineException}.
+     *
+     * @param bytesBefore size of the engine's files when the defragmentation began
+     */
+    Future<Void> run(Loop loop, long bytesBefore);
   }
 
   /** Sets the second step of {@link #defragment}. Call it before the scans are shared. */
@@ -178,7 +182,7 @@ public final class StoreScans {
     meter.defragmentationBegan();
     return waiting
         .submit(loop, () -> defragment(view.engine()), EtcdError.TOO_MANY_REQUESTS)
-        .compose(settled -> rewrite.run(loop))
+        .compose(bytesBefore -> rewrite.run(loop, bytesBefore))
         .recover(cause -> Future.failedFuture(refusalOf(cause)))
         .andThen(
             done -> {
@@ -187,9 +191,11 @@ public final class StoreScans {
             });
   }
 
-  private static MvccEngine defragment(MvccEngine engine) {
+  /** Returns the previous size of the engine's files. */
+  private static long defragment(MvccEngine engine) {
+    long bytesBefore = engine.stats().diskBytes();
     engine.defragment();
-    return engine;
+    return bytesBefore;
   }
 
   private static Throwable refusalOf(Throwable cause) {

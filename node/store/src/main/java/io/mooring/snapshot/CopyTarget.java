@@ -46,6 +46,11 @@ final class CopyTarget {
     return batchBytes >= BATCH_BYTES;
   }
 
+  /** Whether a single revision has taken the batch far beyond its normal size. */
+  boolean isBatchOversized() {
+    return batchBytes >= 2 * BATCH_BYTES;
+  }
+
   /** Commits whole revisions, which need not make a state of the member yet. */
   void commit(long revision, long compactRevision) {
     EngineState last = engine.state();

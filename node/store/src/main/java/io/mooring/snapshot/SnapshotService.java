@@ -334,7 +334,7 @@ public final class SnapshotService implements SnapshotTransport {
       StandbyEngine next = openStandby(live.state().logicalBytes());
       loaded = next;
       exchanging = true;
-      work.execute(new Rewrite(promise, next)::step);
+      new Rewrite(promise, next).scheduleStep();
     } catch (IOException | RuntimeException e) {
       failRewrite(promise, e);
     }
@@ -381,20 +381,24 @@ public final class SnapshotService implements SnapshotTransport {
               live, next.engine(), next.directory(), space.disk(), apply.pins(), work::nowNs);
     }
 
-    /** Each step is a task, so that snapshots for other members go on. */
-    void step() {
+    /** Each step is a task, so that snapshots for other members continue. */
+    void scheduleStep() {
+      (copy.isAtLargeRevision() ? apply.deleteLoop() : work).execute(this::step);
+    }
+
+    private void step() {
       try {
-        if (copyCancelled || stopped) {
+        if (copyCancelled) {
           throw new EngineException(Kind.CLOSED, "this member stops", null);
         }
         if (copy.step()) {
-          work.execute(this::step);
+          scheduleStep();
         } else {
-          apply.copyEngine(work, this::change).onSuccess(view -> end());
+          work.execute(() -> apply.copyEngine(work, this::change).onSuccess(view -> end()));
         }
       } catch (IOException | RuntimeException e) {
         failure = e;
-        end();
+        work.execute(this::end);
       }
     }
 
@@ -407,7 +411,13 @@ public final class SnapshotService implements SnapshotTransport {
         failure = e;
         return from;
       }
-      if (next.engine().stats().diskBytes() >= from.stats().diskBytes()) {
+      long copyBytes = next.engine().stats().diskBytes();
+      if (copyBytes >= from.stats().diskBytes()) {
+        LOG.info(
+            "defragmentation freed no space: the store has {} bytes, and its copy has {}."
+                + " Compact the history first to free more",
+            from.stats().diskBytes(),
+            copyBytes);
         return from;
       }
       try {
@@ -487,12 +497,15 @@ public final class SnapshotService implements SnapshotTransport {
    * machine has stopped.
    */
   public Future<Void> stop(Loop caller) {
+    cancelRewrite();
     Promise<Void> promise = caller.promise();
-    work.execute(
+    Runnable close =
         () -> {
           closeStandbyEngines();
           promise.tryComplete();
-        });
+        };
+    // A step of a copy may still be running on the delete loop.
+    apply.deleteLoop().execute(() -> work.execute(close));
     return promise.future();
   }
 

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class StoreCopy implements AutoCloseable {
 
   private static final long MEBIBYTE = 1L << 20;
+  private static final long LARGE_REVISION = -1;
 
   private enum Phase {
     OLD_VERSIONS,
@@ -52,6 +53,8 @@ final class StoreCopy implements AutoCloseable {
 
   /** The first revision whose changes the copy lacks. */
   private long nextRevision;
+
+  private boolean atLargeRevision;
 
   /**
    * Pins the history of a store.
@@ -105,10 +108,10 @@ final class StoreCopy implements AutoCloseable {
     phase =
         switch (phase) {
           case OLD_VERSIONS -> read(oldVersions::step) ? phase : Phase.HISTORY;
-          case HISTORY -> read(this::copyState) ? phase : settle(Phase.VERIFICATION);
+          case HISTORY -> readChanges(this::copyState) ? phase : settle(Phase.VERIFICATION);
           case VERIFICATION -> verify() ? phase : Phase.CATCH_UP;
-          case CATCH_UP -> read(this::copyState) ? phase : settle(Phase.LAST_CHANGES);
-          case LAST_CHANGES, READY -> read(this::copyChanges) ? phase : Phase.READY;
+          case CATCH_UP -> readChanges(this::copyState) ? phase : settle(Phase.LAST_CHANGES);
+          case LAST_CHANGES, READY -> readChanges(this::copyChanges) ? phase : Phase.READY;
         };
     pin.advance(nextRevision - 1, deadlineNs());
     checkSpace(/* durable= */ false);
@@ -117,12 +120,32 @@ final class StoreCopy implements AutoCloseable {
 
   /** Makes the copy equal to the store, and durable. Nothing may write to the store meanwhile. */
   void finish() throws IOException {
-    while (read(this::copyState)) {
+    while (readChanges(this::copyState)) {
       checkSpace(/* durable= */ false);
     }
     Check.that(
         to.sync() == from.state().appliedIndex(), "the copy of a store is not durable (R24)");
     checkSpace(/* durable= */ true);
+  }
+
+  /**
+   * Returns whether the next step copies a large revision. The heap has room for only one, so the
+   * live store must not run a large delete during that step.
+   */
+  boolean isAtLargeRevision() {
+    return atLargeRevision;
+  }
+
+  /** An engine keeps a whole revision on the heap until it has merged it. */
+  private boolean readChanges(Predicate<Snapshot> part) {
+    if (!atLargeRevision) {
+      return read(part);
+    }
+    from.defragment();
+    boolean more = read(part);
+    to.defragment();
+    atLargeRevision = false;
+    return more;
   }
 
   /** Without its pin a read may have missed anything, so neither result nor failure counts. */
@@ -157,12 +180,16 @@ final class StoreCopy implements AutoCloseable {
   private boolean copyChanges(Snapshot source) {
     EngineState state = source.state();
     long throughRevision = nextRevision > state.revision() ? state.revision() : fillBatch(source);
+    if (throughRevision == LARGE_REVISION) {
+      atLargeRevision = true;
+      return true;
+    }
     target.commit(throughRevision, Math.min(throughRevision, state.compactRevision()));
     nextRevision = throughRevision + 1;
     return throughRevision < state.revision();
   }
 
-  /** Adds whole revisions to the batch, and returns the last. */
+  /** Adds whole revisions to the batch, and returns the last one, or {@link #LARGE_REVISION}. */
   private long fillBatch(Snapshot source) {
     long newest = source.state().revision();
     long main = nextRevision;
@@ -171,6 +198,9 @@ final class StoreCopy implements AutoCloseable {
       while (at.next()) {
         if (at.modRevision() > main && target.isBatchFull()) {
           return main;
+        }
+        if (target.isBatchOversized() && !atLargeRevision) {
+          return LARGE_REVISION;
         }
         main = at.modRevision();
         copy(at);
@@ -206,6 +236,10 @@ final class StoreCopy implements AutoCloseable {
   }
 
   private void checkSpace(boolean durable) throws IOException {
+    if (space.holds(to, durable)) {
+      return;
+    }
+    to.defragment(); // the engine overestimates the rows that it has not merged yet
     if (!space.holds(to, durable)) {
       throw tooFull("more");
     }

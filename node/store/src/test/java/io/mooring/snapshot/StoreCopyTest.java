@@ -151,6 +151,33 @@ class StoreCopyTest {
     }
   }
 
+  private static void putSmallKeys(MvccEngine engine, int count) {
+    for (int first = 0; first < count; first += 10_000) {
+      apply(
+          engine,
+          IntStream.range(first, first + 10_000)
+              .mapToObj(i -> Commands.put("k" + i, new byte[8], 0))
+              .toList());
+    }
+  }
+
+  @Test
+  void aCopyNeedsLittleMoreSpaceThanItsFinalSize() throws IOException {
+    try (MvccEngine from = open("auto");
+        MvccEngine to = open("auto")) {
+      putSmallKeys(from, 100_000);
+      compactAll(from);
+      long diskBytes = from.stats().diskBytesInUse() * 3 / 2;
+      StandbySpace space =
+          new StandbySpace(() -> diskBytes - to.stats().diskBytes(), () -> 0, () -> 0);
+      try (StoreCopy copy = new StoreCopy(from, to, directory, space, pins, () -> 0)) {
+        while (copy.step()) {}
+        copy.finish();
+      }
+      assertEqual(to, from);
+    }
+  }
+
   @Test
   void aCopyWhosePinIsBrokenEnds() throws IOException {
     try (MvccEngine from = open("auto");

@@ -96,6 +96,14 @@ public final class LargeDeleteDriver {
     this.fatal = fatal;
   }
 
+  /**
+   * Returns the loop that builds the revisions of large deletes. The heap has room for only one
+   * such revision, so other background work that needs one runs there too. Any thread.
+   */
+  public Loop deleteLoop() {
+    return config.loop();
+  }
+
   /** Whether the writer works on a preview. */
   public boolean isRunning() {
     return running != null;

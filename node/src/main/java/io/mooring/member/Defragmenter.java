@@ -1,0 +1,34 @@
+package io.mooring.member;
+
+import io.mooring.backup.StoreScans;
+import io.mooring.eventloop.Loop;
+import io.mooring.replica.Replica;
+import io.vertx.core.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Completes a defragmentation. If the engine's files never shrink, the member switches to a copy of
+ * its store. It always makes the copy, because an engine cannot tell how full its pages are.
+ */
+record Defragmenter(Replica replica, MemberStorage storage) implements StoreScans.Rewrite {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Defragmenter.class);
+
+  @Override
+  public Future<Void> run(Loop loop, long bytesBefore) {
+    if (storage.shrinksFiles()) {
+      long bytesAfter = replica.apply().view().engine().stats().diskBytes();
+      LOG.info(
+          "defragmented the store from {} to {} bytes{}",
+          bytesBefore,
+          bytesAfter,
+          bytesAfter < bytesBefore ? "" : "; this engine frees unused space automatically");
+      return Future.succeededFuture();
+    }
+    return replica
+        .snapshots()
+        .rewriteStore(loop)
+        .compose(switched -> replica.snapshots().retiredDeleted(loop));
+  }
+}
