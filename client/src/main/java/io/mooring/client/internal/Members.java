@@ -14,6 +14,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +24,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member that fails waits for its backoff while the others are tried. One that is slow to
  * connect does not hold up the next. A connection that only seems bad serves until another is open.
+ *
+ * <p>The first endpoint in the shuffled order is this client's <i>preferred</i> member. Returning
+ * to it after a failover spreads clients evenly again, and causes no reconnects otherwise.
  */
 final class Members {
 
   private static final System.Logger LOG = System.getLogger(Members.class.getName());
   private static final int MAX_MEMBERS = 64;
   private static final int TICKS_TO_NEXT_DIAL = 10;
+  private static final long MAX_RECONNECT_JITTER_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** A watch that no member accepts, for the sake of the header of its refusal. */
   private static final WatchRequest EMPTY_WATCH =
@@ -77,7 +83,10 @@ final class Members {
   private @Nullable Member connected;
   private boolean suspected;
   private @Nullable Runnable cancelTimer;
+
+  /** 0 until a member list has been read. */
   private long clusterId;
+
   private boolean closed;
 
   Members(Loop loop, Settings settings, List<Endpoint> given, Dialer dialer, Listener listener) {
@@ -121,6 +130,31 @@ final class Members {
       noteFailure();
       connect();
     }
+  }
+
+  /** Switches back to the preferred member, if that has a leader and does not lag. */
+  void rebalance() {
+    Member preferred = members.get(0);
+    Connection current = connection;
+    if (!settings.shuffleEndpoints
+        || current == null
+        || connected == preferred
+        || preferred.dialing) {
+      return;
+    }
+    preferred.dialing = true;
+    dialer
+        .dial(preferred.endpoint)
+        .compose(opened -> checkCluster(opened, Rpc.WATCH))
+        .onComplete(
+            done -> {
+              preferred.dialing = false;
+              if (done.succeeded()) {
+                use(preferred, done.result(), /* replaceHealthy= */ connection == current);
+              } else if (cancelTimer == null) {
+                dialNext(); // a failover may have skipped this member in the meantime
+              }
+            });
   }
 
   /** Notes that a member has served a call that needs a leader. */
@@ -221,12 +255,16 @@ final class Members {
     member.triedInRound = true;
     dialer
         .dial(member.endpoint)
-        .compose(opened -> member.given ? Future.succeededFuture(opened) : checkCluster(opened))
+        .compose(
+            opened ->
+                member.given
+                    ? Future.succeededFuture(opened)
+                    : checkCluster(opened, Rpc.WATCH.as(Rpc.Kind.LOCAL)))
         .onComplete(
             done -> {
               member.dialing = false;
               if (done.succeeded()) {
-                use(member, done.result());
+                use(member, done.result(), /* replaceHealthy= */ false);
               } else {
                 onFailed(member, done.cause());
                 if (wantsConnection()) {
@@ -263,8 +301,8 @@ final class Members {
         : connected.endpoint + " does not answer, or has no leader";
   }
 
-  private void use(Member member, Connection opened) {
-    if (closed || (connection != null && !suspected)) {
+  private void use(Member member, Connection opened, boolean replaceHealthy) {
+    if (closed || (connection != null && !suspected && !replaceHealthy)) {
       opened.retire(new IOException("another member was faster"));
       return;
     }
@@ -289,25 +327,35 @@ final class Members {
       connection = null;
       connected = null;
       onFailed(member, cause);
-      dialNext();
+      if (closed || settings.failFast) {
+        dialNext();
+      } else {
+        // All clients of a member lose their connections at the same moment.
+        stopTimer();
+        long jitterNs = ThreadLocalRandom.current().nextLong(MAX_RECONNECT_JITTER_NS);
+        cancelTimer = loop.schedule(jitterNs, this::dialNext);
+      }
     }
   }
 
   /**
-   * An advertised URL may lead to another cluster from here. A refused watch tells the cluster's id
-   * without a login, so a stranger gets neither a write nor the password.
+   * A URL may lead to another cluster from here. A rejected watch reveals the cluster id without
+   * credentials, so the other cluster gets neither a write nor the password.
+   *
+   * @param watch decides whether the member must also have a leader
    */
-  private Future<Connection> checkCluster(Connection opened) {
+  private Future<Connection> checkCluster(
+      Connection opened, Rpc<WatchRequest, WatchResponse> watch) {
     Promise<Connection> checked = Promise.promise();
     Exchange<WatchRequest, WatchResponse> exchange =
         opened.start(
-            Rpc.WATCH.as(Rpc.Kind.LOCAL),
+            watch,
             null,
             "",
             new Exchange.Observer<>() {
               @Override
               public void onMessage(WatchResponse refusal) {
-                if (refusal.getHeader().getClusterId() == clusterId) {
+                if (clusterId == 0 || refusal.getHeader().getClusterId() == clusterId) {
                   checked.tryComplete(opened);
                 } else {
                   checked.tryFail(new IOException("it belongs to another cluster"));

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -564,13 +565,25 @@ public final class Transport {
         Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no answer" : why), members.firstCause());
   }
 
+  /** The interval is random, so that clients which failed over together return one by one. */
+  private void scheduleSync() {
+    cancelSync.run();
+    long intervalNs = settings.memberSyncNs;
+    cancelSync =
+        loop.schedule(
+            intervalNs / 2 + ThreadLocalRandom.current().nextLong(intervalNs),
+            () -> {
+              syncMembers();
+              members.rebalance();
+            });
+  }
+
   /** The list is read linearizably, so it also finds a member that no longer applies entries. */
   private void syncMembers() {
-    cancelSync.run();
     if (members.connection() == null) {
       return;
     }
-    cancelSync = loop.schedule(settings.memberSyncNs, this::syncMembers);
+    scheduleSync();
     var call =
         Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
     var unused =
@@ -602,8 +615,7 @@ public final class Transport {
       if (settings.discoverMembers || members.isOutageReported()) {
         syncMembers();
       } else if (!settings.failFast) {
-        cancelSync.run();
-        cancelSync = loop.schedule(settings.memberSyncNs, Transport.this::syncMembers);
+        scheduleSync();
       }
     }
 
