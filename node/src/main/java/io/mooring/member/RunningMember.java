@@ -7,7 +7,6 @@ import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.Loop;
 import io.mooring.health.RegistryVerticle;
-import io.mooring.net.http.Draining;
 import io.mooring.registry.dns.DnsServer;
 import io.mooring.replica.ReplicaTasks;
 import io.vertx.core.Future;
@@ -119,28 +118,15 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Stops the member. Calls in progress have 7 s to end. A second call has no effect.
+   * Stops the member: it hands over leadership, stops listening, and gives the calls in progress 7
+   * s to end. A second call has no effect.
    *
    * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
    *     rest is closed nevertheless
    */
   @Override
   public void close() {
-    try {
-      releaseClients();
-    } finally {
-      stop(this::transferLeadership);
-    }
-  }
-
-  /** Without another member to go to, an early release would only prolong a client's outage. */
-  private void releaseClients() {
-    if (!closed
-        && core.raft().status().leaderId() != 0
-        && core.raft().view().members().voters().size() > 1) {
-      Futures.await(
-          Draining.run(core.loops().caller(), core.loops().connections()), "releasing the clients");
-    }
+    stop(this::transferLeadership);
   }
 
   /** Stops the member as clients and other members see a process die: connections just end. */

@@ -24,13 +24,19 @@ final class StartedParts {
 
   /** Failures here are only logged: the caller needs to know why the start has failed. */
   void undoStart() {
-    closeAll(opened::abort);
+    closeParts(new CloseSequence())
+        .then("aborting Raft", opened::abort)
+        .then("closing the member", opened::close);
   }
 
-  /** Closes the parts, ends this member's role in Raft as given, and closes the rest. */
-  CloseSequence closeAll(Runnable resign) {
-    CloseSequence closing = new CloseSequence();
+  /** Hands over leadership as given, and then closes the parts and the member. */
+  CloseSequence closeAll(Runnable handOver) {
+    return closeParts(new CloseSequence().then("giving up leadership", handOver))
+        .then("closing the member", opened::close);
+  }
+
+  private CloseSequence closeParts(CloseSequence closing) {
     parts.forEach(part -> closing.then(part.closing, part.close));
-    return closing.then("giving up leadership", resign).then("closing the member", opened::close);
+    return closing;
   }
 }

@@ -1,12 +1,12 @@
 package io.mooring.raft;
 
 import io.mooring.base.Check;
-import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.FatalHandler;
 import io.mooring.eventloop.VertxLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBase {
 
-  /** How long a stop waits for writes and reads that are in progress, as in etcd. */
-  private static final long STOP_GRACE_NS = TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS;
+  /**
+   * How long a shutdown waits for pending writes and reads. Client calls have already had their 7
+   * s, and the whole shutdown must fit into the 10 s that Docker allows.
+   */
+  private static final long STOP_GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The network between members, as this verticle starts and stops it. */
   public interface Network {

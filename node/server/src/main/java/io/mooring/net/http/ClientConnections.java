@@ -77,7 +77,6 @@ public final class ClientConnections {
       new ClientShares(new MemoryLedger(Resources.PROCESS.heapBytes()), this::maxConnections);
 
   private volatile boolean listening;
-  private volatile boolean refusesNew;
 
   /** Ports of the client listeners; connections to other ports are not counted. */
   private volatile Set<Integer> ports = Set.of();
@@ -184,12 +183,6 @@ public final class ClientConnections {
     listening = value;
   }
 
-  /** Closes each further connection at once, so that a client that was sent away stays away. */
-  void refuseNew() {
-    refusesNew = true;
-    listening = false;
-  }
-
   /** Connections to the client ports that are open now. */
   public int open() {
     return open.get();
@@ -229,10 +222,6 @@ public final class ClientConnections {
   boolean admit(Channel accepted) {
     if (!isOfClient(accepted)) {
       return true;
-    }
-    if (refusesNew) {
-      accepted.unsafe().closeForcibly();
-      return false;
     }
     Holder holder =
         accepted.remoteAddress() instanceof InetSocketAddress from
