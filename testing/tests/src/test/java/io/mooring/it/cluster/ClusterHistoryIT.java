@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dhistory.rounds=…} runs more rounds, and {@code -Dhistory.engines=lmdb,lmdb,lmdb}
  * selects other engines.
  */
-@Tag("gate")
 @Tag("full")
 class ClusterHistoryIT {
 
@@ -56,6 +55,7 @@ class ClusterHistoryIT {
   @ParameterizedTest
   @MethodSource("servers")
   @Covers({"F1", "F3", "F7", "F9", "F10"})
+  @Tag("gate")
   void historyUnderFaultsIsLinearizable(String name, TestReporter reporter) {
     try (ServerCluster cluster = ServerCluster.start(temp, programs(name));
         Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {

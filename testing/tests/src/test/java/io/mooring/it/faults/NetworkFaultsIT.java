@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Partitions of larger clusters and bad links, on members with all three engines under a recorded
  * load. Each fault is counted by the bytes that it has let through.
  */
-@Tag("gate")
 @Tag("full")
 @SuppressWarnings("NullAway.Init") // each test starts a cluster of its own size
 class NetworkFaultsIT {
@@ -82,6 +81,7 @@ class NetworkFaultsIT {
    */
   @Test
   @Covers({"F9", "R13"})
+  @Tag("gate")
   void neitherHalfOfAClusterServes() {
     start(4);
     for (int split = 0; split < Integer.getInteger("splits", Volume.of(1, 3)); split++) {
@@ -123,6 +123,7 @@ class NetworkFaultsIT {
   /** Each of five members reaches only its two neighbors, with which it is a majority. */
   @Test
   @Covers("F9")
+  @Tag("gate")
   void aRingKeepsItsLeader() {
     int leader = start(5);
     long term = cluster.term(leader);
@@ -178,6 +179,7 @@ class NetworkFaultsIT {
 
   @Test
   @Covers("F23")
+  @Tag("gate")
   void membersChangeWhileLeadersAreKilledAndCutOff() {
     int first = start(3);
     int learner = cluster.announceLearner(first, program(3));
