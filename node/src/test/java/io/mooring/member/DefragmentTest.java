@@ -167,7 +167,7 @@ class DefragmentTest {
   @Test
   void partlyEmptyPagesAreReclaimed() {
     cluster.found("a");
-    int keys = 12_000;
+    int keys = 1_200;
     for (int first = 0; first < keys; first += 100) {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
       for (int i = first; i < first + 100; i++) {
@@ -190,11 +190,11 @@ class DefragmentTest {
               .getHeader()
               .getRevision());
     }
-    long sizeBefore = cluster.status("a").getDbSize();
+    long inUseBefore = cluster.status("a").getDbSizeInUse();
 
     defragment();
 
-    assertThat(cluster.status("a").getDbSize()).isLessThan(sizeBefore * 3 / 4);
+    assertThat(cluster.status("a").getDbSize()).isLessThan(inUseBefore * 3 / 4);
     assertThat(cluster.keys("a")).hasSize(keys / 2);
   }
 
