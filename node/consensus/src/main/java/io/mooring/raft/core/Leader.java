@@ -198,9 +198,7 @@ final class Leader implements Role {
           raft.refuse(propose, proposed.taken(), proposed.refusal());
         }
       }
-      case READ_INDEX ->
-          reads.add(
-              new ReadIndexQueue.Read(message.from(), ((Message.ReadIndex) message).context()));
+      case READ_INDEX -> readIndex((Message.ReadIndex) message);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
           HEARTBEAT,
@@ -301,28 +299,42 @@ final class Leader implements Role {
     return reads.add(new ReadIndexQueue.Read(raft.memberId(), context));
   }
 
+  /**
+   * Confirms a follower's read immediately if the follower and this leader form a quorum (R13). The
+   * follower sent the request after its reads had arrived, and was in this term at that time, so
+   * the request proves what its response to a heartbeat would. It proves nothing about any other
+   * read, because it may have been delayed.
+   */
+  private void readIndex(Message.ReadIndex request) {
+    ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
+    boolean isQuorum = raft.quorum().reached(id -> id == raft.memberId() || id == request.from());
+    if (isQuorum && hasCommittedInTerm()) {
+      confirm(read, log.committedIndex());
+    } else {
+      reads.add(read);
+    }
+  }
+
   private void confirmReads() {
     if (reads.hasArrived() && hasCommittedInTerm()) {
       sendHeartbeats(false);
     }
     for (ReadIndexQueue.Round round : reads.confirmed(raft.quorum(), raft.memberId())) {
-      Check.that(
-          round.index() >= firstIndex, "a read before this term's commit (R12)", round.index());
-      long backlog = Math.max(0, round.index() - log.appliedIndex());
       for (ReadIndexQueue.Read read : round.reads()) {
-        if (read.memberId() == raft.memberId()) {
-          raft.confirmRead(new ReadState(read.context(), round.index(), backlog));
-        } else {
-          raft.send(
-              new Message.ReadIndexReply(
-                  raft.memberId(),
-                  read.memberId(),
-                  raft.term(),
-                  read.context(),
-                  round.index(),
-                  backlog));
-        }
+        confirm(read, round.index());
       }
+    }
+  }
+
+  private void confirm(ReadIndexQueue.Read read, long index) {
+    Check.that(index >= firstIndex, "a read before this term's commit (R12)", index);
+    long backlog = Math.max(0, index - log.appliedIndex());
+    if (read.memberId() == raft.memberId()) {
+      raft.confirmRead(new ReadState(read.context(), index, backlog));
+    } else {
+      raft.send(
+          new Message.ReadIndexReply(
+              raft.memberId(), read.memberId(), raft.term(), read.context(), index, backlog));
     }
   }
 

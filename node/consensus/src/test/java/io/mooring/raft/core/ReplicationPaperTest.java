@@ -270,20 +270,4 @@ class ReplicationPaperTest {
     c.raft(2).step(answer);
     assertThat(c.turn(2).reads()).isEmpty();
   }
-
-  @Test
-  @Covers({"R13", "P3"})
-  void aFollowerRequestsTheReadIndexFromTheLeader() {
-    c.lead(1);
-    assertThat(c.raft(2).readIndex(5)).isNull();
-    c.work(2);
-    c.raft(1).step(c.sent(2, Message.ReadIndex.class).get(0));
-    c.turn(1);
-    for (Message.Heartbeat beat : c.sent(1, Message.Heartbeat.class)) {
-      c.raft(beat.to()).step(beat);
-      c.sent(beat.to(), Message.HeartbeatReply.class).forEach(c.raft(1)::step);
-    }
-    c.raft(2).step(c.sent(1, Message.ReadIndexReply.class).get(0));
-    assertThat(c.turn(2).reads()).containsExactly(new ReadState(5, 1, 0));
-  }
 }

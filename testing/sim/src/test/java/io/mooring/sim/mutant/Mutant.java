@@ -25,6 +25,21 @@ enum Mutant {
       "raft.core.ReadIndexQueue",
       "getOrDefault(voter, 0L) >= number",
       "getOrDefault(voter, 0L) >= number - 1"),
+  READ_CONFIRMED_BY_MINORITY(
+      "a follower's request confirms its read although it and the leader are not a quorum",
+      "R13|P1|P3",
+      "raft.core.Leader",
+      "if (isQuorum && hasCommittedInTerm()) {",
+      "if (hasCommittedInTerm()) {"),
+  READ_CONFIRMED_BY_OTHER_REQUEST(
+      "a follower's request also confirms the reads that are waiting at the leader",
+      "R13|P1|P3",
+      "raft.core.Leader",
+      "confirm(read, log.committedIndex());",
+      """
+      confirm(read, log.committedIndex());
+      reads.acknowledged(request.from(), reads.begin(log.committedIndex(), true));
+      """),
   READ_BEFORE_FIRST_COMMIT(
       "a new leader answers reads before it has committed an entry of its term",
       "R12",
