@@ -234,7 +234,7 @@ public final class LeaseService {
       Renewal renewal = new Renewal(request.getID(), consensus.view().revision());
       waiting.add(renewal);
       access
-          .local(context, () -> Access.writingKeysOf(request.getID()))
+          .renewing(context, request.getID())
           .compose(view -> renewals.renew(request.getID()))
           .onSuccess(
               ttlSeconds -> {

@@ -72,6 +72,12 @@ final class LeaseStore {
     return null;
   }
 
+  /** Makes the next renewal of a lease check its keys again, because it has a new one. */
+  void keyAttached(long leaseId) {
+    leases.put(Check.present(get(leaseId), "a key of an unknown lease (L1)").withUncheckedKeys());
+    table = null;
+  }
+
   /** Removes an existing lease, whose keys have been deleted. */
   void remove(WriteBatch batch, long leaseId, Effects effects) {
     Lease removed = Check.present(leases.remove(leaseId), "revoking an unknown lease");

@@ -320,14 +320,14 @@ public final class Machine {
     if (refusal != null) {
       return Outcome.refused(revision, refusal);
     }
-    KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
+    KeyWriter writer = keyWriter(batch, effects);
     PutResponse response = writer.put(request, budget.forOneValue());
     return finish(writer, Check.present(response, "the reply to a put was deferred"));
   }
 
   private Outcome deleteRange(
       WriteBatch batch, DeleteRangeRequest request, Effects effects, InlineReadBudget budget) {
-    KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
+    KeyWriter writer = keyWriter(batch, effects);
     DeleteRangeResponse response = writer.deleteRange(request, budget);
     return response == null
         ? finishDeferred(writer, DeferredReads.ofDelete(request, revision))
@@ -336,7 +336,7 @@ public final class Machine {
 
   private Outcome txn(
       WriteBatch batch, TxnRequest request, Effects effects, InlineReadBudget budget) {
-    KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
+    KeyWriter writer = keyWriter(batch, effects);
     Transaction.Result result =
         Transaction.write(request, batch, writer, compactRevision, leases::exists, budget);
     if (result.refusal() != null) {
@@ -381,7 +381,7 @@ public final class Machine {
 
   /** Revokes an existing lease, and deletes its keys in key order, all in one revision (P19). */
   private void revoke(WriteBatch batch, long leaseId, List<byte[]> firstKeys, Effects effects) {
-    KeyWriter writer = new KeyWriter(batch, revision, effects, hash);
+    KeyWriter writer = keyWriter(batch, effects);
     writer.deleteAttached(leaseId, firstKeys, firstKeys.size() > MAX_EXPIRED_KEYS);
     leases.remove(batch, leaseId, effects);
     revision = writer.revision();
@@ -444,6 +444,10 @@ public final class Machine {
     return result.refusal() == null
         ? done(result.response())
         : Outcome.refused(revision, result.refusal());
+  }
+
+  private KeyWriter keyWriter(WriteBatch batch, Effects effects) {
+    return new KeyWriter(batch, revision, effects, hash, leases::keyAttached);
   }
 
   private Outcome finish(KeyWriter writer, MessageLite response) {

@@ -63,8 +63,8 @@ public final class LeaseReader {
   }
 
   /**
-   * Runs a computation that needs the keys of a few leases. Renewals need this many thousand times
-   * a second, so all computations of one turn of the loop share a snapshot and a task.
+   * Runs a computation that needs the keys of a few leases. After a failover, thousands of renewals
+   * per second need this, so all computations of one turn of the loop share a snapshot and a task.
    *
    * @param work runs on another thread; it may use what it is given only until it returns
    * @return its result

@@ -427,7 +427,7 @@ public final class InstanceRegistrar {
       return Future.succeededFuture(false);
     }
     return access
-        .local(requester.context(), () -> Access.writingKeysOf(leaseId))
+        .renewing(requester.context(), leaseId)
         .compose(allowed -> leases.renew(leaseId))
         .map(ttlSeconds -> ttlSeconds > 0);
   }

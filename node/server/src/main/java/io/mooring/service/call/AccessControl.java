@@ -8,6 +8,7 @@ import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.lease.Lease;
 import io.mooring.raft.Consensus;
 import io.mooring.read.LeaseReader;
 import io.vertx.core.Future;
@@ -83,15 +84,40 @@ public final class AccessControl {
    * @return the user; fails when the call has none, or when the user may not read that
    */
   public Future<Caller> callerWith(CallContext context, View view, Access access) {
-    return authenticate(context)
+    return authenticate(context).compose(caller -> require(view, caller, access));
+  }
+
+  /**
+   * Checks that the user of a call may write all keys of a lease, which a renewal requires. Reads
+   * the keys from storage only if they or the permissions have changed since the last renewal.
+   *
+   * @return the view that was checked; fails if the user may not renew the lease
+   */
+  public Future<View> renewing(CallContext context, long leaseId) {
+    View view = consensus.view();
+    return view.auth().enabled()
+        ? authenticate(context).compose(caller -> requireRenewal(view, caller, leaseId)).map(view)
+        : Future.succeededFuture(view);
+  }
+
+  private Future<Caller> requireRenewal(View view, Caller caller, long leaseId) {
+    Lease lease = view.leases().get(leaseId);
+    if (lease != null && Authorizer.mayRenewAgain(view.auth(), caller, lease)) {
+      return Future.succeededFuture(caller);
+    }
+    Future<Caller> checked = require(view, caller, Access.writingKeysOf(leaseId));
+    return lease == null
+        ? checked
+        : checked.onSuccess(allowed -> Authorizer.rememberRenewal(view.auth(), allowed, lease));
+  }
+
+  private Future<Caller> require(View view, Caller caller, Access access) {
+    return check(view, caller, access)
         .compose(
-            caller ->
-                check(view, caller, access)
-                    .compose(
-                        refusal ->
-                            refusal == null
-                                ? Future.succeededFuture(caller)
-                                : Future.failedFuture(refusal.exception())));
+            refusal ->
+                refusal == null
+                    ? Future.succeededFuture(caller)
+                    : Future.failedFuture(refusal.exception()));
   }
 
   private Future<@Nullable WireError> check(View view, Caller caller, Access access) {

@@ -16,7 +16,11 @@ public final class OpenAccess implements Tokens {
 
   /** Returns the access control over a consensus. */
   public static AccessControl over(Consensus consensus, Loop loop) {
-    return new AccessControl(consensus, new OpenAccess(), new LeaseReader(loop, task -> false));
+    return over(consensus, new LeaseReader(loop, task -> false));
+  }
+
+  static AccessControl over(Consensus consensus, LeaseReader leases) {
+    return new AccessControl(consensus, new OpenAccess(), leases);
   }
 
   @Override

@@ -167,6 +167,14 @@ public final class AuthTable {
     return permissionsOf(name).writes;
   }
 
+  /**
+   * Returns an object that identifies a user's permissions in this table. Any change of users or
+   * roles creates a new table, and so new tokens. Holding a token retains nothing else.
+   */
+  Object permissionsToken(String name) {
+    return permissionsOf(name).token;
+  }
+
   private Permissions permissionsOf(String name) {
     return permissions.computeIfAbsent(name, this::unite);
   }
@@ -175,8 +183,9 @@ public final class AuthTable {
    * What the roles of a user allow together.
    *
    * @param root whether one of them is root, which allows everything
+   * @param token see {@link #permissionsToken}
    */
-  private record Permissions(boolean root, KeyRangeSet reads, KeyRangeSet writes) {}
+  private record Permissions(boolean root, KeyRangeSet reads, KeyRangeSet writes, Object token) {}
 
   private Permissions unite(String userName) {
     List<KeyRange> reads = new ArrayList<>();
@@ -197,7 +206,8 @@ public final class AuthTable {
         }
       }
     }
-    return new Permissions(hasRole(userName, ROOT), KeyRangeSet.of(reads), KeyRangeSet.of(writes));
+    return new Permissions(
+        hasRole(userName, ROOT), KeyRangeSet.of(reads), KeyRangeSet.of(writes), new Object());
   }
 
   /** Returns the single values. */

@@ -3,6 +3,7 @@ package io.mooring.machine.auth;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.machine.lease.Lease;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.Predicate;
@@ -57,6 +58,24 @@ public final class Authorizer {
     };
   }
 
+  /**
+   * Returns whether a caller may renew a lease because it {@link #rememberRenewal could before},
+   * and since then no permission has changed and no key has been attached.
+   */
+  public static boolean mayRenewAgain(AuthTable auth, Caller caller, Lease lease) {
+    return !isOutdated(auth, caller)
+        && lease.isKnownWritableBy(auth.permissionsToken(caller.user()));
+  }
+
+  /**
+   * Remembers that {@link Access#writingKeysOf} a lease was allowed.
+   *
+   * @param lease from a view that is no newer than the keys that were checked
+   */
+  public static void rememberRenewal(AuthTable auth, Caller caller, Lease lease) {
+    lease.markWritableBy(auth.permissionsToken(caller.user()));
+  }
+
   /** Returns all keys that a caller may read, as ascending ranges that do not touch. */
   public static List<KeyRange> readable(AuthTable auth, Caller caller) {
     return !auth.enabled() || isRoot(auth, caller)
@@ -99,11 +118,15 @@ public final class Authorizer {
     if (access.reads().isEmpty() && access.writes().isEmpty() && !keys.foundAttached) {
       return null; // leases without keys
     }
-    // The caller was authenticated with an earlier state, in which its rights may have been others.
-    if (Long.compareUnsigned(caller.authRevision(), auth.revision()) < 0) {
+    if (isOutdated(auth, caller)) {
       return EtcdError.OLD_AUTH_REVISION;
     }
     return allowed ? null : EtcdError.PERMISSION_DENIED;
+  }
+
+  /** Whether a caller was authenticated in an earlier state, with possibly other permissions. */
+  private static boolean isOutdated(AuthTable auth, Caller caller) {
+    return Long.compareUnsigned(caller.authRevision(), auth.revision()) < 0;
   }
 
   /** Checks the keys of an access one by one, since a lease may have millions. */

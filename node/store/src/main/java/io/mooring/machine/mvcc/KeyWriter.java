@@ -18,6 +18,7 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.LeaseRows;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class KeyWriter {
   private final WriteBatch batch;
   private final ChangeSink sink;
   private final StateHash hash;
+  private final LongConsumer onAttached;
   private final long baseRevision;
   private @Nullable DeferredReads deferred;
   private @Nullable List<ByteString> newlyLeased;
@@ -56,8 +58,15 @@ public final class KeyWriter {
    *
    * @param baseRevision the current main revision; changes get the next one
    * @param hash receives every change
+   * @param onAttached receives the id of each lease that gets a key
    */
-  public KeyWriter(WriteBatch batch, long baseRevision, ChangeSink sink, StateHash hash) {
+  public KeyWriter(
+      WriteBatch batch,
+      long baseRevision,
+      ChangeSink sink,
+      StateHash hash,
+      LongConsumer onAttached) {
+    this.onAttached = onAttached;
     this.hash = hash;
     this.batch = batch;
     this.baseRevision = baseRevision;
@@ -283,6 +292,7 @@ public final class KeyWriter {
     }
     if (newLease != 0) {
       batch.tablePut(Table.LEASE_KEY, LeaseRows.attachment(newLease, key), LeaseRows.nothing());
+      onAttached.accept(newLease);
     }
   }
 
