@@ -54,7 +54,7 @@ public final class MemoryLedger {
   private static final int LONE_CLIENT_HEAP_PART = 4;
 
   /** Outlasts a burst of writes, and the catching up after a restart. */
-  private static final long LAG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
+  private static final long BACKLOG_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NEVER = Long.MIN_VALUE;
 
@@ -221,7 +221,7 @@ public final class MemoryLedger {
     if (followsLog || followedNs == NEVER) {
       followedNs = nowNs;
     }
-    lendsMore = nowNs - followedNs < LAG_GRACE_NS;
+    lendsMore = nowNs - followedNs < BACKLOG_GRACE_NS;
     promisedBytes = Math.min(lastingCapacityBytes(), (long) (WITH_HEADROOM * lastingBytes()));
     while (borrowedBytes() > currentPoolBytes()) {
       if (!shrinkCaches()) {

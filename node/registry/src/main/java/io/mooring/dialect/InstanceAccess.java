@@ -13,6 +13,7 @@ import io.mooring.catalogue.control.Ownership;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
+import io.mooring.raft.Availability;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +37,7 @@ public final class InstanceAccess {
   private final InstanceRegistrar registrar;
   private final ControlKeys controlKeys;
 
-  private final BooleanSupplier refusesWrites;
+  private final BooleanSupplier rejectsWrites;
 
   InstanceAccess(
       String door, VertxLoop loop, RegistryAccess.Shared member, InstanceRegistrar registrar) {
@@ -48,7 +49,7 @@ public final class InstanceAccess {
     this.registrar = registrar;
     this.controlKeys = new ControlKeys(registrar, member.undrainers());
 
-    this.refusesWrites = member::refusesWrites;
+    this.rejectsWrites = () -> Availability.rejectsWrites(member.consensus());
   }
 
   /**
@@ -175,7 +176,7 @@ public final class InstanceAccess {
 
   /** A request waits for an election, but not for a majority that is lost. */
   private Future<Void> requireLeader() {
-    return refusesWrites.getAsBoolean()
+    return rejectsWrites.getAsBoolean()
         ? Future.failedFuture(EtcdError.NO_LEADER.exception())
         : Future.succeededFuture();
   }

@@ -24,6 +24,7 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.outage.Outages;
+import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
@@ -48,12 +49,7 @@ public final class RegistryAccess {
       Catalogue catalogue,
       ProbePolicy policy,
       Map<String, ControlKeys.Undrainer> undrainers,
-      ReaderPool readers) {
-
-    boolean refusesWrites() {
-      return outages.refusesWrites();
-    }
-  }
+      ReaderPool readers) {}
 
   /** A state of the catalogue, and the caller who reads it. Any thread. */
   public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
@@ -203,17 +199,17 @@ public final class RegistryAccess {
 
   /** Returns 0 while this member knows no leader, or lags. */
   public long leaderId() {
-    return member.outages.leaderIdForReads();
+    return Availability.leaderIdForReads(member.consensus);
   }
 
   /** Returns for how long this member has known no leader, or by how much it lags. */
   public long leaderlessNs() {
-    return Outages.leaderlessForReadsNs(member.consensus);
+    return Availability.leaderlessForReadsNs(member.consensus);
   }
 
   /** Returns whether this member has had no leader for longer than an election takes, or lags. */
   public boolean hasLostLeader() {
-    return member.outages.refusesReads();
+    return Availability.rejectsReads(member.consensus);
   }
 
   /**

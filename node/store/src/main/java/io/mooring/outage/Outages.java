@@ -1,7 +1,6 @@
 package io.mooring.outage;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.base.Limits;
 import io.mooring.eventloop.Clock;
 import io.mooring.outage.HoldPolicy.Outage;
 import io.mooring.raft.Consensus;
@@ -12,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -21,10 +19,6 @@ import java.util.function.Supplier;
  *
  * <p>An outage is a time without a link to another member, a time without a leader, or a pause of
  * this process. The {@link HoldPolicy} says when its clients are back.
- *
- * <p>It also says when this member is in an outage itself. For readers, a member that lags has no
- * leader, since it would tell them too late of a lost lock. Writes and renewals are decided by the
- * leader, so they go on for as long as there is one.
  *
  * <p>One loop makes the observations; any thread may read them.
  */
@@ -35,8 +29,6 @@ public final class Outages {
 
   /** A link that flaps forgets its oldest outages beyond this number. */
   private static final int MAX_ENDED = 1_000;
-
-  private static final long LEADERLESS_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
 
   private final Clock clock;
   private final Consensus consensus;
@@ -73,26 +65,6 @@ public final class Outages {
     this.members = members;
     this.memberId = memberId;
     this.minPauseNs = minPauseNs;
-  }
-
-  /** Returns the leader as readers are to see it: 0 while this member knows none, or lags. */
-  public long leaderIdForReads() {
-    return consensus.lagNs() > 0 ? 0 : consensus.status().leaderId();
-  }
-
-  /** Returns for how long a member has known no leader, or by how much it lags; otherwise 0. */
-  public static long leaderlessForReadsNs(Consensus consensus) {
-    return Math.max(consensus.leaderlessNs(), consensus.lagNs());
-  }
-
-  /** Returns whether readers that rely on a current state are sent to another member. */
-  public boolean refusesReads() {
-    return leaderlessForReadsNs(consensus) >= LEADERLESS_NS;
-  }
-
-  /** Returns whether registrations and heartbeats are sent to another member. */
-  public boolean refusesWrites() {
-    return consensus.leaderlessNs() >= LEADERLESS_NS;
   }
 
   /** Returns the number of other members to which this one has no link. */

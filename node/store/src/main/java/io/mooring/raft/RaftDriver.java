@@ -80,7 +80,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   // Any thread.
   private final ProposalInbox proposalInbox;
-  private final LagGrace lagGrace;
+  private final BacklogGrace backlogGrace;
   private final LagDetector lag;
   private final Mailbox<ReadQueue.Read> readInbox;
   private final Mailbox<ReceivedMessages> messageInbox;
@@ -173,7 +173,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.diskWatchdog = new DiskWatchdog(config.tickNs());
     this.proposalInbox =
         new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
-    this.lagGrace = new LagGrace(config);
+    this.backlogGrace = new BacklogGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
     // The bound of the backlog follows the heap, and received entries are going to be backlog.
     long maxMessageBytes =
@@ -241,7 +241,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   /** Entries that are committed and not applied here, as far as they count against new writes. */
   private long applyGap() {
-    return lagGrace.isActive() ? 0 : status.status().commitIndex() - view().appliedIndex();
+    return backlogGrace.isActive() ? 0 : status.status().commitIndex() - view().appliedIndex();
   }
 
   @Override
@@ -549,7 +549,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         now = view();
         runCore(core, now);
       } while (appliedView.await(waitsForApply(core, now), core.appliedIndex()));
-      lagGrace.update(
+      backlogGrace.update(
           core.commitIndex() - now.appliedIndex(), soft.role() == Role.Kind.FOLLOWER, loop.nowNs());
       status.publish(core, soft);
     }

@@ -1,7 +1,7 @@
 package io.mooring.service.call;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.outage.Outages;
+import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
 import java.util.function.LongSupplier;
 
@@ -36,11 +36,11 @@ public final class LeaderWatchdog {
    */
   public static void begin(
       CallContext context, ReplyStream replies, Consensus consensus, long intervalNs) {
-    if (context.requireLeader() && consensus.lagNs() > 0) {
+    if (context.requireLeader() && Availability.rejectsWatches(consensus)) {
       replies.fail(EtcdError.NO_LEADER);
       return;
     }
-    LongSupplier leaderlessNs = () -> Outages.leaderlessForReadsNs(consensus);
+    LongSupplier leaderlessNs = () -> Availability.leaderlessForReadsNs(consensus);
     new LeaderWatchdog(context, replies, leaderlessNs, intervalNs).start();
   }
 

@@ -2,7 +2,6 @@ package io.mooring.dialect.consul.http;
 
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.dialect.DialectLimits;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
 import io.vertx.core.Future;
@@ -56,9 +55,8 @@ public final class BlockingQueries {
   /** A topic pauses for this multiple of a read's time, so it uses a third of a thread at most. */
   private static final int PAUSE_FACTOR = 2;
 
-  /** An election takes less. A member without a leader for so long is cut off from a majority. */
-  private static final long LEADERLESS_NS =
-      TimeUnit.SECONDS.toNanos(DialectLimits.LEADERLESS_SECONDS);
+  /** A client sends its next query immediately, so an earlier response would make it spin. */
+  private static final long MIN_LEADERLESS_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -72,8 +70,8 @@ public final class BlockingQueries {
     /** Returns the revision that the member has applied. */
     long revision();
 
-    /** Returns for how long the member has known no leader, or by how much it lags; otherwise 0. */
-    long leaderlessNs();
+    /** Returns whether the member has had no leader for longer than an election takes, or lags. */
+    boolean hasLostLeader();
   }
 
   /** The data that a query selects. */
@@ -156,10 +154,6 @@ public final class BlockingQueries {
     return waiter;
   }
 
-  boolean hasLostLeader() {
-    return member.leaderlessNs() >= LEADERLESS_NS;
-  }
-
   private void planLeaderCheck() {
     if (!checkingLeader && !relyingOnLeader.isEmpty()) {
       checkingLeader = true;
@@ -169,7 +163,7 @@ public final class BlockingQueries {
 
   private void checkLeader() {
     checkingLeader = false;
-    if (hasLostLeader()) {
+    if (member.hasLostLeader()) {
       List.copyOf(relyingOnLeader).forEach(Waiter::onLeaderLost);
     }
     planLeaderCheck();
@@ -241,8 +235,8 @@ public final class BlockingQueries {
         if (leave()) {
           answer.fail(EtcdError.NO_LEADER.exception());
         }
-      } else if (member.nowNs() - startNs >= LEADERLESS_NS) {
-        release(); // not earlier, since its client comes back at once
+      } else if (member.nowNs() - startNs >= MIN_LEADERLESS_WAIT_NS) {
+        release();
       }
     }
 

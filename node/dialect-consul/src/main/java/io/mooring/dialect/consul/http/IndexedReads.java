@@ -76,7 +76,7 @@ public final class IndexedReads {
    * a failed read several times before it stops its child, so each must fail at once.
    */
   public void requireLeader(Call call) {
-    if (call.mode() != ReadMode.STALE && blocking.hasLostLeader()) {
+    if (call.mode() != ReadMode.STALE && registry.hasLostLeader()) {
       throw EtcdError.NO_LEADER.exception();
     }
   }
@@ -170,8 +170,8 @@ public final class IndexedReads {
     }
 
     @Override
-    public long leaderlessNs() {
-      return registry.leaderlessNs();
+    public boolean hasLostLeader() {
+      return registry.hasLostLeader();
     }
   }
 

@@ -263,8 +263,8 @@ class BlockingQueriesTest {
     }
 
     @Override
-    public long leaderlessNs() {
-      return Math.max(0, nowNs - leaderlessSinceNs);
+    public boolean hasLostLeader() {
+      return leaderlessSinceNs <= nowNs - TimeUnit.SECONDS.toNanos(3);
     }
   }
 
