@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
             + "and register their instances. Then instances are replaced, services are listed, "
             + "and programs come and go. Add --production for TLS and a login.")
 final class FleetBench extends RoundsWorkload {
+  private static final int USUAL_SECONDS = 5;
   private static final int PATIENCE_SECONDS = 600;
   private static final int EVENT_PATIENCE_SECONDS = 30;
   private static final int CONNECTING_AT_ONCE = 32;
@@ -40,8 +41,13 @@ final class FleetBench extends RoundsWorkload {
   @Option(names = "--instances", description = "ten for each client [10000]")
   private int instances = 10_000;
 
-  @Option(names = "--seconds", description = "of each job, also in each pass of the warm-up [5s]")
-  private int seconds = 5;
+  @Option(
+      names = "--seconds",
+      description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
+  private int seconds;
+
+  private final NormalLoad normal = new NormalLoad(this);
+  private boolean rehearsed;
 
   private final Job firstClients = new Job("Connections, new members", "each with five watches");
   private final Job registration = new Job("Registrations, new members", "with all their events");
@@ -63,19 +69,47 @@ final class FleetBench extends RoundsWorkload {
 
   FleetBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
-    uses(members, turns);
+    uses(normal, members, turns);
     usualMembers = 3;
     loadsKeys = true;
   }
 
   @Override
+  void check() {
+    if (seconds == 0) {
+      seconds = normal.isEnabled() ? NormalLoad.USUAL_SECONDS : USUAL_SECONDS;
+    }
+    if (normal.isEnabled()) {
+      normal.check();
+    } else {
+      unusedOptions.addAll(NormalLoad.OPTIONS);
+    }
+  }
+
+  @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
+    if (!normal.isEnabled()) {
+      saturate(subject, startNewMembers(subject, all));
+      return;
+    }
+    RegistryShape shape = RegistryShape.fleet(instances).unrenewed();
+    if (!rehearsed) {
+      normal.rehearse(subject, startNewMembers(subject, all), shape);
+      rehearsed = true;
+    }
+    normal.measure(subject, startNewMembers(subject, all), shape, seconds);
+  }
+
+  /** Returns the connector for their clients. */
+  private static Connector startNewMembers(Subject subject, List<Subject> all) throws IOException {
     all.forEach(one -> one.servers().dismiss());
     subject.startEmpty();
     Subject.awaitRest(List.of(subject));
     Production production = subject.servers().production();
-    Connector connector =
-        production == null ? subject.connector : production.forCrowd(subject.connector);
+    return production == null ? subject.connector : production.forCrowd(subject.connector);
+  }
+
+  private void saturate(Subject subject, Connector connector) throws IOException {
     List<Endpoint> endpoints = subject.target.endpoints();
     RegistryShape shape = RegistryShape.fleet(instances);
     try (Registry registry = new Registry(connector, endpoints, shape);
@@ -145,6 +179,9 @@ final class FleetBench extends RoundsWorkload {
   @Override
   Section report() {
     RegistryShape shape = RegistryShape.fleet(instances);
+    if (normal.isEnabled()) {
+      return normal.report(shape, seconds);
+    }
     String description =
         Text.format(
             "%,d clients with one connection each watch %d services, and keep %,d instances of %,d"

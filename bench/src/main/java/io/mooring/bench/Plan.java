@@ -151,7 +151,7 @@ final class Plan {
     if (hasRunningServer) {
       List<String> unfit =
           new ArrayList<>(
-              Stream.of("--members", "--leases", "--production", "--compaction")
+              Stream.of("--members", "--leases", "--production", "--compaction", "--peer-delay")
                   .filter(this::isGiven)
                   .toList());
       if (load.scope == Scope.DISPOSABLE_SERVERS) {
@@ -223,6 +223,9 @@ final class Plan {
   private void findUnusedConnectionOptions() {
     if (steps.stream().allMatch(step -> step.setup().cluster().size() == 1)) {
       ignore("--to", "there is only one member");
+      if (!allLoads(Scope::startsOwnMembers)) {
+        ignore("--peer-delay", "there is only one member");
+      }
     }
     if (run.endpoints().isEmpty()) {
       Login.USER_OPTIONS.forEach(option -> ignore(option, "it is for --endpoints"));

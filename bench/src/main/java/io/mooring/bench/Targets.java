@@ -156,6 +156,7 @@ final class Targets implements AutoCloseable {
       if (plan.run.isProduction()) {
         servers.secure(program::makeCertificates);
       }
+      servers.delayPeers(plan.run.peerDelayNs());
       servers.start(setup.cluster().members().count());
     } catch (IOException e) {
       servers.close();

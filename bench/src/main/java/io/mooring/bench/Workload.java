@@ -9,6 +9,7 @@ import io.mooring.bench.report.Doubt;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.bench.target.Production;
 import java.io.IOException;
@@ -159,6 +160,11 @@ abstract class Workload {
     String settings =
         (groups.contains(compaction) ? compaction.describe() : "")
             + (setup.run().isProduction() ? Production.DESCRIPTION : "");
+    if (setup.run().peerDelayNs() > 0) {
+      settings +=
+          " Traffic between members is delayed by %s in each direction."
+              .formatted(Unit.MICROSECONDS.format(setup.run().peerDelayNs() / 1e3));
+    }
     return Section.of(name(), description + settings, metrics)
         .withWarnings(doubts().values())
         .withWarnings(warnings)

@@ -214,6 +214,19 @@ class PlanTest {
   }
 
   @Test
+  void theNormalLoadHasItsOwnDefaults() {
+    Plan usual = parse("fleet --normal-load");
+    assertThat(sections(usual).get(0).description())
+        .contains("1,000 clients", "5 of 250 services", "500 per second", "180 to 240 s");
+    assertThat(usual.steps.get(0).workloads().get(0).turns.rounds()).isOne();
+
+    Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
+    assertThat(given.ignored).isEmpty();
+    assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");
+    assertThat(given.steps.get(0).workloads().get(0).turns.rounds()).isEqualTo(2);
+  }
+
+  @Test
   void everyLoadCanReportBeforeItHasMeasured() {
     for (Workload load : Workloads.all(setup(""))) {
       assertThat(load.report().snapshot(text -> text).metrics()).as(load.name()).isEmpty();
@@ -365,6 +378,8 @@ class PlanTest {
           put --watchers 5 --idle 1           | --watchers, --idle
           put watch --watchers 5              | ''
           registry --members 3 --to leader    | --to
+          fleet --rate 5 --restart-member     | --rate, --restart-member
+          put --peer-delay 0.002s             | --peer-delay
           quiet --keys 100 --warm-up 1        | --keys, --warm-up
           overload --retry-refused            | ''
           --retry-refused put                 | --retry-refused

@@ -35,6 +35,7 @@ import io.mooring.bench.load.Recorder;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
+import io.mooring.bench.load.Traffic;
 import io.mooring.net.tls.CertificateAuthority.Use;
 import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
@@ -269,6 +270,35 @@ class BenchLoadTest {
     assertThat(registry.latencies().join().getTotalCount()).isEqualTo(80 * 4);
     assertThat(registry.renewed()).isPositive();
     registry.finish().join();
+  }
+
+  @Test
+  void normalTrafficGetsEveryResponseAndEventAcrossAReconnect() {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    Registry registry =
+        new Registry(connector, List.of(endpoint), RegistryShape.fleet(200).unrenewed());
+    registry.register().join();
+    registry.watch().join();
+    Traffic traffic = new Traffic(registry);
+    traffic.start(2_000, Integer.MAX_VALUE);
+    awaitResponsesOfEachKind(traffic);
+    registry.reconnect();
+    awaitResponsesOfEachKind(traffic);
+
+    assertThat(traffic.stop(30).join()).as("requests without a response").isZero();
+    assertThat(registry.outcome(30).join().warnings("member")).isEmpty();
+    assertThat(registry.latencies().join().getTotalCount())
+        .as("each replacement reaches the 20 watchers of its service")
+        .isEqualTo(20 * registry.calls().join().reregistered());
+    registry.finish().join();
+  }
+
+  private static void awaitResponsesOfEachKind(Traffic traffic) {
+    await()
+        .until(
+            () ->
+                traffic.latencies().join().values().stream()
+                    .allMatch(it -> it.getTotalCount() > 0));
   }
 
   @Test

@@ -192,6 +192,11 @@ final class Link {
     return done;
   }
 
+  /** Reads one key, linearizably. */
+  CompletableFuture<Void> get(ByteString key) {
+    return send("/etcdserverpb.KV/Range", RangeRequest.newBuilder().setKey(key).build());
+  }
+
   /** Reads the keys with a prefix, linearizably. */
   CompletableFuture<Void> list(String prefix) {
     return send(

@@ -44,8 +44,8 @@ public final class Registry implements AutoCloseable {
 
   private static final int WAVES_PER_SECOND = 4;
 
-  private final EventLoop loop;
-  private final RegistryShape shape;
+  final EventLoop loop;
+  final RegistryShape shape;
   private final List<Link> clients = new ArrayList<>();
   private final List<Link> allLinks = new ArrayList<>();
   private final List<Service> services = new ArrayList<>();
@@ -306,19 +306,32 @@ public final class Registry implements AutoCloseable {
   }
 
   private CompletableFuture<Void> revoke(int instance) {
-    var request = LeaseRevokeRequest.newBuilder().setID(renewals.lease(instance)).build();
+    return revoke(instance, lease(instance));
+  }
+
+  private CompletableFuture<Void> revoke(int instance, long lease) {
+    var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
     return client(instance).send("/etcdserverpb.Lease/LeaseRevoke", request);
+  }
+
+  /** Replaces an instance as a rolling deploy does: the new one registers, then the old leaves. */
+  CompletableFuture<Void> roll(int instance) {
+    long old = lease(instance);
+    return replacing(instance, () -> register(instance).thenCompose(up -> revoke(instance, old)));
   }
 
   private CompletableFuture<Void> replace(
       int instance, IntFunction<CompletableFuture<Void>> leave) {
+    return replacing(instance, () -> leave.apply(instance).thenCompose(left -> register(instance)));
+  }
+
+  private CompletableFuture<Void> replacing(int instance, Supplier<CompletableFuture<Void>> calls) {
     reregistering.set(instance);
     renewals.drop(instance);
     unseenDeletes[instance] += service(instance).watcherCount;
     unseenEvents += service(instance).watcherCount;
-    return leave
-        .apply(instance)
-        .thenCompose(left -> register(instance))
+    return calls
+        .get()
         .thenRun(
             () -> {
               reregistering.clear(instance);
@@ -402,11 +415,30 @@ public final class Registry implements AutoCloseable {
         });
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
+  /** Returns this instance or the next one that is not being replaced; -1 if there is none. */
+  int idleFrom(int instance) {
+    int idle = reregistering.nextClearBit(instance);
+    idle = idle < shape.instances() ? idle : reregistering.nextClearBit(0);
+    return idle < shape.instances() ? idle : -1;
+  }
+
+  long lease(int instance) {
+    return renewals.lease(instance);
+  }
+
+  String prefix(int instance) {
+    return service(instance).prefix;
+  }
+
   private int nextInstance() {
     return (int) (changes++ % shape.instances());
   }
 
-  private Link client(int instance) {
+  Link client(int instance) {
     return clients.get(instance % clients.size());
   }
 
@@ -415,7 +447,7 @@ public final class Registry implements AutoCloseable {
   }
 
   /** An instance with a record gets a new name with each lease, as a pod does. */
-  private ByteString key(int instance) {
+  ByteString key(int instance) {
     String suffix = shape.hasRecords() ? "-" + Long.toHexString(renewals.lease(instance)) : "";
     return ByteString.copyFromUtf8(service(instance).prefix + instance + suffix);
   }

@@ -137,12 +137,21 @@ public record RegistryShape(
 
   /** Returns this shape with other leases. */
   public RegistryShape withTtl(int seconds) {
+    return with(style, seconds);
+  }
+
+  /** Returns this shape for clients that renew only when {@link Traffic} tells them to. */
+  public RegistryShape unrenewed() {
+    return with(Style.UNRENEWED, ttlSeconds);
+  }
+
+  private RegistryShape with(Style renewing, int seconds) {
     return new RegistryShape(
         instances,
         services,
         watchers,
         clients,
-        style,
+        renewing,
         seconds,
         prefixFormat,
         valueBytes,

@@ -23,6 +23,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class Converters {
 
   private static final Duration LONGEST = Duration.ofHours(1);
+  private static final Duration LONGEST_DELAY = Duration.ofMillis(100);
   private static final EngineOption<Long> SIZE = EngineOption.bytes("size", "", 10, 1 << 20);
   private static final EngineOption<Long> QUOTA =
       EngineOption.bytes("quota", "", 8 << 20, 1L << 40);
@@ -67,6 +68,7 @@ final class Converters {
       case "--rounds" -> number(1, 100);
       case "--threads" -> number(1, 64);
       case "--seconds", "--warm-up", "--idle" -> new Type("TIME", this::seconds);
+      case "--peer-delay" -> new Type("TIME", this::delayNs);
       case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
       case "--value-size" -> new Type("SIZE", text -> (int) bytes(SIZE, text));
       case "--quota" -> new Type("SIZE", text -> bytes(QUOTA, text));
@@ -125,6 +127,14 @@ final class Converters {
           text + " is not a time of whole seconds from 1s to 1h, such as 5s or 2m");
     }
     return (int) time.toSeconds();
+  }
+
+  private long delayNs(String text) {
+    @Nullable Duration time = program.duration(text);
+    if (time == null || time.isNegative() || time.compareTo(LONGEST_DELAY) > 0) {
+      throw new IllegalArgumentException("must be a duration of up to 100ms, such as 2ms");
+    }
+    return time.toNanos();
   }
 
   /** A size, which may have a unit as in {@code 4KiB}. */

@@ -37,6 +37,11 @@ public final class RunOptions {
   private boolean production;
 
   @Option(
+      names = "--peer-delay",
+      description = "Network delay to add between members, in each direction, such as 2ms")
+  private long peerDelayNs;
+
+  @Option(
       names = "--like",
       description =
           "adds the mix that a running Mooring or etcd has served; only reads its metrics")
@@ -72,6 +77,11 @@ public final class RunOptions {
 
   public boolean isProduction() {
     return production;
+  }
+
+  /** Returns the one-way delay between members; 0 for none. */
+  public long peerDelayNs() {
+    return peerDelayNs;
   }
 
   public List<String> engineOptions() {

@@ -1,5 +1,6 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -103,6 +104,20 @@ public final class Metric {
   public Metric unranked() {
     ranked = false;
     return this;
+  }
+
+  /** Returns a copy that notes the ratio of each target's median to that of a baseline. */
+  public Metric comparedWith(String baseline) {
+    Metric copy = withTitle(title);
+    copy.attempted = attempted;
+    if (!values(baseline).isEmpty() && median(baseline) > 0) {
+      for (String target : targets()) {
+        if (!target.equals(baseline)) {
+          copy.note(target, Text.format("%.2f × %s", median(target) / median(baseline), baseline));
+        }
+      }
+    }
+    return copy;
   }
 
   /** Returns a copy with another title. */

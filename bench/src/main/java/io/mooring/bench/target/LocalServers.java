@@ -44,6 +44,8 @@ public final class LocalServers implements Target {
   private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>(); // by member
   private final List<LocalServers> variants = new ArrayList<>();
   private @Nullable Production production;
+  private @Nullable DelayProxy proxy;
+  private long peerDelayNs;
   private List<List<String>> flags = List.of();
   private int portRetries;
   private boolean closed;
@@ -69,6 +71,11 @@ public final class LocalServers implements Target {
     production = new Production(issuer.apply(directory.resolve("certs")));
   }
 
+  /** Delays the traffic between members by this time in each direction. Before the start. */
+  public synchronized void delayPeers(long nanoseconds) {
+    peerDelayNs = nanoseconds;
+  }
+
   /** Returns null unless the members are {@linkplain #secure secured}. */
   public @Nullable Production production() {
     return production;
@@ -89,14 +96,25 @@ public final class LocalServers implements Target {
     int count = flagsByMember.size();
     checkOpen();
     Files.createDirectories(directory);
-    int[] ports = freePorts(2 * count);
+    int[] ports = freePorts(3 * count);
+    int[] advertised = new int[count];
+    if (proxy == null && peerDelayNs > 0) {
+      proxy = new DelayProxy(peerDelayNs);
+    }
+    for (int i = 0; i < count; i++) {
+      advertised[i] = ports[proxy == null ? 2 * i + 1 : 2 * count + i];
+      if (proxy != null) {
+        proxy.forward(advertised[i], ports[2 * i + 1]);
+      }
+    }
     StringBuilder cluster = new StringBuilder();
     for (int i = 0; i < count; i++) {
       cluster.append(i == 0 ? "" : ",").append(memberName(i)).append('=');
-      cluster.append(url(ports[2 * i + 1]));
+      cluster.append(url(advertised[i]));
     }
     for (int i = 0; i < count; i++) {
-      members.add(member(memberName(i), ports[2 * i], ports[2 * i + 1], cluster.toString()));
+      members.add(
+          member(memberName(i), ports[2 * i], ports[2 * i + 1], advertised[i], cluster.toString()));
       members.get(i).command.addAll(flagsByMember.get(i));
     }
     startAll();
@@ -141,6 +159,7 @@ public final class LocalServers implements Target {
     checkOpen();
     LocalServers variant =
         new LocalServers(name + "-" + suffix, program, directory.resolve(suffix));
+    variant.delayPeers(peerDelayNs);
     variants.add(variant);
     return variant;
   }
@@ -173,7 +192,8 @@ public final class LocalServers implements Target {
     }
   }
 
-  private Member member(String member, int clientPort, int peerPort, String cluster) {
+  private Member member(
+      String member, int clientPort, int peerPort, int advertisedPort, String cluster) {
     Path data = directory.resolve(member);
     List<String> command = new ArrayList<>(program);
     command.addAll(
@@ -189,7 +209,7 @@ public final class LocalServers implements Target {
             "--listen-peer-urls",
             url(peerPort),
             "--initial-advertise-peer-urls",
-            url(peerPort),
+            url(advertisedPort),
             "--initial-cluster",
             cluster));
     command.addAll(production == null ? List.of() : production.flags());
@@ -346,6 +366,9 @@ public final class LocalServers implements Target {
     closed = true;
     variants.forEach(LocalServers::close);
     IntStream.range(0, members.size()).parallel().forEach(this::stop);
+    if (proxy != null) {
+      proxy.close();
+    }
     deleteAll(directory);
   }
 
