@@ -129,22 +129,22 @@ class LimitsTest {
     assertThat(page)
         .contains(
             cells(
-                "one revision",
+                "Changes in one revision",
                 ledgers,
                 ledger -> ledger.account(MemoryUse.REVISION).capacityBytes()),
             cells(
-                "clients, beside a large store and a full catalogue",
+                "Clients, with a large store and a full catalog",
                 ledgers,
                 MemoryLedger::lastingCapacityBytes));
     catalogueBytes.set(0);
     assertThat(page)
         .contains(
-            cells("clients, beside a large store", ledgers, MemoryLedger::lastingCapacityBytes));
+            cells("Clients, with a large store", ledgers, MemoryLedger::lastingCapacityBytes));
     keptBytes.set(0);
     assertThat(page)
         .contains(
             cells(
-                "clients, beside a small store and catalogue",
+                "Clients, with a small store and catalog",
                 ledgers,
                 MemoryLedger::lastingCapacityBytes));
   }
@@ -152,7 +152,8 @@ class LimitsTest {
   @Test
   void thePageHasEachReasonOfARefusal() {
     String page = Sources.read(Sources.root().resolve("docs/reference/limits.md"));
-    String table = page.substring(page.indexOf("### Refusals"), page.indexOf("### How clients"));
+    String table =
+        page.substring(page.indexOf("## Rejected requests"), page.indexOf("### How clients"));
     for (BackPressure.Reason reason : BackPressure.Reason.values()) {
       assertThat(table).contains("`" + reason.label() + "`");
     }
