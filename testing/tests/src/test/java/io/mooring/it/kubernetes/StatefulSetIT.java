@@ -104,7 +104,7 @@ class StatefulSetIT {
         () ->
             kubelet.sync().isEmpty()
                 && kubelet.page("mooring-0", "/readyz").contains("waiting for a leader"));
-    follow("docs/operate/kubernetes.md", "When most volumes are lost");
+    follow("docs/operate/kubernetes.md", "Recover from a loss of quorum");
     assertOneClusterWithUsersServes("apples");
   }
 
@@ -117,7 +117,7 @@ class StatefulSetIT {
     run(as("root", "mooring-2", "snapshot save " + backups.resolve("BACKUP.db")));
     run(as("root", "mooring-2", "put offer pears"));
 
-    follow("docs/operate/restore.md", "On Kubernetes");
+    follow("docs/operate/backup.md", "Restore on Kubernetes");
     assertOneClusterWithUsersServes("apples");
   }
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/operate/production.md, docs/operate/recovery.md and docs/operate/restore.md: it runs
+ * Follows docs/operate/production.md, docs/operate/recovery.md and docs/operate/backup.md: it runs
  * every fenced block of commands and writes every file, in order. The first line of a block says
  * where it runs, or which file it is.
  *
@@ -53,8 +53,8 @@ class ProductionPageIT {
       Pattern.compile("(10\\.0\\.0\\.([1-4])|0\\.0\\.0\\.0|127\\.0\\.0\\.1)(?::(2379|238[01]))?");
   private static final Pattern SCP = Pattern.compile("scp -r (\\S+) 10\\.0\\.0\\.([1-4]):(\\S+)");
   private static final Pattern POSITION = Pattern.compile("term (\\d+), index (\\d+)");
-  private static final String RECOVER = "Recover from the loss of a majority";
-  private static final String RESTORE = "Under systemd";
+  private static final String RECOVER = "Recover from a loss of quorum";
+  private static final String RESTORE = "Restore under systemd";
   private static final String OFFER = "/config/shop/shop/offer";
 
   @TempDir Path directory;
@@ -79,7 +79,7 @@ class ProductionPageIT {
     for (String name : List.of("a", "b", "c")) {
       machines.add(new Machine(name, machines.size() + 1));
     }
-    for (String name : List.of("production.md", "recovery.md", "restore.md")) {
+    for (String name : List.of("production.md", "recovery.md", "backup.md")) {
       String page = Sources.read(Sources.root().resolve("docs/operate").resolve(name));
       sectionsLeft.addAll(List.of(page.split("(?m)^## ", -1)));
     }
@@ -99,24 +99,24 @@ class ProductionPageIT {
       assertThat(machine.server.output()).doesNotContain("no TLS connection");
     }
 
-    follow("Users");
+    follow("Enable authentication");
     assertThat(
             shell(
                 workstation,
                 session + "ETCDCTL_USER= ETCDCTL_PASSWORD= mooring get a 2>&1 || true"))
         .containsPattern("user name is empty|--user");
 
-    follow("An application");
+    follow("Connect an application");
     try (MooringClient shop = application()) {
       var unused = shop.blocking().register(ServiceInstance.builder("shop", "http://h:1").build());
       assertThat(shop.blocking().instances("shop")).hasSize(1);
       shop.blocking().put(OFFER, "pears");
     }
 
-    follow("Backups");
+    follow("Schedule backups");
     assertThat(machines.get(0).onlyBackup()).isNotEmptyFile();
 
-    follow("Alerts");
+    follow("Set up alerts");
     Files.copy(
         Sources.root().resolve("conf/monitoring/alerts.yml"), workstation.resolve("alerts.yml"));
     shell(workstation, promtool + " check config prometheus.yml");
@@ -132,7 +132,7 @@ class ProductionPageIT {
     Machine lost = machines.get(2);
     lost.kill();
     shell(lost.root, "rm -r var/lib/mooring/member");
-    follow("Replace a dead member");
+    follow("Replace a failed member");
     awaitReady();
     await()
         .atMost(PATIENCE)
@@ -147,7 +147,7 @@ class ProductionPageIT {
     awaitReady();
 
     String forgotten = password("root");
-    follow("A forgotten password of root");
+    follow("Reset the root password");
     assertThat(password("root")).isNotEqualTo(forgotten);
     assertThat(atWorkstation("mooring get " + OFFER + " --command-timeout 60s")).contains("plums");
 
@@ -162,7 +162,7 @@ class ProductionPageIT {
   @Tag("deployments")
   void aClusterThatHasGrownIsRecoveredAndRestored() throws Exception {
     follow("Install");
-    follow("Users");
+    follow("Enable authentication");
     atWorkstation("mooring put " + OFFER + " pears --command-timeout 60s");
     atWorkstation("mooring snapshot save backup.db");
     Path backup = workstation.resolve("backup.db");
@@ -288,8 +288,8 @@ class ProductionPageIT {
             .get(name)
             .replace("name: a\n", "name: " + machine.name + "\n")
             .replace("-urls: https://10.0.0.1:", "-urls: https://10.0.0." + machine.number + ":");
-    if (own.contains("<the text of backup.password>")) {
-      own = own.replace("<the text of backup.password>", password("backup"));
+    if (own.contains("<contents of backup.password>")) {
+      own = own.replace("<contents of backup.password>", password("backup"));
     }
     Files.writeString(machine.path(name), machine.localized(own));
   }
