@@ -4,10 +4,11 @@ import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.Values;
+import io.mooring.cli.command.UsageException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -196,9 +197,19 @@ public final class ClusterCommand {
 
     int number;
 
-    @Parameters(index = "0", paramLabel = "N", description = "the number of the member")
-    void number(String text) {
-      number = (int) Values.number("member", text, 1, LocalCluster.MAX_MEMBERS);
+    @Parameters(
+        index = "0",
+        paramLabel = "MEMBER",
+        description = "Member name or number, such as infra2 or 2")
+    void member(String text) {
+      number =
+          IntStream.rangeClosed(1, LocalCluster.MAX_MEMBERS)
+              .filter(n -> text.matches("(" + LocalMember.NAME_PREFIX + "|0*)" + n))
+              .findAny()
+              .orElseThrow(
+                  () ->
+                      UsageException.invalid(
+                          "member", text, "must be a name or number from mooring cluster status"));
     }
   }
 

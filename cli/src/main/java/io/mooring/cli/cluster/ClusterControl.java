@@ -1,16 +1,20 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.api.os.FileOps;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.process.Program;
 import io.mooring.client.MemberStatus;
+import io.mooring.client.internal.StatusException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -20,7 +24,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -200,18 +203,33 @@ final class ClusterControl {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READY_LIMIT_MS);
     try (RemoteCluster remote = connect()) {
       for (LocalMember member : members) {
-        CompletableFuture<Optional<MemberStatus>> status = status(remote, member);
-        while (status.getNow(Optional.empty()).filter(it -> it.leaderId() != 0).isEmpty()) {
+        CompletableFuture<Reply> status = status(remote, member);
+        while (!status.isDone() || !isReady(remote, member, status.join())) {
           members.forEach(this::checkRunning);
           if (System.nanoTime() - deadlineNs > 0) {
             throw new StartException(
                 "cluster: no leader within a minute; see the log files in " + cluster.directory());
           }
-          // One request at a time; the check of the processes goes on meanwhile.
+          // One request at a time; the processes are checked in the meantime.
           status = status.isDone() ? status(remote, member) : status;
           remote.pause(POLL_MS);
         }
       }
+    }
+  }
+
+  /** With authentication enabled, only the readiness check is available without credentials. */
+  private static boolean isReady(RemoteCluster remote, LocalMember member, Reply reply) {
+    if (!reply.needsCredentials()) {
+      MemberStatus status = reply.status();
+      return status != null && status.leaderId() != 0;
+    }
+    try {
+      int limitMs = (int) STATUS_LIMIT.toMillis();
+      HttpURLConnection check = MemberHttp.open(remote, member.clientUrl() + "/readyz", limitMs);
+      return MemberHttp.send(check, null).status() == HttpURLConnection.HTTP_OK;
+    } catch (IOException e) {
+      return false;
     }
   }
 
@@ -237,14 +255,17 @@ final class ClusterControl {
     return new RemoteCluster(Map.of("endpoints", cluster.endpoints()), STATUS_LIMIT);
   }
 
-  /** The result is empty if the member does not respond. */
-  private static CompletableFuture<Optional<MemberStatus>> status(
-      RemoteCluster remote, LocalMember member) {
+  /** The status is null if the member does not respond, or requires credentials. */
+  private record Reply(@Nullable MemberStatus status, boolean needsCredentials) {}
+
+  private static CompletableFuture<Reply> status(RemoteCluster remote, LocalMember member) {
     return remote
         .client()
         .cluster()
         .status(member.clientUrl())
-        .handle((status, failure) -> Optional.ofNullable(status));
+        .handle(
+            (status, failure) ->
+                new Reply(status, StatusException.is(failure, EtcdError.USER_EMPTY)));
   }
 
   private void show() {
@@ -252,25 +273,33 @@ final class ClusterControl {
         new Table(
             "N", "NAME", "PROCESS", "STATE", "CLIENTS", "ENGINE", "ID", "ROLE", "TERM", "INDEX",
             "APPLIED", "SIZE");
+    boolean needsCredentials = false;
     try (RemoteCluster remote = connect()) {
-      List<CompletableFuture<Optional<MemberStatus>>> responses =
+      List<CompletableFuture<Reply>> responses =
           cluster.members().stream().map(member -> status(remote, member)).toList();
       for (LocalMember member : cluster.members()) {
-        MemberStatus status = remote.await(responses.get(member.number() - 1)).orElse(null);
-        table.add(row(member, MemberHandle.find(member), status));
+        Reply reply = remote.await(responses.get(member.number() - 1));
+        table.add(row(member, MemberHandle.find(member), reply));
+        needsCredentials |= reply.needsCredentials();
       }
     }
     out.print(table);
+    if (needsCredentials) {
+      out.println(
+          "Authentication is enabled. For details, run: " + cluster.command("status --user root"));
+    }
   }
 
-  /** The process is null when the member does not run, the status when it does not respond. */
+  /** The process is null when the member is not running. */
   private static List<String> row(
-      LocalMember member, @Nullable ProcessHandle process, @Nullable MemberStatus status) {
+      LocalMember member, @Nullable ProcessHandle process, Reply reply) {
+    MemberStatus status = reply.status();
+    boolean responds = status != null || reply.needsCredentials();
     List<String> row = new ArrayList<>();
     row.add(Integer.toString(member.number()));
     row.add(member.name());
     row.add(process == null ? "-" : Long.toString(process.pid()));
-    row.add(process == null ? "stopped" : status == null ? "no answer" : "running");
+    row.add(process == null ? "stopped" : responds ? "running" : "no answer");
     row.add(member.clientUrl());
     row.add(member.engine());
     if (process != null && status != null) {

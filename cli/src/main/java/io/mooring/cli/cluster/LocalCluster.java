@@ -1,5 +1,7 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.base.IoReason;
+import io.mooring.base.ParseFailure;
 import io.mooring.base.StartException;
 import io.mooring.config.CommandLineParser;
 import java.io.IOException;
@@ -175,8 +177,14 @@ public record LocalCluster(
           Integer.parseInt(properties.getProperty("port-offset")),
           properties.getProperty("flags").lines().toList());
     } catch (IOException | RuntimeException e) {
-      throw new StartException("cluster: " + directory.resolve(FILE) + ": cannot be read: " + e);
+      throw new StartException(
+          "cluster: cannot read " + directory.resolve(FILE) + ": " + readFailure(e));
     }
+  }
+
+  /** Describes why a file could not be read, without repeating its content. */
+  static String readFailure(Exception failure) {
+    return failure instanceof IOException io ? IoReason.of(io) : ParseFailure.describe(failure);
   }
 
   /** Returns this cluster with other flags. */

@@ -13,12 +13,14 @@ import java.nio.file.Path;
  */
 record LocalMember(int number, int portOffset, String engine, Path directory) {
 
+  static final String NAME_PREFIX = "infra";
+
   private static final int CLIENT_PORT = 2_379;
   private static final int PEER_PORT = 2_380;
   private static final int PORTS_APART = 10_000;
 
   String name() {
-    return "infra" + number;
+    return NAME_PREFIX + number;
   }
 
   int clientPort() {

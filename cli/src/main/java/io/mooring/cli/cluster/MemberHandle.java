@@ -33,7 +33,7 @@ final class MemberHandle {
       Optional<ProcessHandle> process = ProcessHandle.of(Long.parseLong(words[0]));
       return process.filter(it -> it.isAlive() && startTime(it).equals(words[1])).orElse(null);
     } catch (IOException | RuntimeException e) {
-      throw new StartException("cluster: " + file + ": cannot be read: " + e);
+      throw new StartException("cluster: cannot read " + file + ": " + LocalCluster.readFailure(e));
     }
   }
 

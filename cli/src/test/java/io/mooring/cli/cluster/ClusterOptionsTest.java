@@ -88,7 +88,7 @@ class ClusterOptionsTest {
     LocalCluster cluster =
         new LocalCluster(directory, List.of("lmdb"), 100, List.of("--storage-engine=memory"));
     cluster.save();
-    String restart = "cluster restart 1 --dir " + directory;
+    String restart = "cluster restart infra1 --dir " + directory;
     assertThatThrownBy(() -> new Terminal().run(restart, "--port-offset=7"))
         .hasMessageContaining("holds one with --port-offset 100, not 7");
     assertThatThrownBy(() -> new Terminal().run(restart, "--", "--name=a"))

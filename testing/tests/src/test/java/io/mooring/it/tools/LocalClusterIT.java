@@ -120,7 +120,13 @@ class LocalClusterIT {
     assertThat(status.out())
         .containsPattern("infra2 .* no answer")
         .containsPattern("infra3 .* MiB");
-    assertThat(cluster(0, "restart", "2")).containsPattern("infra2 +\\d+ +running");
+    String endpoints = "--endpoints=127.0.0.1:" + (2379 + offset);
+    new Terminal().output("user add root:secret", endpoints);
+    new Terminal().output("auth enable", endpoints);
+    assertThat(cluster(0, "restart", "infra2"))
+        .containsPattern("infra2 +\\d+ +running")
+        .contains("Authentication is enabled");
+    new Terminal().output("auth disable --user root:secret", endpoints);
     assertThat(get(22379 + offset, "without")).isEqualTo(1);
 
     assertThat(cluster(1, "start", "--storage-engine=lmdb"))
