@@ -1,8 +1,10 @@
 package io.mooring.cli;
 
 import io.mooring.api.error.Secrets;
+import io.mooring.base.StartException;
 import io.mooring.cli.admin.AlarmCommand;
 import io.mooring.cli.admin.CompactCommand;
+import io.mooring.cli.admin.DefragCommand;
 import io.mooring.cli.admin.InitCommand;
 import io.mooring.cli.admin.MemberCommand;
 import io.mooring.cli.admin.RecoverCommand;
@@ -14,6 +16,8 @@ import io.mooring.cli.cert.CertCommand;
 import io.mooring.cli.cluster.ClusterCommand;
 import io.mooring.cli.cluster.DemoCommand;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.GlobalOptions;
+import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.Parser;
 import io.mooring.cli.command.UsageException;
@@ -98,9 +102,10 @@ public final class Commands {
                   MemberCommand.class,
                   MemberCommand.MoveLeader.class),
               new Line(
-                  "list and end alarms; discard old revisions",
+                  "Manage alarms; compact history; reclaim disk space",
                   AlarmCommand.class,
-                  CompactCommand.class),
+                  CompactCommand.class,
+                  DefragCommand.class),
               new Line("save, check and restore backups", SnapshotCommand.class),
               new Line("check a stopped member's files for damage", VerifyCommand.class),
               new Line("make a cluster of one after a majority is lost", RecoverCommand.class),
@@ -151,16 +156,30 @@ public final class Commands {
   /**
    * Parses a command line and runs its command.
    *
-   * @param words begin with the name of the command
+   * @param words the name of the command, optionally after global options, and its arguments
    * @return as {@link Command#run}, whose exceptions pass
    */
   public static int run(List<String> words, Invocation invocation) {
-    CommandLine program = model(words.get(0));
+    int at = GlobalOptions.skip(words);
+    String name = at < words.size() ? words.get(at) : "";
+    if (name.equals("--help") || name.equals("-h")) {
+      return run(List.of("help"), invocation);
+    }
+    if (name.isEmpty() || name.startsWith("-")) {
+      throw UsageException.syntax(
+          "expected a command after the global options; all other options go after the command"
+              + " (see mooring help)");
+    }
+    CommandLine program = model(name, Secrets.hasLogin(words.subList(0, at)));
     Command command = Parser.parse(program, words);
     for (String option : Parser.overriddenOptions(program)) {
       invocation.noteIgnored("an earlier " + option, "the last one counts");
     }
-    return command.run(invocation);
+    try {
+      return command.run(invocation);
+    } catch (StartException e) {
+      throw new StartException(Hints.withRemedy(String.valueOf(e.getMessage())), e);
+    }
   }
 
   /** Returns the text of {@code mooring --help}. */
@@ -202,6 +221,10 @@ public final class Commands {
    * @throws UsageException if there is no such command
    */
   static CommandLine model(String name) {
+    return model(name, /* afterCredentials= */ false);
+  }
+
+  private static CommandLine model(String name, boolean afterCredentials) {
     for (Class<?> command : ALL) {
       List<String> aliases = List.of(command.getAnnotation(CommandLine.Command.class).aliases());
       if (nameOf(command).equals(name) || aliases.contains(name)) {
@@ -214,7 +237,9 @@ public final class Commands {
     String hint = meant == null ? Nearest.hint(name, names, "") : Nearest.suggest(meant);
     throw UsageException.invalid(
         "unknown command "
-            + ConfigException.quote(Secrets.hideAfterName(name))
+            + (afterCredentials
+                ? Hints.NOT_SHOWN
+                : ConfigException.quote(Secrets.hideAfterName(name)))
             + hint
             + " (see mooring help)");
   }

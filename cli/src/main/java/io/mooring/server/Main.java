@@ -6,6 +6,7 @@ import io.mooring.base.StartException;
 import io.mooring.cli.Commands;
 import io.mooring.cli.cluster.LocalCluster;
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.GlobalOptions;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
@@ -41,9 +42,13 @@ public final class Main {
 
   /** Runs the program. A member stops at a signal or after a failure that it cannot survive. */
   public static void main(String[] args) {
+    boolean member = GlobalOptions.startsMember(List.of(args));
+    if (member) {
+      Signals.exitWithStatusZero(); // first, because the JVM exits with 143 on an earlier SIGTERM
+    }
     StartClock.begin();
     JdkSettings.apply();
-    int exitCode = run(args);
+    int exitCode = run(member, args);
     if (exitCode != Command.RUNNING) {
       OUT.flush();
       ERR.flush();
@@ -53,14 +58,8 @@ public final class Main {
   }
 
   /** Returns an exit code, or {@link Command#RUNNING}. */
-  private static int run(String[] args) {
+  private static int run(boolean member, String[] args) {
     try {
-      // An empty word is what a script makes of an unset variable in quotes.
-      boolean member =
-          args.length == 0
-              || args[0].isEmpty()
-              || args[0].startsWith("-")
-              || args[0].equals("start");
       return member ? server(args) : command(args);
     } catch (UsageException e) {
       return fail(e, e.exitCode());
@@ -101,7 +100,6 @@ public final class Main {
   }
 
   private static int start(Parsed parsed) {
-    Signals.exitWithStatusZero();
     Set<String> engines = Program.engineNames();
     Settings settings = Settings.resolve(parsed.flags(), System.getenv());
     NodeConfig config = NodeConfig.read(settings, engines);

@@ -12,7 +12,7 @@ class BenchCommandTest {
   @CsvSource({
     "--cacert, ETCDCTL_CACERT, /none, is no readable file",
     "--certs-dir, ETCDCTL_CERTS_DIR, /none, has no readable client-ca.crt",
-    "--user, ETCDCTL_USER, root, must be name:password",
+    "--user, ETCDCTL_USER, root, --user has no password",
     "--cert, ETCDCTL_CERT, pom.xml, --cert and --key belong together",
   })
   void theLoginHasTheOptionsAndVariablesOfAllCommands(

@@ -170,7 +170,7 @@ class ClientCommandsTest {
           slip                      | a: [1        | ''
           slip                      | 5s~          | the newline at the end
           slip                      | a~b~         | ''
-          slip=hello                | ''           | mooring put slip hello
+          slip=hello                | ''           | mooring put slip VALUE
           slip=hello                | v            | ''
           """)
   void aLikelySlipIsNamedAndStillStored(String key, String input, String warning) {

@@ -41,6 +41,15 @@ class CommandSecretsTest {
  status --user~ann:Sesame | unknown flag
  user add ann Sesame | unexpected argument
  user passwd ann Sesame | unexpected argument
+ user add ann -Sesame | unknown flag
+ --user ann Sesame status | unknown command
+ --user ann --password open Sesame status | unknown command
+ --endpoints a:1 --pasword=Sesame status | expected a command
+ status --user ann;Sesame | --user has no password
+ status --user ann -Sesame | unknown flag
+ put password open Sesame | unexpected argument
+ put password -Sesame | unknown flag
+ register db tcp://a:1 --meta Sesame | invalid value for --meta KEY=VALUE
  get a --endpoints http://ann:Sesame/x@a:b | endpoints
  get a --endpoints http://ann:Sesame,x@a:b | endpoints
  health ftp://ann:Sesame@a | health

@@ -35,7 +35,7 @@ class CommandsTest {
           cluster start --nodes=0       | 1 | members: "0": must be a number from 1 to 6
           cluster start now             | 1 | unexpected argument "now"
           cluster stop 2                | 1 | unexpected argument "2"
-          cluster kill                  | 2 | cluster kill needs N
+          cluster kill                  | 2 | cluster kill needs MEMBER
           cluster kill 7                | 1 | member: "7"
           cluster restart 1 2           | 1 | unexpected argument "2"
           demo --dir=x                  | 2 | unknown flag --dir (see mooring demo --help)
@@ -107,6 +107,12 @@ class CommandsTest {
           revert a --to-revision 0      | 1 | must be a number from 1
           snapshot save . --keep 0      | 1 | must be a number from 1
           completion fish               | 1 | must be bash or zsh
+          cluster restart infra7        | 1 | must be a name or number
+          defrag --dial-timeout 0       | 1 | must be a positive duration
+          --endpoints a:1               | 2 | expected a command
+          --endpoints a:1 --prefix get  | 2 | other options go after the command
+          --endpoints a:1 gte k         | 1 | unknown command "gte"; did you mean get?
+          --endpoints a:1 version       | 2 | unknown flag --endpoints (see mooring version
           """)
   void aUsageErrorNamesItsCause(String line, int exitCode, String message) {
     assertThatThrownBy(() -> terminal.run(line))

@@ -83,7 +83,7 @@ public final class UserCommand {
         description = "with =false, reads a line of the standard input, as without a terminal")
     private @Nullable Boolean interactive;
 
-    String read(Invocation invocation, String user) {
+    String read(Invocation invocation) {
       boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().readsTerminal();
       if (!asks) {
         if (Boolean.TRUE.equals(interactive)) {
@@ -91,7 +91,7 @@ public final class UserCommand {
         }
         return checked(readLine(invocation.in()));
       }
-      String password = checked(ask(invocation, "New password of " + SafeText.of(user) + ": "));
+      String password = checked(ask(invocation, "New password: "));
       if (!password.equals(ByteOrderMark.removeFromLine(ask(invocation, "Type it again: ")))) {
         throw UsageException.invalid("the two passwords differ");
       }
@@ -180,7 +180,7 @@ public final class UserCommand {
       if (noPassword) {
         await(auth.addUserWithoutPassword(user));
       } else if (password == null) {
-        await(auth.addUser(user, input.read(invocation, user)));
+        await(auth.addUser(user, input.read(invocation)));
       } else {
         await(auth.addUser(user, NewPassword.checked(password)));
       }
@@ -247,7 +247,14 @@ public final class UserCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
-      await(cluster.client().auth().changePassword(user, input.read(invocation, user)));
+      Auth auth = cluster.client().auth();
+      // A name may contain a colon, but NAME:PASSWORD must not be sent to the server as a name.
+      if (user.contains(":") && !await(auth.users()).contains(user)) {
+        throw UsageException.invalid(
+            "user not found; pass only the name, and enter the new password at the prompt or on"
+                + " standard input");
+      }
+      await(auth.changePassword(user, input.read(invocation)));
       return report(invocation, "has a new password");
     }
   }

@@ -105,9 +105,6 @@ public abstract class ClientCommand implements Command {
         return new StartException(text);
       }
     }
-    StartException failure = cluster.explain(cause);
-    return StatusException.is(cause, EtcdError.USER_EMPTY)
-        ? new StartException(failure.getMessage() + "; authentication is on, so give --user")
-        : failure;
+    return cluster.explain(cause);
   }
 }

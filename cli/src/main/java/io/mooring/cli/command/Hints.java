@@ -2,6 +2,7 @@ package io.mooring.cli.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.config.Nearest;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -12,9 +13,19 @@ import java.util.stream.Stream;
 /** The parts of a message that tell a user what to type instead, or next. */
 public final class Hints {
 
+  /** Takes the place of an argument that must not be repeated. */
+  public static final String NOT_SHOWN = "(not shown because it may be a secret)";
+
   private static final int MAX_NAMES = 8;
 
   private Hints() {}
+
+  /** Appends the cause and the fix to an error from the server that states neither. */
+  public static String withRemedy(String message) {
+    return message.endsWith(EtcdError.USER_EMPTY.text())
+        ? message + "; authentication is enabled, so pass credentials with --user or ETCDCTL_USER"
+        : message;
+  }
 
   /**
    * Returns the end of a message about a name that does not exist: the nearest of the known names,

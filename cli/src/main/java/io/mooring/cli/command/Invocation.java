@@ -32,6 +32,11 @@ public record Invocation(
     err.println("mooring: " + option + " has no effect: " + reason);
   }
 
+  /** Prints an error after which the command continues, such as that of one member of several. */
+  public void printError(String message) {
+    err.println("mooring: " + SafeText.message(Hints.withRemedy(message)));
+  }
+
   /** Tells the user of each misspelt setting of a member, which a command goes on without. */
   public void warnOfUnknownSettings(NodeConfig config) {
     for (UnknownSetting setting : config.unknownSettings()) {

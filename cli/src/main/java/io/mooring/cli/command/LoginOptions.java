@@ -1,6 +1,5 @@
 package io.mooring.cli.command;
 
-import io.mooring.config.ConfigException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -30,19 +29,20 @@ public class LoginOptions extends TlsOptions {
     Map<String, String> values = values(invocation.environment());
     String name = values.getOrDefault("user", "");
     if (!name.isEmpty() && !name.contains(":") && !values.containsKey("password")) {
-      values.put("password", askPassword(invocation, name));
+      values.put("password", askPassword(invocation));
     }
     return values;
   }
 
-  private String askPassword(Invocation invocation, String name) {
+  private String askPassword(Invocation invocation) {
     if (typedPassword == null) {
-      String rule = "must be name:password, or ETCDCTL_PASSWORD or --password must be set";
+      // The user is not repeated: with a mistyped separator, it includes the password.
+      String error = "--user has no password: use NAME:PASSWORD, ETCDCTL_PASSWORD or --password";
       typedPassword =
           invocation
               .host()
-              .askPassword("Password of " + SafeText.of(name) + ": ")
-              .orElseThrow(() -> ConfigException.rule("user", name, rule));
+              .askPassword("Password: ")
+              .orElseThrow(() -> UsageException.invalid(error));
     }
     return typedPassword;
   }

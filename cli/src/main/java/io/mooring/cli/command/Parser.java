@@ -78,14 +78,17 @@ public final class Parser {
   /**
    * Parses a command line.
    *
-   * @param words begin with the name of a subcommand of {@code command}, if it has any
+   * @param words name a subcommand of {@code command}, if it has any; global options may come first
    * @return the command with its arguments, or one that prints the help that was asked for
    * @throws UsageException names the word that is wrong or missing
    */
   public static Command parse(CommandLine command, List<String> words) {
-    CommandLine next = words.isEmpty() ? null : command.getSubcommands().get(words.get(0));
+    int at = GlobalOptions.skip(words);
+    CommandLine next = at < words.size() ? command.getSubcommands().get(words.get(at)) : null;
     if (next != null) {
-      return parse(next, words.subList(1, words.size()));
+      List<String> rest = new ArrayList<>(words);
+      rest.remove(at);
+      return parse(next, rest);
     }
     Command leaf = command.getCommand() instanceof Command found ? found : null;
     List<String> own = leaf == null ? words : leaf.takeServerFlags(words);
@@ -182,13 +185,15 @@ public final class Parser {
           + " needs "
           + e.getMissing().stream().map(Parser::label).collect(Collectors.joining(" and "));
     }
-    return String.valueOf(failure.getMessage());
+    // picocli's own message would repeat the value.
+    ArgSpec argument = failure.getArgSpec();
+    return argument == null ? "invalid arguments" : "invalid value for " + label(argument);
   }
 
   private static String describeUnmatched(CommandSpec spec, String word, List<String> line) {
+    boolean mayBeSecret = Secrets.hasLogin(line) || name(spec).matches("put|user (add|passwd)");
     if (!word.startsWith("-")) {
-      return ConfigException.unexpectedArgument(
-          word, Secrets.hasLogin(line) || name(spec).matches("user (add|passwd)"));
+      return ConfigException.unexpectedArgument(word, mayBeSecret);
     }
     String typed = Secrets.hideAfterName(word.split("=", 2)[0]); // the value may be a password
     List<String> known =
@@ -198,7 +203,11 @@ public final class Parser {
             .filter(name -> name.startsWith("--"))
             .map(Parser::bare)
             .toList();
-    return "unknown flag " + typed + Nearest.flagHint(bare(typed), known, "--");
+    // A password or a value may itself begin with a dash.
+    boolean looksLikeFlag = typed.matches("-\\w|--[a-z-]+");
+    return "unknown flag "
+        + (mayBeSecret && !looksLikeFlag ? Hints.NOT_SHOWN : typed)
+        + Nearest.flagHint(bare(typed), known, "--");
   }
 
   /** Returns the words that name a command, such as {@code snapshot save}. */

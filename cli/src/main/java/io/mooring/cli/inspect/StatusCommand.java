@@ -1,6 +1,7 @@
 package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberText;
 import io.mooring.cli.command.SafeText;
@@ -220,7 +221,8 @@ public final class StatusCommand extends ClientCommand {
           answer.failure instanceof MooringException known
               ? cluster.explain(known, answer.url)
               : answer.failure;
-      return List.of(String.valueOf(failure == null ? null : failure.getMessage()));
+      return List.of(
+          Hints.withRemedy(String.valueOf(failure == null ? null : failure.getMessage())));
     }
     boolean unsaid = !answer.hasLeader() && status.errors().isEmpty();
     return (unsaid ? Stream.of("no leader") : status.errors().stream())

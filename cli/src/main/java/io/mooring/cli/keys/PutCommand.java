@@ -144,8 +144,8 @@ public final class PutCommand extends ClientCommand {
     String[] parts = key.split("=", 2);
     if (parts.length == 2 && !parts[0].isEmpty()) {
       err.printf(
-          "mooring: all of %s is the key; a key and its value are two arguments: %s%n",
-          SafeText.of(key), Hints.command("put", parts));
+          "mooring: the whole argument, including =, is used as the key; pass the value separately: %s%n",
+          Hints.command("put", parts[0], "VALUE"));
     }
   }
 

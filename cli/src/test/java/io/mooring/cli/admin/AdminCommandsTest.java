@@ -10,6 +10,11 @@ import io.mooring.base.StartException;
 import io.mooring.cli.Terminal;
 import io.mooring.testing.TestCluster;
 import io.mooring.testing.Tools;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands member, move-leader, alarm and compact. They all go to the member a. */
+/** The commands member, move-leader, alarm, compact and defrag. They all go to the member a. */
 @Tag("gate")
 class AdminCommandsTest {
 
@@ -75,6 +80,10 @@ class AdminCommandsTest {
     grow("c");
     terminal.output("put k v");
     assertThat(terminal.output("member hash").lines().skip(1)).hasSize(3);
+    assertThat(terminal.output("defrag --cluster -w json").lines().map(JsonObject::new))
+        .extracting(line -> URI.create(line.getString("endpoint")).getPort())
+        .containsExactly(cluster.clientPort("a"), cluster.clientPort("b"), cluster.clientPort("c"));
+
     terminal.output("move-leader b");
     assertThat(cluster.status("b").getLeader()).isEqualTo(cluster.id("b"));
     terminal.output("move-leader a");
@@ -109,6 +118,39 @@ class AdminCommandsTest {
     assertThat(terminal.output("member list")).containsPattern("learner +unstarted +" + second);
     terminal.output("member remove " + second);
     assertThat(terminal.output("member list -w json")).hasLineCount(1).contains("\"name\":\"a\"");
+  }
+
+  @Test
+  void defragContinuesAfterAnEndpointFails() throws IOException {
+    startFirst();
+    String live = "http://127.0.0.1:" + cluster.clientPort("a");
+    assertThat(terminal.output("defrag")).startsWith("Finished defragmenting " + live + " in ");
+
+    // This port accepts connections and never responds.
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      String hung = "http://127.0.0.1:" + socket.getLocalPort();
+      Terminal skipping = new Terminal();
+      assertThat(skipping.run("defrag --dial-timeout 100ms --endpoints " + hung)).isEqualTo(1);
+      assertThat(skipping.err()).contains("failed to defragment " + hung);
+    }
+
+    String down = freeUrl();
+    Terminal mixed = new Terminal();
+    assertThat(mixed.run("defrag --endpoints " + down + "," + live)).isEqualTo(1);
+    assertThat(mixed.err()).contains("failed to defragment " + down).hasLineCount(1);
+    assertThat(mixed.out()).contains("Finished defragmenting " + live).hasLineCount(1);
+  }
+
+  @Test
+  void globalOptionsMayPrecedeACommandOrASubcommand() {
+    startFirst();
+    String endpoints = "--endpoints 127.0.0.1:" + cluster.clientPort("a");
+    Terminal plain = new Terminal();
+    plain.output(endpoints + " put -- k -v");
+    assertThat(plain.output("-w json " + endpoints + " get k")).contains("\"value\":\"-v\"");
+    assertThat(plain.output(endpoints + " member -w=json list")).contains("\"name\":\"a\"");
+    assertThat(plain.output("-w json get k -w simple " + endpoints)).isEqualTo("k\n-v\n");
+    assertThat(plain.output(endpoints + " --help")).isEqualTo(plain.output("help"));
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.mooring.client.MooringClient;
 import io.mooring.testing.TestNode;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -59,7 +60,11 @@ class UserCommandsTest {
     run("user grant-role ann pay");
     run("auth enable");
 
-    assertRefused("put /pay/a 1", "give --user");
+    for (String line :
+        List.of("put /pay/a 1", "auth who-can a", "auth namespace a", "defrag --cluster")) {
+      assertRefused(line, "authentication is enabled, so pass credentials with --user");
+    }
+    assertRefused("user passwd ann:Sesame --user root:s:1", "pass only the name");
     assertRefused("put /pay/a 1 --user ann", "ETCDCTL_PASSWORD");
     terminal().typing("p ä").output("put /pay/a 1 --user ann");
     terminal().typing("s:1", "new", "new").output("user passwd ann --user root");

@@ -75,6 +75,7 @@ class StatusCommandTest {
     Terminal stranger = terminal();
     assertThat(stranger.run("status")).as("a stranger, while there is a leader").isEqualTo(1);
     assertThat(stranger.out()).isEmpty();
+    assertThat(stranger.err()).contains("user name is empty; authentication is enabled", "--user");
 
     cluster.stop("b");
     cluster.stop("c");

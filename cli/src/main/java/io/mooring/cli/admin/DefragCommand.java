@@ -1,0 +1,90 @@
+package io.mooring.cli.admin;
+
+import static io.mooring.client.BlockingClient.await;
+
+import io.mooring.api.etcdserverpb.StatusRequest;
+import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.SafeText;
+import io.mooring.cli.command.Values;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.vertx.core.json.JsonObject;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+
+/** The command {@code mooring defrag}, which defragments one member after another. */
+@CommandLine.Command(
+    name = "defrag",
+    description = {
+      "Defragment the storage of the members at the given endpoints.",
+      "",
+      "Returns unused space to the file system, one member at a time. Members keep serving"
+          + " requests. If a member fails, the command continues with the next one and exits with 1.",
+      "",
+      "For this command, --command-timeout defaults to 30m per member. With authentication enabled,"
+          + " it requires the root role."
+    })
+public final class DefragCommand extends ClientCommand {
+
+  /** The default for one member, which rewrites its whole store. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+
+  @Option(
+      names = "--cluster",
+      order = 1,
+      description = "Defragment every member in the cluster's member list")
+  private boolean wholeCluster;
+
+  @Option(
+      names = "--dial-timeout",
+      order = 2,
+      paramLabel = "DURATION",
+      description = "How long to wait for a member to respond before skipping it (default: 10s)")
+  private String dialTimeout = "10s";
+
+  @Override
+  protected int run(RemoteCluster cluster, Invocation invocation) {
+    Duration dialLimit = Values.duration("dial-timeout", dialTimeout);
+    boolean failed = false;
+    for (String url : wholeCluster ? memberUrls(cluster) : cluster.endpoints()) {
+      failed |= !defragment(cluster, url, dialLimit, invocation);
+    }
+    return failed ? 1 : 0;
+  }
+
+  /** Returns one client URL per member. A member that has never started has none, and no data. */
+  private static List<String> memberUrls(RemoteCluster cluster) {
+    return Roster.readLocal(cluster).members().stream()
+        .flatMap(member -> member.getClientURLsList().stream().limit(1))
+        .toList();
+  }
+
+  /** Defragments one member, prints the outcome, and returns whether it succeeded. */
+  private boolean defragment(
+      RemoteCluster cluster, String url, Duration dialLimit, Invocation invocation) {
+    long startedNs = System.nanoTime();
+    try {
+      // Without this probe, an unresponsive member would use up the whole command timeout.
+      var probe = Call.of(Rpc.STATUS, StatusRequest.getDefaultInstance());
+      await(cluster.transport().call(probe.at(url).timeout(dialLimit)));
+      await(cluster.client().cluster().defragment(url, timeout(TIMEOUT)));
+    } catch (MooringException | IllegalArgumentException e) {
+      Exception cause = e instanceof MooringException known ? cluster.explain(known, url) : e;
+      invocation.printError("failed to defragment " + url + ": " + cause.getMessage());
+      return false;
+    }
+    long tookMs = Duration.ofNanos(System.nanoTime() - startedNs).toMillis();
+    print(
+        invocation,
+        String.format(
+            Locale.ROOT, "Finished defragmenting %s in %.3fs", SafeText.of(url), tookMs / 1e3),
+        JsonObject.of("endpoint", url, "took_ms", tookMs));
+    return true;
+  }
+}
