@@ -24,6 +24,9 @@ class SnippetsTest {
   private static final Pattern SETTINGS_BLOCK =
       Pattern.compile("^```(?:xml|properties)\\n(.*?)^```", Pattern.DOTALL | Pattern.MULTILINE);
 
+  private static final Pattern GO_OR_PYTHON_BLOCK =
+      Pattern.compile("^```(?:go|python)\\n(.*?)^```", Pattern.DOTALL | Pattern.MULTILINE);
+
   private static final Pattern GAP = Pattern.compile("^(// ?)?(\\.\\.\\.|…)$", Pattern.MULTILINE);
 
   @Test
@@ -59,6 +62,19 @@ class SnippetsTest {
     assertThat(SETTINGS_BLOCK.matcher(page).results())
         .isNotEmpty()
         .allSatisfy(block -> assertThat(files).contains(essence(block.group(1))));
+  }
+
+  @Test
+  void theGoAndPythonSnippetsAreInTheirExamples() {
+    Path examples = Sources.root().resolve("examples");
+    String files =
+        essence(Sources.read(examples.resolve("go/main.go")))
+            + essence(Sources.read(examples.resolve("python/registry.py")));
+    String page = Sources.read(Sources.root().resolve("docs/guides/other-languages.md"));
+
+    assertThat(GO_OR_PYTHON_BLOCK.matcher(page).results().map(block -> block.group(1)))
+        .isNotEmpty()
+        .allMatch(snippet -> hasInOrder(files, GAP.split(essence(snippet), -1)));
   }
 
   @Test
