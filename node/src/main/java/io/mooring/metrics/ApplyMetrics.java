@@ -23,16 +23,17 @@ public final class ApplyMetrics {
   public static void register(Registrar metrics, ApplyDriver apply) {
     ChangeCounter changes = new ChangeCounter();
     apply.addEventSink(changes);
-    metrics.counter("etcd_mvcc_put_total", "Puts applied.", changes.puts::sum);
-    metrics.counter("etcd_mvcc_delete_total", "Deletes applied.", changes.deletes::sum);
+    metrics.counter("etcd_mvcc_put_total", "Total number of puts applied.", changes.puts::sum);
+    metrics.counter(
+        "etcd_mvcc_delete_total", "Total number of deletes applied.", changes.deletes::sum);
     metrics.gauge(
         "etcd_debugging_mvcc_total_put_size_in_bytes",
-        "Encoded key-values put since the start.",
+        "Total encoded size of the key-value pairs put since startup.",
         changes.putBytes::sum);
     ApplyMeter meter = apply.meter();
     metrics.histograms(
         "etcd_server_apply_duration_seconds",
-        "Time to apply a command.",
+        "Latency of applying a committed request.",
         Registrar.SECONDS,
         new String[] {"version", "op", "success"},
         all ->
@@ -46,16 +47,17 @@ public final class ApplyMetrics {
                 }));
     metrics.counter(
         "etcd_server_slow_apply_total",
-        "Commands slower than warning-apply-duration.",
+        "Total number of requests that took longer than warning-apply-duration to apply.",
         meter::slow);
     metrics.histogram(
         "mooring_engine_commit_duration_seconds",
-        "Commits to the engine, including waits for its backlog.",
+        "Latency of storage engine commits, including time spent waiting for the backlog.",
         Registrar.SECONDS,
         meter.commitNs());
     metrics.histogram(
         "mooring_apply_turn_duration_seconds",
-        "Turns of the apply thread: entries, commits or maintenance. Later writes wait.",
+        "Duration of each apply thread iteration (entries, commits or maintenance), which blocks"
+            + " later writes.",
         Registrar.SECONDS,
         meter.turnNs());
     compactions(metrics, meter);
@@ -70,7 +72,7 @@ public final class ApplyMetrics {
         meter.compactionMs());
     metrics.gauge(
         "etcd_debugging_mvcc_db_compaction_last",
-        "Unix time at which the last compaction ended.",
+        "Unix time when the last compaction finished.",
         () -> {
           if (!meter.compacted()) {
             return 0;
@@ -80,12 +82,12 @@ public final class ApplyMetrics {
         });
     metrics.histogram(
         "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-        "Always empty.",
+        "Always empty; exported for etcd compatibility.",
         Registrar.AS_IS,
         Histogram.doubling(1, 13));
     metrics.histogram(
         "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-        "Always empty.",
+        "Always empty; exported for etcd compatibility.",
         MILLISECONDS,
         Histogram.doubling(500, 14));
   }

@@ -10,10 +10,12 @@ public final class AuditMetrics {
   /** Registers the metrics of a member that has an audit log. */
   public static void register(Registrar metrics, AuditFile file) {
     metrics.counter(
-        "mooring_audit_lines_total", "Changes written to the audit log.", file::writtenLines);
+        "mooring_audit_lines_total",
+        "Total number of changes written to the audit log.",
+        file::writtenLines);
     metrics.counter(
         "mooring_audit_dropped_lines_total",
-        "Changes that are missing in the audit log: its disk was full or too slow.",
+        "Total number of changes dropped from the audit log because its disk was full or too slow.",
         file::droppedLines);
   }
 }

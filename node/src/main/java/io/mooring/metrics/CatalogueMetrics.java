@@ -33,41 +33,46 @@ public final class CatalogueMetrics {
       Registrar metrics, Catalogue catalogue, IntSupplier streams, BooleanSupplier usersEnabled) {
     metrics.gauge(
         PREFIX + "services",
-        "Services in the catalogue.",
+        "Number of services in the catalog.",
         () -> catalogue.view().services().size());
     metrics.gauge(
-        PREFIX + "instances", "Instances of any status.", () -> catalogue.view().instanceCount());
+        PREFIX + "instances",
+        "Number of instances in the catalog, in any status.",
+        () -> catalogue.view().instanceCount());
     metrics.gauge(
         PREFIX + "skipped_keys",
-        "Keys under a followed prefix that do not decode.",
+        "Number of keys under a catalog prefix that could not be decoded.",
         () -> catalogue.view().skipped().size());
     metrics.gauge(
         PREFIX + "control_keys",
-        "Drains and weights of operators.",
+        "Number of drain and weight overrides.",
         () -> catalogue.view().controls().size());
     metrics.gauge(
-        PREFIX + "bytes", "Estimate of the catalogue's heap.", () -> catalogue.view().bytes());
-    metrics.gauge(PREFIX + "max_bytes", "Limit of the catalogue's heap.", catalogue::maxBytes);
+        PREFIX + "bytes", "Estimated heap usage of the catalog.", () -> catalogue.view().bytes());
+    metrics.gauge(
+        PREFIX + "max_bytes", "Maximum heap that the catalog may use.", catalogue::maxBytes);
     metrics.gauge(
         PREFIX + "incomplete",
-        "1 while instances are left out for lack of memory.",
+        "1 if instances are omitted from the catalog because it is out of memory, otherwise 0.",
         () -> catalogue.view().incomplete() ? 1 : 0);
     metrics.counter(
         PREFIX + "refused_registrations_total",
-        "Registrations beyond the share of their namespace.",
+        "Total number of registrations rejected because their namespace exceeded its share.",
         catalogue.admissions()::refusals);
-    metrics.gauge(PREFIX + "streams", "Open streams of changes.", streams::getAsInt);
+    metrics.gauge(PREFIX + "streams", "Number of open catalog change streams.", streams::getAsInt);
     metrics.counter(
         PREFIX + "changes_total",
-        "Instances that have arrived, changed or left.",
+        "Total number of instances added, changed or removed.",
         () -> catalogue.view().history().end());
     metrics.counter(
         PREFIX + "reloads_total",
-        "Full reads: at the start, and after a snapshot, a large delete or a full queue.",
+        "Total number of full catalog reloads: at startup, and after a Raft snapshot, a large"
+            + " delete or a queue overflow.",
         catalogue::reloads);
     metrics.gauges(
         PREFIX + "problems",
-        "Services that are unavailable, degraded, or have vanished in the last 15 minutes.",
+        "Number of services that are unavailable or degraded, or that vanished in the last 15"
+            + " minutes.",
         new String[] {"registry_namespace", "problem"},
         series -> showProblems(catalogue, usersEnabled.getAsBoolean(), series));
   }
@@ -92,7 +97,8 @@ public final class CatalogueMetrics {
   public static void registerMemory(Registrar metrics, HttpMemory budget) {
     metrics.gauges(
         "mooring_http_memory_bytes",
-        "Heap that the catalogue, the console and the dialects hold for requests, or as cache.",
+        "Heap used for requests and caches by the catalog, the console, and the Consul and Eureka"
+            + " APIs.",
         new String[] {"use"},
         series -> {
           series.show(budget.requestBytes(), "requests");
@@ -100,7 +106,7 @@ public final class CatalogueMetrics {
         });
     metrics.counter(
         "mooring_http_memory_refusals_total",
-        "Requests of the catalogue, the console and the dialects that did not fit that heap.",
+        "Total number of catalog, console, Consul and Eureka requests rejected for lack of memory.",
         budget::refusals);
   }
 
@@ -108,7 +114,7 @@ public final class CatalogueMetrics {
   public static void registerChecks(Registrar metrics, CheckMeter meter) {
     metrics.counters(
         "mooring_health_probes_total",
-        "Probes of instances while this member leads: passed, failed or skipped.",
+        "Total number of instance probes run as leader, by result: passed, failed or skipped.",
         new String[] {"result"},
         series -> {
           series.show(meter.passed(), "passed");
@@ -117,15 +123,16 @@ public final class CatalogueMetrics {
         });
     metrics.counter(
         "mooring_health_probes_overruled_total",
-        "Probes that have failed on the leader, and passed on a second member.",
+        "Total number of probes that failed on the leader but passed on a second member.",
         meter::overruled);
     metrics.gauge(
         "mooring_health_checks_held",
-        "Silent checks whose change to critical the expiry guard holds.",
+        "Number of unresponsive health checks that the expiry guard is keeping from turning"
+            + " critical.",
         meter::held);
     metrics.gauge(
         "mooring_health_probe_delay_seconds",
-        "How long the oldest probe that is due has waited.",
+        "How long the oldest overdue probe has been waiting.",
         () -> meter.delayNs() / 1e9);
   }
 
@@ -133,12 +140,13 @@ public final class CatalogueMetrics {
   public static void registerDialects(Registrar metrics, DialectMeter requests) {
     metrics.counters(
         "mooring_dialect_query_rereads_total",
-        "Reads that blocking queries have made while they waited. Equal queries share one.",
+        "Total number of reads made by waiting blocking queries. Identical queries share one read.",
         new String[] {"dialect"},
         series -> requests.forEachReread((dialect, count) -> series.show(count, dialect)));
     metrics.counters(
         "mooring_dialect_peer_refusals_total",
-        "Instances and changes of Eureka servers that were refused. The log names them.",
+        "Total number of instances and changes rejected from Eureka peers. The server log"
+            + " identifies them.",
         new String[] {"dialect"},
         series -> requests.forEachPeerRefusal((dialect, count) -> series.show(count, dialect)));
   }

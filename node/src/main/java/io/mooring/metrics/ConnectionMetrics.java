@@ -11,23 +11,24 @@ public final class ConnectionMetrics {
   /** Registers the metrics. */
   public static void register(
       Registrar metrics, ClientConnections connections, LargeRequests requests) {
-    metrics.gauge("mooring_client_connections", "Client connections.", connections::open);
+    metrics.gauge(
+        "mooring_client_connections", "Number of open client connections.", connections::open);
     metrics.gauge(
         "mooring_client_streams",
-        "Open calls of clients; a connection may count for some that have just ended.",
+        "Number of open client streams. May include streams that have just ended.",
         connections::streams);
     metrics.counters(
         "mooring_client_connections_ended_total",
-        "Connections that the server has refused or closed.",
+        "Total number of client connections rejected or closed by the server.",
         new String[] {"reason"},
         series -> connections.forEachReason((reason, count) -> series.show(count, reason.label())));
     metrics.gauge(
         "mooring_large_requests_bytes",
-        "Bytes of large requests that are being received or handled.",
+        "Size of the large requests currently being received or processed.",
         requests::usedBytes);
     metrics.gauge(
         "mooring_large_requests_waiting",
-        "Large requests that wait for memory.",
+        "Number of large requests waiting for memory.",
         requests::waiting);
   }
 }

@@ -26,15 +26,16 @@ public final class DamageMetrics {
       long lastDamageUnixMs) {
     metrics.gauge(
         "mooring_store_verified_timestamp_seconds",
-        "Unix time of the last complete verification of the store; 0 for none since the start.",
+        "Unix time of the last completed store verification, or 0 if there has been none since"
+            + " startup.",
         () -> TimeUnit.MILLISECONDS.toSeconds(verifiedUnixMs.getAsLong()));
     metrics.gauge(
         "mooring_repaired_damage_timestamp_seconds",
-        "Unix time of the last damage that this member has repaired; 0 for none.",
+        "Unix time of the last corruption that this member repaired, or 0 if there has been none.",
         () -> TimeUnit.MILLISECONDS.toSeconds(lastDamageUnixMs));
     metrics.gauges(
         DAMAGED,
-        "1 for each member that has reported damage, and has not returned.",
+        "1 for each member that has reported corruption and has not yet recovered.",
         new String[] {"member", "state"},
         series ->
             damagedMembers

@@ -11,22 +11,23 @@ public final class DnsMetrics {
   public static void register(Registrar metrics, DnsMeter meter) {
     metrics.counters(
         "mooring_dns_responses_total",
-        "DNS queries answered.",
+        "Total number of DNS responses sent.",
         new String[] {"rcode"},
         series -> meter.forEachRcode((rcode, count) -> series.show((double) count, rcode)));
     metrics.counters(
         "mooring_dns_dropped_total",
-        "DNS messages not answered: malformed, rate_limit, or overload of the socket.",
+        "Total number of DNS messages dropped, by reason: malformed, rate_limit or overload.",
         new String[] {"reason"},
         series -> meter.forEachDropped((reason, count) -> series.show((double) count, reason)));
     metrics.counter(
         "mooring_dns_truncated_total",
-        "DNS responses that lack records because of their size.",
+        "Total number of DNS responses truncated because of their size.",
         meter::truncated);
-    metrics.gauge("mooring_dns_connections", "DNS connections over TCP.", meter::connections);
+    metrics.gauge(
+        "mooring_dns_connections", "Number of open DNS connections over TCP.", meter::connections);
     metrics.gauge(
         "mooring_dns_name_collisions",
-        "DNS labels that the names of several services map to.",
+        "Number of DNS labels shared by more than one service name.",
         meter::collisions);
   }
 }

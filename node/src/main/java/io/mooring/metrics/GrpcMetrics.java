@@ -22,18 +22,23 @@ public final class GrpcMetrics {
 
   /** Registers the metrics. Every method and status code has its series from the start, at zero. */
   public static void register(Registrar metrics, GrpcStats stats) {
-    method(metrics, stats, "started", "RPCs started.", MethodStats::started);
-    method(metrics, stats, "msg_received", "Messages received.", MethodStats::received);
-    method(metrics, stats, "msg_sent", "Messages sent.", MethodStats::sent);
+    method(metrics, stats, "started", "Total number of RPCs started.", MethodStats::started);
+    method(
+        metrics,
+        stats,
+        "msg_received",
+        "Total number of gRPC messages received.",
+        MethodStats::received);
+    method(metrics, stats, "msg_sent", "Total number of gRPC messages sent.", MethodStats::sent);
     metrics.counters(
         "grpc_server_handled_total",
-        "RPCs completed, with whatever code.",
+        "Total number of RPCs completed, whether or not they succeeded.",
         CODE_LABELS,
         series -> handled(series, stats));
     if (stats.timed()) {
       metrics.histograms(
           "grpc_server_handling_seconds",
-          "RPCs from their headers to their end.",
+          "Latency of RPCs, from receipt of the headers to completion.",
           Registrar.SECONDS,
           METHOD_LABELS,
           all -> {
@@ -44,13 +49,15 @@ public final class GrpcMetrics {
     }
     metrics.counter(
         "etcd_network_client_grpc_received_bytes_total",
-        "Bytes received from clients.",
+        "Total bytes received from gRPC clients.",
         stats::receivedBytes);
     metrics.counter(
-        "etcd_network_client_grpc_sent_bytes_total", "Bytes sent to clients.", stats::sentBytes);
+        "etcd_network_client_grpc_sent_bytes_total",
+        "Total bytes sent to gRPC clients.",
+        stats::sentBytes);
     metrics.counters(
         "etcd_server_client_requests_total",
-        "Client requests by API version of the client.",
+        "Total number of client requests, by client API version.",
         new String[] {"type", "client_api_version"},
         series ->
             stats.forEachClient(
@@ -65,7 +72,7 @@ public final class GrpcMetrics {
   private static void streamFailures(Registrar metrics, GrpcStats stats) {
     metrics.counters(
         "etcd_network_server_stream_failures_total",
-        "Streams ended by what could not be received or sent.",
+        "Total number of streams closed by a send or receive failure.",
         new String[] {"Type", "API"},
         series -> {
           series.show(receiveFailures(stats, "Watch/Watch"), "receive", "watch");

@@ -12,7 +12,8 @@ public final class HttpMetrics {
   public static void register(Registrar metrics, HttpTraffic traffic) {
     metrics.counters(
         "mooring_http_requests_total",
-        "Answered requests of the JSON API, Eureka and Consul: list, read, write or renewal.",
+        "Total number of JSON, Consul and Eureka API requests, by type: list, read, write or"
+            + " renewal.",
         new String[] {"api", "type", "code"},
         series ->
             traffic.forEachReply(
@@ -24,7 +25,8 @@ public final class HttpMetrics {
                         Integer.toString(reply.status()))));
     metrics.histograms(
         "mooring_http_request_duration_seconds",
-        "Successful requests of the JSON API, Eureka and Consul, without a query's wait.",
+        "Latency of successful JSON, Consul and Eureka API requests, excluding the wait time of"
+            + " blocking queries.",
         Registrar.SECONDS,
         new String[] {"api", "type"},
         series ->
@@ -33,7 +35,7 @@ public final class HttpMetrics {
                     series.show(List.of(durations.succeeded()), kind.api(), kind.type().label())));
     metrics.gauge(
         "mooring_http_watchers",
-        "Open streams of the JSON API, and blocking queries that wait.",
+        "Number of open JSON API streams and waiting blocking queries.",
         () -> (double) traffic.watchers().count());
   }
 
@@ -41,7 +43,7 @@ public final class HttpMetrics {
   public static void registerDialects(Registrar metrics, HttpTraffic traffic, Set<String> names) {
     metrics.counters(
         "mooring_dialect_requests_total",
-        "Answered requests in the protocols of other registries.",
+        "Total number of Consul and Eureka API requests, by response code.",
         new String[] {"dialect", "code"},
         series -> {
           for (String name : names) {

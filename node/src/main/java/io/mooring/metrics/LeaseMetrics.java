@@ -19,15 +19,20 @@ public final class LeaseMetrics {
   public static void registerApplied(Registrar metrics, ApplyDriver apply) {
     LeaseCounter applied = new LeaseCounter();
     apply.addLeaseSink(applied);
-    metrics.counter("etcd_debugging_lease_granted_total", "Leases granted.", applied.granted::sum);
     metrics.counter(
-        "etcd_debugging_lease_revoked_total", "Leases revoked or expired.", applied.revoked::sum);
+        "etcd_debugging_lease_granted_total",
+        "Total number of leases granted.",
+        applied.granted::sum);
+    metrics.counter(
+        "etcd_debugging_lease_revoked_total",
+        "Total number of leases revoked or expired.",
+        applied.revoked::sum);
     metrics.histogram(
         "etcd_debugging_lease_ttl_total",
-        "TTLs of granted leases, in seconds.",
+        "Distribution of the TTLs of granted leases, in seconds.",
         Registrar.AS_IS,
         applied.ttlSeconds);
-    metrics.gauge("mooring_leases", "Leases alive.", () -> apply.view().leases().size());
+    metrics.gauge("mooring_leases", "Number of active leases.", () -> apply.view().leases().size());
   }
 
   /** Registers the work of the lease clock, which only a leader has. */
@@ -35,18 +40,23 @@ public final class LeaseMetrics {
     LeaseMeter meter = leases.meter();
     metrics.counter(
         "etcd_debugging_lease_renewed_total",
-        "Renewals granted by this member as leader.",
+        "Total number of lease renewals processed by this member as leader.",
         meter::renewed);
     metrics.counter(
         "etcd_debugging_server_lease_expired_total",
-        "Leases that expired by this member's clock.",
+        "Total number of leases expired by this member as leader.",
         meter::expired);
-    metrics.gauge("mooring_leases_held", "Leases that the expiry guard holds.", meter::held);
+    metrics.gauge(
+        "mooring_leases_held",
+        "Number of overdue leases whose expiry is being deferred by the expiry guard.",
+        meter::held);
     metrics.counter(
-        "mooring_leases_saved_total", "Late renewals that saved a held lease.", meter::saved);
+        "mooring_leases_saved_total",
+        "Total number of leases renewed while their expiry was deferred.",
+        meter::saved);
     metrics.gauge(
         "mooring_leases_silent_members",
-        "Members that the expiry guard takes for silent.",
+        "Number of members that the expiry guard considers unresponsive.",
         leases::silentMembers);
   }
 

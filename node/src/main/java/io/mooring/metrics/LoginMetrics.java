@@ -10,12 +10,18 @@ public final class LoginMetrics {
 
   /** Registers the metrics of a member. */
   public static void register(Registrar metrics, Logins logins, PasswordLogins passwords) {
-    metrics.gauge("mooring_logins_waiting", "Logins that wait for a computation.", logins::waiting);
+    metrics.gauge(
+        "mooring_logins_waiting",
+        "Number of authentication requests waiting for password hashing.",
+        logins::waiting);
     metrics.counter(
         "mooring_login_hashes_total",
-        "Hashes computed to check a password, right or wrong.",
+        "Total number of password hashes computed for authentication attempts, successful or not.",
         logins.passwords()::checks);
     metrics.gauge(
-        "mooring_login_known_passwords", "Users who can log in without a hash.", passwords::size);
+        "mooring_login_known_passwords",
+        "Number of users whose verified password is cached, so that authentication needs no"
+            + " hashing.",
+        passwords::size);
   }
 }

@@ -18,7 +18,8 @@ public final class MemoryMetrics {
   public static void register(Registrar metrics, MemoryLedger ledger) {
     metrics.gauges(
         "mooring_memory_used_bytes",
-        "Heap that an account holds; all of one that is set aside and not measured.",
+        "Heap used by each memory account. Reserved accounts that are not measured report their"
+            + " full size.",
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
@@ -27,7 +28,7 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_memory_capacity_bytes",
-        "Heap that an account may hold, beside what the others hold now.",
+        "Heap available to each memory account, given what the other accounts currently use.",
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
@@ -36,7 +37,7 @@ public final class MemoryMetrics {
         });
     metrics.counters(
         "mooring_memory_refusals_total",
-        "Times that an account has refused memory.",
+        "Total number of allocations rejected by each memory account.",
         ACCOUNT,
         series -> {
           for (MemoryUse use : MemoryUse.values()) {
@@ -49,7 +50,7 @@ public final class MemoryMetrics {
   public static void registerShares(Registrar metrics, ClientShares shares) {
     metrics.gauges(
         "mooring_client_share_held",
-        "What all clients hold of a resource.",
+        "Amount of each resource in use by all clients.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
@@ -58,7 +59,8 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_client_share_capacity",
-        "What all clients may hold; a large holder is refused earlier.",
+        "Limit on each resource for all clients combined. The heaviest users are rejected before it"
+            + " is reached.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {
@@ -67,7 +69,7 @@ public final class MemoryMetrics {
         });
     metrics.counters(
         "mooring_refusals_total",
-        "Requests of clients that were refused for lack of capacity.",
+        "Total number of client requests rejected for lack of capacity.",
         new String[] {"reason"},
         series -> {
           for (BackPressure.Reason reason : BackPressure.Reason.values()) {
@@ -76,7 +78,8 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_refused_client",
-        "Always 1. The address that the log has last named for a reason; may be empty.",
+        "Always 1. The address label is the client last logged for each rejection reason, and may"
+            + " be empty.",
         new String[] {"reason", "address"},
         series -> {
           for (BackPressure.Reason reason : BackPressure.Reason.values()) {
@@ -85,7 +88,7 @@ public final class MemoryMetrics {
         });
     metrics.counters(
         "mooring_client_share_evictions_total",
-        "Always 0: a client keeps what it has been given.",
+        "Always 0, because resources are never taken away from a client.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {

@@ -44,14 +44,21 @@ public final class PeerMetrics {
   }
 
   private void messages() {
-    counters("sent_bytes", "Bytes sent to members.", TO, PeerMeter::sentBytes);
-    counters("sent_failures", "Messages to members dropped.", TO, PeerMeter::sentFailures);
-    counters("received_bytes", "Bytes received from members.", FROM, PeerMeter::receivedBytes);
+    counters("sent_bytes", "Total bytes sent to peers.", TO, PeerMeter::sentBytes);
     counters(
-        "received_failures", "Messages from members dropped.", FROM, PeerMeter::receivedFailures);
+        "sent_failures",
+        "Total number of outgoing peer messages dropped.",
+        TO,
+        PeerMeter::sentFailures);
+    counters("received_bytes", "Total bytes received from peers.", FROM, PeerMeter::receivedBytes);
+    counters(
+        "received_failures",
+        "Total number of incoming peer messages dropped.",
+        FROM,
+        PeerMeter::receivedFailures);
     metrics.histograms(
         "etcd_network_peer_round_trip_time_seconds",
-        "Round trips between members.",
+        "Round-trip time between peers.",
         Registrar.SECONDS,
         TO,
         all -> each((to, meter) -> all.show(List.of(meter.roundTripsNs()), to)));
@@ -60,17 +67,17 @@ public final class PeerMetrics {
   private void links(String local) {
     metrics.counters(
         "etcd_network_disconnected_peers_total",
-        "Links lost.",
+        "Total number of peer connections lost.",
         BOTH,
         series -> each((remote, meter) -> series.show(meter.disconnects(), local, remote)));
     metrics.gauges(
         "etcd_network_active_peers",
-        "Links that are open.",
+        "Number of active peer connections.",
         BOTH,
         series -> each((remote, meter) -> series.show(meter.isActive() ? 1 : 0, local, remote)));
     metrics.gauges(
         "etcd_network_known_peers",
-        "Members of the cluster, this one included; 0 for those that were removed.",
+        "1 for each cluster member, including this one, and 0 for each removed member.",
         BOTH,
         series -> {
           MemberTable members = view.get().members();
@@ -88,28 +95,28 @@ public final class PeerMetrics {
     String name = "etcd_network_snapshot_" + direction;
     metrics.countersWithoutTotal(
         name + "_success",
-        "Snapshots " + doing + " members.",
+        "Total number of Raft snapshots " + doing + " peers.",
         label,
         series -> each((id, meter) -> series.show(of.apply(meter).succeeded(), id)));
     metrics.countersWithoutTotal(
         name + "_failures",
-        "Failed snapshots " + doing + " members.",
+        "Total number of Raft snapshots that failed while being " + doing + " peers.",
         label,
         series -> each((id, meter) -> series.show(of.apply(meter).failed(), id)));
     metrics.gauges(
         name + "_inflights_total",
-        "Snapshots being " + doing + " members.",
+        "Number of Raft snapshots currently being " + doing + " peers.",
         label,
         series -> each((id, meter) -> series.show(of.apply(meter).inFlight(), id)));
     metrics.histograms(
         name + "_total_duration_seconds",
-        "Time of snapshots " + doing + " members, until they were in place.",
+        "Time to transfer and install Raft snapshots " + doing + " peers.",
         Registrar.SECONDS,
         label,
         all -> each((id, meter) -> all.show(List.of(of.apply(meter).durationsNs()), id)));
     metrics.counters(
         "mooring_network_snapshot_" + direction + "_bytes_total",
-        "Bytes of snapshots " + doing + " members.",
+        "Total bytes of Raft snapshots " + doing + " peers.",
         label,
         series -> each((id, meter) -> series.show(of.apply(meter).bytes(), id)));
   }

@@ -27,7 +27,7 @@ public final class ProcessMetrics {
   public static void register(Registrar metrics, List<LoopDelay> loops) {
     metrics.histograms(
         "mooring_loop_delay_seconds",
-        "How long a task waits for an event loop.",
+        "Time that tasks wait before an event loop runs them.",
         Registrar.SECONDS,
         new String[] {"loop"},
         all -> {
@@ -62,8 +62,12 @@ public final class ProcessMetrics {
 
     private static void registerFiles(Registrar metrics) {
       if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-        metrics.gauge("os_fd_used", "File descriptors in use.", unix::getOpenFileDescriptorCount);
-        metrics.gauge("os_fd_limit", "File descriptors allowed.", unix::getMaxFileDescriptorCount);
+        metrics.gauge(
+            "os_fd_used", "Number of open file descriptors.", unix::getOpenFileDescriptorCount);
+        metrics.gauge(
+            "os_fd_limit",
+            "Maximum number of open file descriptors.",
+            unix::getMaxFileDescriptorCount);
       }
     }
   }

@@ -24,50 +24,51 @@ public final class RaftMetrics {
     RaftMeter meter = links.meter();
     metrics.gauge(
         "etcd_server_has_leader",
-        "Whether a leader is known.",
+        "1 if this member knows of a leader, otherwise 0.",
         () -> raft.status().leaderId() == 0 ? 0 : 1);
     metrics.gauge(
         "etcd_server_is_leader",
-        "Whether this member leads.",
+        "1 if this member is the leader, otherwise 0.",
         () -> raft.status().leaderId() == memberId ? 1 : 0);
     metrics.gauge(
         "etcd_server_is_learner",
-        "Whether this member is a learner.",
+        "1 if this member is a learner, otherwise 0.",
         () -> isLearner.getAsBoolean() ? 1 : 0);
     metrics.gauge(
         "mooring_failure_tolerance",
-        "Voting members that may still fail, by this member's connections.",
+        "Number of additional voting members that can fail without loss of quorum, as seen by this"
+            + " member.",
         () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).failures());
     metrics.counter(
         "etcd_server_leader_changes_seen_total",
-        "Leader changes seen.",
+        "Total number of leader changes seen.",
         () -> raft.status().leaderChanges());
     metrics.gauge(
         "etcd_server_proposals_committed_total",
-        "Consensus proposals committed.",
+        "Total number of Raft proposals committed.",
         () -> raft.status().commitIndex());
     metrics.gauge(
         "etcd_server_proposals_applied_total",
-        "Consensus proposals applied.",
+        "Total number of Raft proposals applied.",
         () -> raft.status().appliedIndex());
     metrics.gauge(
         "mooring_apply_lag_entries",
-        "Entries committed and not applied.",
+        "Number of Raft entries committed but not yet applied.",
         () -> {
           RaftStatus status = raft.status();
           return status.commitIndex() - status.appliedIndex();
         });
     metrics.counter(
         "etcd_server_heartbeat_send_failures_total",
-        "Heartbeats sent too late, probably because this leader is overloaded.",
+        "Total number of heartbeats sent late, usually because the leader is overloaded.",
         meter::lateHeartbeats);
     metrics.counter(
         "etcd_server_slow_read_indexes_total",
-        "Read indexes that were not confirmed in time.",
+        "Total number of read index requests not confirmed in time.",
         meter::slowReads);
     metrics.counter(
         "etcd_server_read_indexes_failed_total",
-        "Read indexes that failed, the leader having changed.",
+        "Total number of read index requests that failed because the leader changed.",
         meter::failedReads);
   }
 }

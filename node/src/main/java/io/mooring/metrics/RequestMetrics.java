@@ -28,17 +28,18 @@ public final class RequestMetrics {
     requests.durations();
     requests.results();
     requests.probes();
-    metrics.gauge("mooring_reads_waiting", "Reads that wait for a reader.", readers::waiting);
+    metrics.gauge(
+        "mooring_reads_waiting", "Number of reads waiting for a reader thread.", readers::waiting);
     metrics.gauge(
         "mooring_replies_in_flight_bytes",
-        "Bytes of replies that are being built or written.",
+        "Size of the responses currently being built or sent.",
         replies::usedBytes);
   }
 
   private void durations() {
     metrics.histograms(
         "etcd_server_request_duration_seconds",
-        "Requests from arrival to answer.",
+        "Latency of requests, from arrival to response.",
         Registrar.SECONDS,
         new String[] {"type", "success"},
         all -> {
@@ -53,7 +54,7 @@ public final class RequestMetrics {
         });
     metrics.histograms(
         "etcd_server_range_duration_seconds",
-        "Time to read a range, without the wait for consensus.",
+        "Latency of range reads, excluding the wait for consensus.",
         Registrar.SECONDS,
         new String[] {"success"},
         all -> {
@@ -68,22 +69,25 @@ public final class RequestMetrics {
   }
 
   private void results() {
-    metrics.counter("etcd_mvcc_range_total", "Ranges answered.", services::ranges);
-    metrics.counter("etcd_mvcc_txn_total", "Transactions answered.", services::txns);
+    metrics.counter(
+        "etcd_mvcc_range_total", "Total number of range requests served.", services::ranges);
+    metrics.counter("etcd_mvcc_txn_total", "Total number of transactions served.", services::txns);
     metrics.gauge(
         "etcd_server_proposals_pending",
-        "Proposals waiting for their outcome.",
+        "Number of pending proposals.",
         services::proposalsPending);
     metrics.counter(
-        "etcd_server_proposals_failed_total", "Proposals failed.", services::proposalsFailed);
+        "etcd_server_proposals_failed_total",
+        "Total number of failed proposals.",
+        services::proposalsFailed);
     metrics.countersWithoutTotal(
         "etcd_server_learner_promote_successes",
-        "Learners promoted by this member.",
+        "Total number of successful learner promotions by this member.",
         NO_LABELS,
         series -> series.show(services.promotions()));
     metrics.countersWithoutTotal(
         "etcd_server_learner_promote_failures",
-        "Learners not promoted.",
+        "Total number of failed learner promotions.",
         new String[] {"Reason"},
         series -> services.forEachPromotionFailure((reason, count) -> series.show(count, reason)));
   }
@@ -91,17 +95,17 @@ public final class RequestMetrics {
   private void probes() {
     metrics.countersWithoutTotal(
         "etcd_server_health_success",
-        "Successful health checks.",
+        "Total number of successful health checks.",
         NO_LABELS,
         series -> series.show(services.healthSuccesses()));
     metrics.countersWithoutTotal(
         "etcd_server_health_failures",
-        "Failed health checks.",
+        "Total number of failed health checks.",
         NO_LABELS,
         series -> series.show(services.healthFailures()));
     metrics.gauges(
         "etcd_server_healthcheck",
-        "How each check of a probe ended last.",
+        "Latest result of each liveness and readiness check.",
         new String[] {"type", "name"},
         series -> {
           for (boolean readiness : new boolean[] {false, true}) {
@@ -113,7 +117,7 @@ public final class RequestMetrics {
         });
     metrics.counters(
         "etcd_server_healthchecks_total",
-        "How the checks of probes ended.",
+        "Total number of liveness and readiness checks, by result.",
         new String[] {"type", "name", "status"},
         series -> {
           for (boolean readiness : new boolean[] {false, true}) {

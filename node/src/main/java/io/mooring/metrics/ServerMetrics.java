@@ -32,7 +32,7 @@ public final class ServerMetrics {
   public static void registerDangers(Registrar metrics, Dangers dangers) {
     metrics.gauges(
         "mooring_danger",
-        "1 while the member reports this danger; its log and the console say what to do.",
+        "1 while this health warning is active. The server log and the console explain what to do.",
         new String[] {"danger"},
         series -> dangers.all().forEach(it -> series.show(it.advice() == null ? 0 : 1, it.id())));
   }
@@ -40,10 +40,13 @@ public final class ServerMetrics {
   /** Registers the metrics of a member. */
   public static void register(Registrar metrics, MemberInfo member, ConnectionAcceptor acceptor) {
     metrics.info(
-        "etcd_server_version", "Version of etcd's API.", "server_version", member.etcdVersion());
+        "etcd_server_version",
+        "The etcd API version that this member implements.",
+        "server_version",
+        member.etcdVersion());
     metrics.gauges(
         "mooring_server_version",
-        "Own version, and the storage engine.",
+        "Mooring version and storage engine.",
         new String[] {"server_version", "engine"},
         series -> series.show(1, member.ownVersion(), member.engine()));
     metrics.info(
@@ -53,7 +56,7 @@ public final class ServerMetrics {
         "java" + Runtime.version().feature());
     metrics.info(
         "etcd_server_id",
-        "Member id, hexadecimal.",
+        "Member ID in hexadecimal.",
         "server_id",
         Long.toHexString(member.memberId()));
     String cluster = member.clusterVersion();
@@ -65,7 +68,7 @@ public final class ServerMetrics {
         patch > 0 ? cluster.substring(0, patch) : cluster);
     metrics.gauges(
         "etcd_server_feature_enabled",
-        "Whether a feature gate's behaviour applies.",
+        "1 if the behavior of this etcd feature gate is enabled, otherwise 0.",
         new String[] {"name", "stage"},
         series -> {
           for (Gate gate : GATES) {
@@ -74,7 +77,7 @@ public final class ServerMetrics {
         });
     metrics.counter(
         "mooring_tls_on_plain_port_total",
-        "TLS handshakes on a port without TLS.",
+        "Total number of TLS handshakes attempted on a plaintext port.",
         acceptor::tlsOnPlaintext);
   }
 
@@ -88,7 +91,7 @@ public final class ServerMetrics {
       Registrar metrics, Supplier<@Nullable Instant> clients, Supplier<@Nullable Instant> peers) {
     metrics.gauges(
         "mooring_certificate_expiry_seconds",
-        "Unix time at which the certificate expires.",
+        "Unix time when the certificate expires.",
         new String[] {"listener"},
         series -> {
           show(series, clients.get(), "client");

@@ -15,19 +15,24 @@ public final class SnapshotMetrics {
   public static void register(Registrar metrics, InstallMeter installs) {
     metrics.gauge(
         "etcd_server_snapshot_apply_in_progress_total",
-        "Snapshots being applied.",
+        "Number of Raft snapshots being applied.",
         () -> installs.isInstalling() ? 1 : 0);
     metrics.histogram(
         "etcd_snap_db_fsync_duration_seconds",
-        "Syncs of a received snapshot.",
+        "Latency of syncing a received Raft snapshot to disk.",
         Registrar.SECONDS,
         installs.syncsNs());
     metrics.histogram(
         "etcd_snap_db_save_total_duration_seconds",
-        "Saves of a received snapshot.",
+        "Latency of saving a received Raft snapshot.",
         Registrar.SECONDS,
         installs.savesNs());
-    unused(metrics, "etcd_snap_fsync_duration_seconds", "Always empty.", 1, 14);
+    unused(
+        metrics,
+        "etcd_snap_fsync_duration_seconds",
+        "Always empty; exported for etcd compatibility.",
+        1,
+        14);
   }
 
   /** Registers an empty histogram with etcd's bounds, so that dashboards find the metric. */

@@ -43,10 +43,13 @@ public final class StoreMetrics {
     store.keys();
     store.engine();
     store.alarms();
-    metrics.gauge("mooring_pins", "Revisions that readers hold against compaction.", pins::count);
+    metrics.gauge(
+        "mooring_pins",
+        "Number of revisions that readers have pinned against compaction.",
+        pins::count);
     metrics.counter(
         "mooring_pins_broken_total",
-        "Pins that timed out, or whose space was needed.",
+        "Total number of pins released early because they timed out or their space was needed.",
         pins::brokenCount);
   }
 
@@ -54,17 +57,19 @@ public final class StoreMetrics {
   public static void registerDisk(Registrar metrics, DiskSpace disk) {
     metrics.gauge(
         "mooring_disk_free_bytes",
-        "Free space of the disk of the log or of the engine, whichever has less.",
+        "Free space on the Raft log disk or the storage engine disk, whichever has less.",
         () -> {
           long bytes = disk.freeBytes();
           return bytes == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : bytes;
         });
     metrics.gauge(
         "mooring_disk_size_bytes",
-        "Size of the disk whose free space is reported; 0 if it is unknown.",
+        "Size of the disk reported by mooring_disk_free_bytes, or 0 if unknown.",
         disk::totalBytes);
     metrics.gauge(
-        "mooring_disk_full", "Whether a disk is nearly full.", () -> disk.isNearlyFull() ? 1 : 0);
+        "mooring_disk_full",
+        "1 if a disk is nearly full, otherwise 0.",
+        () -> disk.isNearlyFull() ? 1 : 0);
   }
 
   /** Registers how large the store may grow, and how much of that it uses. */
@@ -72,14 +77,14 @@ public final class StoreMetrics {
       Registrar metrics, Supplier<View> view, StoreCapacity capacity) {
     metrics.gauge(
         "etcd_server_quota_backend_bytes",
-        "The quota; without one, the size that the disk permits.",
+        "Storage quota or, if none is set, the largest store size that the disk allows.",
         () -> {
           long bytes = capacity.limitBytes(view.get());
           return bytes == StoreCapacity.UNKNOWN ? Double.POSITIVE_INFINITY : bytes;
         });
     metrics.gauge(
         "mooring_quota_used_bytes",
-        "Bytes that count towards etcd_server_quota_backend_bytes.",
+        "Bytes counted against etcd_server_quota_backend_bytes.",
         () -> capacity.usedBytes(view.get()));
   }
 
@@ -87,19 +92,20 @@ public final class StoreMetrics {
   public static void registerHistory(Registrar metrics, HistoryFigures history) {
     metrics.gauge(
         "mooring_history_reach_seconds",
-        "How far back all revisions can be read, at least.",
+        "Minimum age of the history that is still fully readable.",
         history.reachSeconds());
     metrics.gauge(
         "mooring_history_bounded_by_space",
-        "Whether auto-compaction-by-space is on.",
+        "1 if auto-compaction-by-space is enabled, otherwise 0.",
         () -> history.bySpace() ? 1 : 0);
     metrics.gauge(
         "mooring_history_droppable_ratio",
-        "Part of the store that can be dropped for space; 0 on followers, and far from a limit.",
+        "Fraction of the store that compaction can free when space runs out. 0 on followers and"
+            + " when far from any limit.",
         history.share());
     metrics.counter(
         "mooring_history_space_compactions_total",
-        "Compactions that this member has made for lack of space.",
+        "Total number of compactions started by this member to free space.",
         history.spaceCompactions()::getAsLong);
   }
 
@@ -107,102 +113,111 @@ public final class StoreMetrics {
   public static void registerScans(Registrar metrics, ScanMeter scans) {
     metrics.histogram(
         "etcd_mvcc_hash_duration_seconds",
-        "Hashes of the whole store.",
+        "Latency of hashing the entire store.",
         Registrar.SECONDS,
         scans.databaseHashNs());
     metrics.histogram(
         "etcd_mvcc_hash_rev_duration_seconds",
-        "Hashes of a revision.",
+        "Latency of hashing the store at a revision.",
         Registrar.SECONDS,
         scans.keyHashNs());
     metrics.histogram(
         "etcd_disk_backend_snapshot_duration_seconds",
-        "Backups that clients took.",
+        "Duration of backups streamed to clients.",
         Registrar.SECONDS,
         scans.snapshotNs());
     metrics.histogram(
         "etcd_disk_backend_defrag_duration_seconds",
-        "Defragmentations.",
+        "Duration of defragmentations.",
         Registrar.SECONDS,
         scans.defragmentationNs());
     metrics.gauge(
         "etcd_disk_defrag_inflight",
-        "Whether a defragmentation is under way.",
+        "1 if defragmentation is in progress, otherwise 0.",
         () -> scans.isDefragmenting() ? 1 : 0);
     metrics.gauge(
         "mooring_backup_last_timestamp_seconds",
-        "When this member last sent a whole, up-to-date backup; 0 for none since its start.",
+        "Unix time when this member last served a complete, up-to-date backup, or 0 if it has"
+            + " served none since startup.",
         scans::lastBackupUnixSeconds);
   }
 
   private void disks(LogMeter log, Histogram engineWritesNs) {
-    seconds("etcd_disk_wal_fsync_duration_seconds", "Syncs of the log.", log.fsyncNs());
+    seconds(
+        "etcd_disk_wal_fsync_duration_seconds", "Latency of Raft log fsync calls.", log.fsyncNs());
     seconds(
         "etcd_disk_wal_write_duration_seconds",
-        "Writes of the log, without their sync.",
+        "Latency of Raft log writes, excluding fsync.",
         log.writeNs());
     metrics.gauge(
-        "etcd_disk_wal_write_bytes_total", "Bytes written to the log.", log::writtenBytes);
+        "etcd_disk_wal_write_bytes_total",
+        "Total bytes written to the Raft log.",
+        log::writtenBytes);
     metrics.gauge(
         "mooring_log_undeleted_segments",
-        "Files of the log that are not needed and could not be deleted yet.",
+        "Number of obsolete Raft log segments that could not be deleted yet.",
         log::undeletedSegments);
     seconds(
         "etcd_disk_backend_commit_duration_seconds",
-        "Transactions that the engine wrote in the background.",
+        "Latency of the storage engine's background write transactions.",
         engineWritesNs);
   }
 
   private void keys() {
     figure(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
-        "Bytes allocated that hold data.",
+        "Size of the part of the store that is in use.",
         StoreFigures::inUseBytes);
-    figure("etcd_debugging_mvcc_keys_total", "Keys alive.", StoreFigures::keyCount);
+    figure("etcd_debugging_mvcc_keys_total", "Number of live keys.", StoreFigures::keyCount);
     metrics.gauge(
-        "etcd_debugging_mvcc_current_revision", "Current revision.", () -> view.get().revision());
+        "etcd_debugging_mvcc_current_revision",
+        "Current revision of the store.",
+        () -> view.get().revision());
     metrics.gauge(
         "etcd_debugging_mvcc_compact_revision",
-        "Compact revision.",
+        "Revision of the last compaction.",
         () -> view.get().compactRevision());
   }
 
   private void engine() {
-    figure("etcd_mvcc_db_total_size_in_bytes", "Bytes allocated.", StoreFigures::allocatedBytes);
+    figure(
+        "etcd_mvcc_db_total_size_in_bytes",
+        "Total allocated size of the store.",
+        StoreFigures::allocatedBytes);
     figure(
         "etcd_mvcc_db_open_read_transactions",
-        "Open engine snapshots.",
+        "Number of open storage engine read views.",
         StoreFigures::openSnapshots);
     metrics.counter(
         "etcd_debugging_mvcc_db_compaction_keys_total",
-        "Versions that compaction has removed.",
+        "Total number of key versions removed by compaction.",
         () -> view.get().engine().stats().removedVersions());
     metrics.gauge(
         "mooring_engine_format",
-        "Version of the format of the engine's files; 0 if the engine does not tell.",
+        "Format version of the storage engine's files, or 0 if the engine does not report one.",
         () -> view.get().engine().format());
     figure(
         "mooring_engine_backlog_entries",
-        "Commits that the engine has not written yet.",
+        "Number of commits that the storage engine has not yet written.",
         StoreFigures::backlogEntries);
     figure(
         "mooring_engine_backlog_bytes",
-        "Bytes of commits that the engine has not written yet.",
+        "Size of the commits that the storage engine has not yet written.",
         StoreFigures::backlogBytes);
     figure(
         "mooring_engine_heap_bytes",
-        "Heap that the engine holds: what is not written or merged yet, and caches.",
+        "Heap used by the storage engine for caches and for data not yet written or merged.",
         StoreFigures::heapBytes);
   }
 
   private void alarms() {
     metrics.gauge(
         "etcd_debugging_auth_revision",
-        "Revision of users, roles and permissions.",
+        "Current revision of the auth store (users, roles and permissions).",
         () -> view.get().auth().revision());
     metrics.gauges(
         "etcd_debugging_server_alarms",
-        "Active alarms.",
+        "1 for each active alarm.",
         new String[] {"server_id", "alarm_type"},
         series -> {
           for (AlarmMember alarm : view.get().alarms().list(AlarmType.NONE)) {

@@ -31,29 +31,40 @@ public final class WatchMetrics {
   }
 
   private void register() {
-    gauge("watch_stream_total", "Watch streams open.", WatchHub::streamCount);
-    gauge("watcher_total", "Watchers, whatever their state.", WatchHub::watcherCount);
+    gauge("watch_stream_total", "Number of open watch streams.", WatchHub::streamCount);
+    gauge("watcher_total", "Number of watchers.", WatchHub::watcherCount);
     gauge(
         "slow_watcher_total",
-        "Watchers that do not get events as they arrive.",
+        "Number of slow watchers, which are not receiving events in real time.",
         hub -> hub.watcherCount() - hub.syncedCount());
-    gauge("pending_events_total", "Events not yet matched with watchers.", WatchHub::queuedEvents);
+    gauge(
+        "pending_events_total",
+        "Number of events waiting to be dispatched to watchers.",
+        WatchHub::queuedEvents);
     metrics.counter(
         "etcd_debugging_mvcc_events_total",
-        "Events sent, counted for each watcher.",
+        "Total number of events sent, counted once per watcher.",
         () -> sum(hub -> hub.meter().events()));
     metrics.gauge(
         "mooring_watch_queued_bytes",
-        "Bytes of events not yet matched with watchers.",
+        "Size of the events waiting to be dispatched to watchers.",
         () -> sum(WatchHub::queuedBytes));
-    histogram("watch_stream_duration_seconds", "Writing a watcher's events.", WatchMeter::eventsNs);
     histogram(
-        "watch_stream_duration_per_event_seconds", "Writing one event.", WatchMeter::perEventNs);
+        "watch_stream_duration_seconds",
+        "Time spent sending a batch of events to a watcher.",
+        WatchMeter::eventsNs);
+    histogram(
+        "watch_stream_duration_per_event_seconds",
+        "Time spent sending events to watchers, per event.",
+        WatchMeter::perEventNs);
     histogram(
         "control_stream_duration_seconds",
-        "Answering the creation of a watcher.",
+        "Time spent responding to watch creation requests.",
         WatchMeter::controlNs);
-    histogram("progress_duration_seconds", "Writing progress.", WatchMeter::progressNs);
+    histogram(
+        "progress_duration_seconds",
+        "Time spent sending watch progress notifications.",
+        WatchMeter::progressNs);
   }
 
   private void gauge(String name, String help, ToLongFunction<WatchHub> value) {
