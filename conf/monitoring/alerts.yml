@@ -12,31 +12,31 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: half of the members or more are down'
-          description: 'Writes and linearizable reads wait until a majority of the members runs again.'
+          summary: '{{ $labels.job }}: quorum lost: half or more of the members are down'
+          description: 'Writes and linearizable reads are blocked. Start members until a majority is running; if that is impossible, see docs/operate/recovery.md.'
       - alert: MooringMemberDown
         expr: up{job=~".*(mooring|etcd).*"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: {{ $labels.instance }} is down'
-          description: 'The member cannot be scraped. The cluster survives fewer further failures.'
+          description: 'Prometheus cannot scrape the member, and the cluster may tolerate fewer failures. Check the process and its server log.'
       - alert: MooringNoLeader
         expr: etcd_server_has_leader{job=~".*(mooring|etcd).*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $labels.instance }} has no leader'
-          description: 'The member cannot reach a majority. It answers only serializable reads.'
+          description: 'The member cannot reach a quorum and serves only serializable reads. Check the other members and the network between them.'
       - alert: MooringLeaderUnstable
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*(mooring|etcd).*"}[15m]) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }} changes of leader in 15 minutes'
+          summary: '{{ $labels.job }}: {{ $value | humanize }} leader changes in the last 15 minutes'
           description: >-
-            The network between the members or a disk pauses for longer than election-timeout.
-            Compare the latencies of peers and of the log on the dashboard.
+            The peer network or a disk is stalling for longer than election-timeout. Compare peer round-trip
+            time and Raft log fsync latency on the dashboard.
       - alert: MooringPeerSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, To, le)
@@ -44,8 +44,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $labels.instance }} needs {{ $value | humanizeDuration }} to member {{ $labels.To }} and back'
-          description: 'Every write waits for one such round trip to a majority.'
+          summary: '{{ $labels.job }}: p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}'
+          description: 'Every write waits for one round trip to a quorum. Check the network between the members.'
 
   - name: mooring-requests
     rules:
@@ -59,8 +59,8 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }}% of {{ $labels.grpc_method }} fail on {{ $labels.instance }}'
-          description: 'These are faults of the server, not refusals such as a missing key or permission.'
+          summary: '{{ $labels.job }}: {{ $value | humanize }}% of {{ $labels.grpc_method }} requests are failing on {{ $labels.instance }}'
+          description: 'These are server errors, not client errors such as a missing key or permission. Check the server log.'
       - alert: MooringRequestsSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, type, le)
@@ -68,15 +68,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: one of 100 {{ $labels.type }} takes {{ $value | humanizeDuration }} on {{ $labels.instance }}'
-          description: 'The log of the member names slow requests, and where their time went.'
+          summary: '{{ $labels.job }}: p99 latency of {{ $labels.type }} requests is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          description: 'The server log lists slow requests and shows where they spent their time.'
       - alert: MooringProposalsFail
         expr: increase(etcd_server_proposals_failed_total{job=~".*(mooring|etcd).*"}[15m]) > 5
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }} writes got no result in 15 minutes on {{ $labels.instance }}'
-          description: 'Their clients do not know whether they happened. Usually the leader was lost.'
+          summary: '{{ $labels.job }}: {{ $value | humanize }} proposals failed in the last 15 minutes on {{ $labels.instance }}'
+          description: 'Clients cannot tell whether these writes were applied. The usual cause is a lost leader.'
 
   - name: mooring-storage
     rules:
@@ -84,25 +84,25 @@ groups:
         expr: max by (job, server_id, alarm_type) (etcd_debugging_server_alarms{job=~".*(mooring|etcd).*"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: alarm {{ $labels.alarm_type }} of member {{ $labels.server_id }}'
+          summary: '{{ $labels.job }}: {{ $labels.alarm_type }} alarm is active for member {{ $labels.server_id }}'
           description: >-
-            NOSPACE: writes are refused until keys are deleted or compacted, or the quota is raised;
-            if mooring_disk_full is 1, until the disk has room.
-            CORRUPT: the members' data differs, and none has a majority; see docs/reference/damage.md.
+            NOSPACE: writes are rejected until you delete keys and compact, or increase the quota. If
+            mooring_disk_full is 1, free disk space. CORRUPT: the state hashes of the members differ and no
+            state has a quorum; see docs/reference/damage.md.
       - alert: MooringMemberDamaged
         expr: max by (job, member, state) (mooring_member_damaged{job=~".*(mooring|etcd).*"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: member {{ $labels.member }} is damaged ({{ $labels.state }})'
-          description: 'Check its disk. Its log says how far the repair is, or what to do.'
+          summary: '{{ $labels.job }}: member {{ $labels.member }} has corrupted data ({{ $labels.state }})'
+          description: 'Check its disk, and see its server log for repair progress or instructions.'
       # The timestamp is 0 until the first verification after a start.
       - alert: MooringStoreNotVerified
         expr: time() - mooring_store_verified_timestamp_seconds{job=~".*(mooring|etcd).*"} > 36 * 3600
         for: 12h
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $labels.instance }} has not completed the daily verification of its store'
-          description: 'Damage may go unnoticed. The log of the member says why the verification fails.'
+          summary: '{{ $labels.job }}: {{ $labels.instance }} has not completed its daily store verification'
+          description: 'Corruption may go undetected. The server log shows why verification is failing.'
       # A member without mooring_quota_used_bytes, such as one of etcd, is judged by its bytes in use.
       # History that the leader drops when it needs the space does not count.
       - alert: MooringQuotaNearlyUsed
@@ -116,8 +116,8 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the quota is used on {{ $labels.instance }}'
-          description: 'At 100% all writes are refused. Compact, delete keys, or raise quota-backend-bytes; without a quota, enlarge the disk.'
+          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the storage quota is in use on {{ $labels.instance }}'
+          description: 'Writes are rejected at 100%. Compact, delete keys, or increase quota-backend-bytes. If no quota is set, add disk space.'
       - alert: MooringQuotaFillsUp
         expr: |
           (predict_linear(mooring_quota_used_bytes{job=~".*(mooring|etcd).*"}[4h], 24 * 3600)
@@ -127,8 +127,8 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: the quota will be used up within a day on {{ $labels.instance }}'
-          description: 'Set auto-compaction-by-space, or a shorter auto-compaction-retention. Without them every version of every key is kept.'
+          summary: '{{ $labels.job }}: the storage quota will be exhausted within a day on {{ $labels.instance }}'
+          description: 'Enable auto-compaction-by-space, or set a shorter auto-compaction-retention. With neither, every version of every key is kept.'
       # The console warns by the same rule. Writes are refused when about 128 MiB are left.
       - alert: MooringDiskNearlyFull
         expr: |
@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: only {{ $value | humanize }}% of the disk is free on {{ $labels.instance }}'
-          description: 'When it is full, all members refuse writes. Remove other files from the disk, or enlarge it.'
+          description: 'If the disk fills up, all members reject writes. Remove other files from the disk, or expand it.'
       - alert: MooringDiskFillsUp
         expr: |
           predict_linear(mooring_disk_free_bytes{job=~".*(mooring|etcd).*"}[1h], 4 * 3600) < 0
@@ -147,7 +147,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: the disk will be full within four hours on {{ $labels.instance }}'
-          description: 'Then all members refuse writes. If the size of the store does not grow, another program fills the disk.'
+          description: 'If the disk fills up, all members reject writes. If the store is not growing, another process is filling the disk.'
       - alert: MooringLogSyncSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le)
@@ -155,29 +155,29 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: the disk needs {{ $value | humanizeDuration }} to sync the log on {{ $labels.instance }}'
-          description: 'Every write waits for this. Another program may be using the disk, or it is too slow.'
+          summary: '{{ $labels.job }}: p99 Raft log fsync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}'
+          description: 'Every write waits for an fsync. Check whether another process is using the disk, or move to a faster one.'
       - alert: MooringEngineLags
         expr: mooring_apply_lag_entries{job=~".*(mooring|etcd).*"} > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }} committed writes are not applied on {{ $labels.instance }}'
-          description: 'The storage engine cannot keep up. New writes will be refused with "too many requests".'
+          summary: '{{ $labels.job }}: {{ $value | humanize }} committed entries are waiting to be applied on {{ $labels.instance }}'
+          description: 'The storage engine cannot keep up, and new writes will be rejected with "too many requests". Check the disk and CPU, or reduce the write rate.'
       # For hourly backups. A restart resets the metric, so "for" must exceed their interval.
       - alert: MooringBackupOld
         expr: time() - max by (job) (mooring_backup_last_timestamp_seconds{job=~".*(mooring|etcd).*"}) > 2 * 3600
         for: 2h
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: no backup has been taken for hours'
-          description: 'Look at mooring-backup.service or the CronJob, or run mooring snapshot save DIRECTORY --keep 24 --keep-daily 7 every hour.'
+          summary: '{{ $labels.job }}: no backup has been taken for several hours'
+          description: 'Check mooring-backup.service or the CronJob, or schedule mooring snapshot save DIRECTORY --keep 24 --keep-daily 7 to run hourly.'
       - alert: MooringLeasesHeld
         expr: mooring_leases_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }} leases are not renewed in time'
-          description: 'Many clients cannot reach the leader {{ $labels.instance }}. Their leases are kept for up to five times their TTL, and at most five minutes.'
+          summary: '{{ $labels.job }}: {{ $value | humanize }} leases were not renewed in time'
+          description: 'Many clients cannot reach the leader, {{ $labels.instance }}. The expiry guard is keeping their leases for up to five times their TTL, and at most five minutes. Check the network.'
 
   - name: mooring-registry
     rules:
@@ -186,22 +186,22 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value }} services in the namespace {{ $labels.registry_namespace }} have no instance that is up ({{ $labels.problem }})'
-          description: 'The console and /catalogue/v1/problems name them, each with its reason.'
+          summary: '{{ $labels.job }}: {{ $value }} services in namespace {{ $labels.registry_namespace }} have no healthy instances ({{ $labels.problem }})'
+          description: 'The console and /catalogue/v1/problems list the affected services and the reason for each.'
       - alert: MooringServiceDegraded
         expr: max by (job, registry_namespace) (mooring_catalogue_problems{job=~".*(mooring|etcd).*", problem="degraded"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value }} services in the namespace {{ $labels.registry_namespace }} have instances that are down'
-          description: 'The console and /catalogue/v1/problems name them, each with its reason.'
+          summary: '{{ $labels.job }}: {{ $value }} services in namespace {{ $labels.registry_namespace }} have instances that are down'
+          description: 'The console and /catalogue/v1/problems list the affected services and the reason for each.'
       - alert: MooringProbesSkipped
         expr: rate(mooring_health_probes_total{job=~".*(mooring|etcd).*", result="skipped"}[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $labels.instance }} cannot judge some health checks'
-          description: 'Their instances keep their status. The log of the member says why; see --health-check-networks.'
+          summary: '{{ $labels.job }}: {{ $labels.instance }} is skipping some health check probes'
+          description: 'The affected instances keep their last status. See the server log for the reason, and check --health-check-networks.'
 
   - name: mooring-process
     rules:
@@ -212,28 +212,28 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the heap is in use after collections on {{ $labels.instance }}'
-          description: 'Give the member a larger heap: MOORING_JAVA_OPTS=-Xmx…'
+          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the heap is in use after garbage collection on {{ $labels.instance }}'
+          description: 'Increase the heap with -Xmx in MOORING_JAVA_OPTS.'
       - alert: MooringAuditLinesDropped
         expr: increase(mooring_audit_dropped_lines_total{job=~".*(mooring|etcd).*"}[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: changes are missing in the audit log of {{ $labels.instance }}'
-          description: 'Its disk is full or too slow, or the file cannot be opened. The log of the member says which.'
+          summary: '{{ $labels.job }}: {{ $labels.instance }} is dropping audit log entries'
+          description: 'The audit log disk is full or too slow, or the file cannot be opened. The server log shows which.'
       - alert: MooringFewFilesLeft
         expr: 100 * process_open_fds{job=~".*(mooring|etcd).*"} / process_max_fds{job=~".*(mooring|etcd).*"} > 80
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the file descriptors are open on {{ $labels.instance }}'
-          description: 'At the limit, clients cannot connect. Raise LimitNOFILE or ulimit -n.'
+          summary: '{{ $labels.job }}: {{ $value | humanize }}% of the file descriptor limit is in use on {{ $labels.instance }}'
+          description: 'Clients cannot connect once the limit is reached. Increase LimitNOFILE or ulimit -n.'
       - alert: MooringCertificateExpires
         expr: mooring_certificate_expiry_seconds{job=~".*(mooring|etcd).*"} - time() < 14 * 24 * 3600
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: the {{ $labels.listener }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          description: 'Replace the file; the member takes it up without a restart.'
+          description: 'Replace the certificate file. The member reloads it without a restart.'
 
   - name: mooring-dangers
     rules:
@@ -242,18 +242,18 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ $labels.instance }} reports the danger {{ $labels.danger }}'
-          description: 'The overview of the console, and the line "danger {{ $labels.danger }}" in the log of the member, say what to do.'
+          summary: '{{ $labels.job }}: health warning {{ $labels.danger }} is active on {{ $labels.instance }}'
+          description: 'See the console overview for what to do, or search the server log for "{{ $labels.danger }}".'
       - alert: MooringClientsNearCapacity
         expr: mooring_client_share_held{job=~".*(mooring|etcd).*"} / mooring_client_share_capacity > 0.8
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: clients hold {{ $value | humanizePercentage }} of the {{ $labels.resource }} that {{ $labels.instance }} has for them'
-          description: 'The largest holder gets no further watchers or connections, and large deletes may be refused. The line "clients hold" in the log names it. Mend its leak, or raise the heap or max-connections.'
+          summary: '{{ $labels.job }}: clients are using {{ $value | humanizePercentage }} of the {{ $labels.resource }} available on {{ $labels.instance }}'
+          description: 'New watchers or connections from the heaviest user are rejected, and large deletes may be too. The server log identifies that client. Fix its leak, or increase the heap or max-connections.'
       - alert: MooringProbesHeld
         expr: mooring_health_checks_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ $value }} probed instances are silent, and the expiry guard keeps them up'
-          description: 'They go down after five minutes. Check the network and the name service of the members; the log names the services.'
+          summary: '{{ $labels.job }}: the expiry guard is keeping {{ $value }} unresponsive probed instances up'
+          description: 'They will be marked down after five minutes. Check the network and DNS on the members. The server log lists the services.'

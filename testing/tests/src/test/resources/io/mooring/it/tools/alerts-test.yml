@@ -18,8 +18,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: mooring}
             exp_annotations:
-              summary: "mooring: half of the members or more are down"
-              description: Writes and linearizable reads wait until a majority of the members runs again.
+              summary: "mooring: quorum lost: half or more of the members are down"
+              description: >-
+                Writes and linearizable reads are blocked. Start members until a majority is running; if
+                that is impossible, see docs/operate/recovery.md.
   - name: one of three members is down
     interval: 1m
     input_series:
@@ -39,7 +41,9 @@ tests:
           - exp_labels: {severity: warning, job: mooring, instance: c}
             exp_annotations:
               summary: "mooring: c is down"
-              description: The member cannot be scraped. The cluster survives fewer further failures.
+              description: >-
+                Prometheus cannot scrape the member, and the cluster may tolerate fewer failures. Check
+                the process and its server log.
   - name: all members are down
     interval: 1m
     input_series:
