@@ -83,7 +83,7 @@ public final class MemberBuilder {
       throw new IllegalArgumentException(e.getMessage());
     }
     if (parsed.action() != CommandLineParser.Action.START) {
-      throw new IllegalArgumentException("--help and --version are no settings of a member");
+      throw new IllegalArgumentException("--help and --version are not member settings");
     }
     parsed.flags().forEach(this::set);
     return this;
@@ -351,14 +351,14 @@ public final class MemberBuilder {
   private MemberBuilder setUrls(String flag, String... urls) {
     String list = String.join(",", List.of(urls));
     if (list.isBlank()) {
-      throw new IllegalArgumentException(flag + ": needs at least one URL");
+      throw new IllegalArgumentException(flag + ": at least one URL is required");
     }
     return set(flag, list);
   }
 
   private MemberBuilder setCluster(Map<String, String> peerUrls, String state) {
     if (peerUrls.isEmpty()) {
-      throw new IllegalArgumentException("initial-cluster: needs at least one member");
+      throw new IllegalArgumentException("initial-cluster: at least one member is required");
     }
     StringJoiner list = new StringJoiner(",");
     new TreeMap<>(peerUrls)
@@ -368,7 +368,7 @@ public final class MemberBuilder {
                 throw new IllegalArgumentException(
                     "initial-cluster: "
                         + name
-                        + ": a member needs a name without ',' and '=', and one URL");
+                        + ": each member needs one URL and a name without ',' or '='");
               }
               list.add(name + "=" + url);
             });

@@ -65,8 +65,7 @@ public final class MooringMember implements AutoCloseable {
     } catch (ExecutionException e) {
       throw startFailure(Objects.requireNonNullElse(e.getCause(), e));
     } catch (InterruptedException e) {
-      MemberException interrupted =
-          new MemberException("interrupted before the member could serve", e);
+      MemberException interrupted = new MemberException("interrupted during member startup", e);
       try {
         starting.member.close(false);
       } catch (RuntimeException notClosed) {
@@ -106,14 +105,14 @@ public final class MooringMember implements AutoCloseable {
   private static MemberException startFailure(Throwable failure) {
     if (failure instanceof LinkageError) {
       return new MemberException(
-          "the member cannot start, since a library is missing or has another version than"
-              + " it needs, such as Netty 4.1 instead of 4.2: "
+          "failed to start member: a library is missing or has an incompatible version (for"
+              + " example, Netty 4.1 instead of 4.2): "
               + failure,
           failure);
     }
     return failure instanceof StartException || failure instanceof ConfigException
         ? new MemberException(String.valueOf(failure.getMessage()), failure.getCause())
-        : new MemberException("the member cannot start: " + failure, failure);
+        : new MemberException("failed to start member: " + failure, failure);
   }
 
   /**
@@ -230,7 +229,7 @@ public final class MooringMember implements AutoCloseable {
       throw MemberException.of(fault);
     }
     if (failure != null) {
-      throw new MemberException("closing the member: " + failure.getMessage(), failure);
+      throw new MemberException("failed to close member: " + failure.getMessage(), failure);
     }
   }
 

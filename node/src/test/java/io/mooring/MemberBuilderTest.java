@@ -28,7 +28,7 @@ class MemberBuilderTest {
     assertRefused(b -> b.flag("max-txn-op", "1"), "did you mean max-txn-ops");
     assertRefused(b -> b.set("max-txn-ops", "many"), "max-txn-ops: \"many\"");
     assertRefused(b -> b.flags("--nmae=a"), "unknown flag");
-    assertRefused(b -> b.flags("--help"), "no settings of a member");
+    assertRefused(b -> b.flags("--help"), "not member settings");
     assertRefused(b -> b.engine("bolt"), "lmdb, memory, rocksdb");
     assertRefused(b -> b.set("data-dir", ""), "leave it out for a temporary directory");
     assertRefused(
@@ -40,7 +40,7 @@ class MemberBuilderTest {
     assertRefused(b -> b.autoCompaction(Duration.ofHours(-1)), "must not be negative");
     assertRefused(b -> b.configFile(directory.resolve("absent.yml")), "absent.yml");
     assertRefused(b -> b.memoryBudget(64), "at least 33554432");
-    assertRefused(b -> b.memoryBudget(Long.MAX_VALUE), "at most the heap");
+    assertRefused(b -> b.memoryBudget(Long.MAX_VALUE), "no larger than the heap");
     assertRefused(b -> b.eventLoops(0), "event loops: 0");
     assertRefused(b -> b.initialCluster(Map.of("a,b", "http://127.0.0.1:1")), "a name without");
     assertRefused(

@@ -244,7 +244,7 @@ class MooringMemberTest {
         RawClient client = client(member)) {
       assertThatThrownBy(() -> small("late").dataDir(directory).start())
           .isInstanceOf(MemberException.class)
-          .hasMessageContaining("in use by another member of this process");
+          .hasMessageContaining("in use by another member in this process");
       assertThat(small("late").clientUrls(member.clientUrls().get(0).toString()).startAsync())
           .failsWithin(Duration.ofMinutes(1))
           .withThrowableThat()

@@ -275,7 +275,7 @@ class ClientCommandsTest {
                         "default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB +memory"),
             gap -> assertThat(gap).isEmpty(),
             history -> assertThat(history).matches("History: from revision \\d+, at least .+"),
-            last -> assertThat(last).endsWith("the cluster survives no failure."));
+            last -> assertThat(last).endsWith("Any failure will cause a loss of quorum."));
     JsonObject status = json("status");
     assertThat(status.getString("role")).isEqualTo("leader");
     assertThat(status.getString("release")).isNotEmpty().isNotEqualTo(status.getString("version"));

@@ -102,7 +102,7 @@ class ConfigCommandTest {
     Files.writeString(data.resolve("member/FORMAT"), "junk");
     assertThat(rows(run(Map.of(), "show", flag)))
         .contains("storage-engine unknown data directory lmdb")
-        .anyMatch(row -> row.matches("warning: .*FORMAT is not a file of Mooring"));
+        .anyMatch(row -> row.matches("warning: .*FORMAT is not a Mooring file"));
     assertThat(new Terminal().run("config check", flag)).isOne();
   }
 
@@ -144,7 +144,7 @@ class ConfigCommandTest {
         Files.createFile(Files.createDirectories(directory.resolve("member/snap")).resolve("db"));
     Terminal terminal = new Terminal();
     assertThat(terminal.run("config check", "--data-dir=" + directory)).isOne();
-    assertThat(terminal.err()).contains("holds the data of etcd");
+    assertThat(terminal.err()).contains("contains etcd data");
     assertThat(terminal.run("config check", "--data-dir=" + junk)).isOne();
     assertThat(terminal.err()).contains("is not a directory");
     assertThat(terminal.run("config check " + HTTPS, "--cert-file=" + junk, "--key-file=" + junk))
@@ -162,10 +162,10 @@ class ConfigCommandTest {
     try (member) {
       assertThat(running.run("config check", flags)).isZero();
     }
-    assertThat(running.err()).contains("cannot tell whether the store fits the heap");
+    assertThat(running.err()).contains("cannot determine whether the store fits in the heap");
     Terminal stopped = new Terminal();
     assertThat(stopped.run("config check", flags)).isZero();
-    assertThat(stopped.err()).doesNotContain("cannot tell");
+    assertThat(stopped.err()).doesNotContain("cannot determine");
   }
 
   @Test

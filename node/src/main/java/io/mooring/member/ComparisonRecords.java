@@ -64,7 +64,8 @@ final class ComparisonRecords implements StateComparison.Store {
     try {
       directory.engines().confirm(index);
     } catch (IOException e) {
-      LOG.debug("the store is confirmed again after the next start", e);
+      LOG.debug(
+          "failed to record the state hash check; it will be repeated after the next restart", e);
     }
   }
 
@@ -79,7 +80,9 @@ final class ComparisonRecords implements StateComparison.Store {
     } catch (IOException e) {
       if (failures.tryAcquire(System.nanoTime())) {
         LOG.warn(
-            "data-dir: {}: the dispute is not recorded yet: {}", directory.root(), IoReason.of(e));
+            "data-dir: {}: failed to record the state hash mismatch: {}",
+            directory.root(),
+            IoReason.of(e));
       }
       retry = loops.files().timer(RETRY_NS, this::recordDispute);
     }

@@ -68,8 +68,8 @@ final class ConversionCapacity {
     }
     if (space.usableBytes() <= 0) {
       throw new IOException(
-          ("the disk is too full for a second store: %s MiB are free, and the member needs"
-                  + " %s MiB more before it can try")
+          ("not enough disk space for a second store: %s MiB are free, and at least %s MiB more are"
+                  + " required")
               .formatted(space.disk().freeBytes() / MEBIBYTE, mebibytes(1 - space.usableBytes())));
     }
   }
@@ -106,8 +106,8 @@ final class ConversionCapacity {
       neededBytes += HEAP_STEP_BYTES;
     }
     return new IOException(
-        ("the store needs about %s MiB of heap, and %s may use %s MiB of this member's %s MiB;"
-                + " give the member at least %s MiB (-Xmx), or compact the history first")
+        ("the store needs about %s MiB of heap, but %s can use only %s MiB of this member's %s MiB;"
+                + " increase the heap to at least %s MiB (-Xmx), or compact the history first")
             .formatted(
                 mebibytes(storeHeapBytes),
                 target.name(),
@@ -120,8 +120,9 @@ final class ConversionCapacity {
     long freeBytes = space.disk().freeBytes() + writtenBytes;
     long usableBytes = space.usableBytes() + writtenBytes;
     return new IOException(
-        ("the new store needs about %s MiB of disk beside the old one, and %s MiB of the %s MiB"
-                + " that are free can be used; free %s MiB more, or compact the history first")
+        ("the new store needs about %s MiB of disk space in addition to the old one, but only %s"
+                + " MiB of the %s MiB free are usable; free %s MiB more, or compact the history"
+                + " first")
             .formatted(
                 mebibytes(storeBytes),
                 Math.max(0, usableBytes) / MEBIBYTE,

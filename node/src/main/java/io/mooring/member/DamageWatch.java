@@ -61,10 +61,11 @@ final class DamageWatch {
         replica.repairs()::damagedMembers,
         lastDamageUnixMs);
     Dangers dangers = opened.dangers;
-    damagedMember = dangers.declare("damaged-member", "Another member is damaged");
-    repairedDamage = dangers.declare("repaired-damage", "This member has repaired damage");
-    outvotedStore = dangers.declare("outvoted-store", "An outvoted store waits for a decision");
-    disputedState = dangers.declare(DISPUTED, "The state of this member is disputed");
+    damagedMember = dangers.declare("damaged-member", "Another member has corrupted data");
+    repairedDamage =
+        dangers.declare("repaired-damage", "This member recently repaired data corruption");
+    outvotedStore = dangers.declare("outvoted-store", "A diverged store needs review");
+    disputedState = dangers.declare(DISPUTED, "State hash mismatch between members");
     checkDispute();
     timer = new Periodic(opened.loops.files(), CHECK_INTERVAL_NS, this::check);
   }
@@ -82,7 +83,8 @@ final class DamageWatch {
     checkOtherMembers();
     checkDispute();
     if (opened.clock.unixMs() - lastDamageUnixMs < RepairDecision.PROBATION_MS) {
-      repairedDamage.raise("Check its disk: a second damage within a day stops the member.");
+      repairedDamage.raise(
+          "Check its disk. If corruption is detected again within 24 hours, the member will stop.");
     } else {
       repairedDamage.clear();
     }
@@ -99,7 +101,7 @@ final class DamageWatch {
   private void warnNotRecorded(IOException cause) {
     if (failures.tryAcquire(System.nanoTime())) {
       LOG.warn(
-          "data-dir: {}: the records for repairs are not updated yet: {}",
+          "data-dir: {}: failed to update the repair records: {}",
           directory.root(),
           IoReason.of(cause));
     }
@@ -114,9 +116,9 @@ final class DamageWatch {
               .map(opened.names::of)
               .collect(Collectors.joining(" and "));
       disputedState.raise(
-          "It differs from that of "
+          "This member's state differs from that of "
               + names
-              + ", and no majority has decided. Start the members that are down; see"
+              + ", and neither state has a quorum. Start any members that are down; see"
               + " docs/reference/damage.md.");
     } else {
       disputedState.clear();
@@ -130,7 +132,7 @@ final class DamageWatch {
     } else {
       String names = damaged.stream().map(opened.names::of).collect(Collectors.joining(" and "));
       damagedMember.raise(
-          "The log of " + names + " says whether it repairs itself, or what to do.");
+          "Check the server log of " + names + " for repair progress or instructions.");
     }
   }
 
@@ -152,11 +154,10 @@ final class DamageWatch {
     hasKeptFiles = !outvoted.isEmpty();
     if (hasKeptFiles) {
       outvotedStore.raise(
-          "If a disk was set back, it may hold writes that the cluster has lost; see"
-              + " docs/reference/damage.md."
-              + " Otherwise delete member/"
+          "If a disk was rolled back, this store may contain writes that the cluster has lost; see"
+              + " docs/reference/damage.md. Otherwise, delete member/"
               + outvoted.get(0).getFileName()
-              + " in the data directory.");
+              + " from the data directory.");
     } else {
       outvotedStore.clear();
     }

@@ -101,7 +101,7 @@ final class DirectoryRecords {
           current = current.joined();
           write();
           if (written.joining()) {
-            stored.fail("its data directory cannot be written");
+            stored.fail("cannot write to the data directory");
           } else {
             stored.complete();
           }
@@ -125,7 +125,7 @@ final class DirectoryRecords {
       written = current;
     } catch (IOException e) {
       LOG.warn(
-          "data-dir: {}: the ids of data directories are not stored yet: {}",
+          "data-dir: {}: failed to save the data directory IDs: {}",
           directory.root(),
           e.getMessage());
       retry.schedule();

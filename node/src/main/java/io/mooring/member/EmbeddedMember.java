@@ -187,12 +187,13 @@ public final class EmbeddedMember {
     long heapBytes = Resources.PROCESS.heapBytes();
     if (memoryBytes < MIN_MEMORY_BYTES || memoryBytes > heapBytes) {
       throw new IllegalArgumentException(
-          "memory budget: %s bytes: must be at least %s (32 MiB), and at most the heap of %s (-Xmx)"
+          ("memory budget: %s bytes: must be at least %s (32 MiB) and no larger than the heap size"
+                  + " of %s (-Xmx)")
               .formatted(memoryBytes, MIN_MEMORY_BYTES, heapBytes));
     }
     if (eventLoops < 1 || eventLoops > MAX_EVENT_LOOPS) {
       throw new IllegalArgumentException(
-          "event loops: " + eventLoops + ": must be 1 to " + MAX_EVENT_LOOPS);
+          "event loops: " + eventLoops + ": must be between 1 and " + MAX_EVENT_LOOPS);
     }
     return new Resources(memoryBytes, eventLoops);
   }
@@ -206,7 +207,7 @@ public final class EmbeddedMember {
    */
   public CompletableFuture<Void> start() {
     if (!state.compareAndSet(State.NEW, State.STARTING)) {
-      throw new IllegalStateException("this member was started or closed before");
+      throw new IllegalStateException("this member has already been started or closed");
     }
     CompletableFuture<Void> serving = new CompletableFuture<>();
     thread("start", () -> runStart(serving)).start();
@@ -246,7 +247,7 @@ public final class EmbeddedMember {
       return new StartException(
           cause == Cause.REMOVAL
               ? "the member has been permanently removed from the cluster"
-              : "the member was closed before it could serve");
+              : "the member was closed during startup");
     }
     return new StartException(met.reason.text(), met.cause);
   }
@@ -320,7 +321,8 @@ public final class EmbeddedMember {
     FatalReason reason = FatalReason.of(where, cause);
     if (fault.compareAndSet(null, new Fault(reason, cause))) {
       stop(Cause.FAULT);
-      LOG.error("the member stops: {}", reason.text(), reason.defect() ? cause : null);
+      LOG.error(
+          "stopping member after a fatal error: {}", reason.text(), reason.defect() ? cause : null);
     }
   }
 
@@ -389,7 +391,7 @@ public final class EmbeddedMember {
   private void endStart(CloseSequence closing) {
     OpenedMember starting = abortable;
     if (starting != null && !opened.isDone()) {
-      closing.then("ending the start", starting::abort);
+      closing.then("aborting startup", starting::abort);
     }
     opened.join();
   }

@@ -111,8 +111,7 @@ final class EngineConversion {
       converted = open(newFiles, events, pins, storeBytes);
       String newHash = read(sourceOf(converted), storeBytes, (chunk, share) -> {});
       if (!newHash.equals(hash)) {
-        throw new IOException(
-            "the new store has the hash %s instead of %s".formatted(newHash, hash));
+        throw new IOException("the new store has hash %s, expected %s".formatted(newHash, hash));
       }
       verify(converted);
     } catch (IOException | RuntimeException e) {
@@ -130,7 +129,7 @@ final class EngineConversion {
       throw e;
     }
     LOG.info(
-        "converted the store from {} to {} in {} ms; both have the hash {}",
+        "converted the store from {} to {} in {} ms; verified hash {}",
         from,
         to(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
@@ -234,8 +233,8 @@ final class EngineConversion {
   private StartException refusal(Exception cause) {
     boolean explained = cause instanceof IOException || cause instanceof EngineException;
     return new StartException(
-        ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged;"
-                + " with storage-engine %s the member serves it as before")
+        ("storage-engine: cannot convert the store from %s to %s: %s. The store is unchanged; to"
+                + " keep using it, restart with storage-engine %s")
             .formatted(from, to(), explained ? cause.getMessage() : cause, from),
         // The old store was verified, so damage is in the copy, and no proof against this member.
         StoreDamage.proofIn(cause) == null ? cause : new IOException(cause.getMessage()));

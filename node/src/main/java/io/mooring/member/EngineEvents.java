@@ -54,8 +54,8 @@ final class EngineEvents implements EngineListener {
       LOG.info("storage engine {}: the store has format {}", engine.name(), format);
     } else {
       LOG.info(
-          "storage engine {}: the store has changed from format {} to format {}; only a release"
-              + " that knows this format can open it (see docs/reference/engines.md)",
+          "storage engine {}: the store has changed from format {} to format {}; only releases that"
+              + " support this format can open it (see docs/reference/engines.md)",
           engine.name(),
           before,
           format);
@@ -86,7 +86,9 @@ final class EngineEvents implements EngineListener {
     if (driver == null || driver.view().engine().base() == first.get()) {
       fatal.fatal("storage engine", cause);
     } else {
-      LOG.warn("the store that a snapshot has replaced has failed: {}", cause.getMessage());
+      LOG.warn(
+          "error in the old store, which a Raft snapshot has already replaced: {}",
+          cause.getMessage());
     }
   }
 

@@ -61,9 +61,9 @@ final class Exclusion implements DirectoryGuard.Listener {
     String reason =
         String.format(
             Locale.ROOT,
-            "initial-cluster: member %x has already been bootstrapped, with another data directory"
-                + " than %s, as member %s knows: restore that one; or remove the member, add"
-                + " it anew, and start it with initial-cluster-state existing",
+            "initial-cluster: member %x has already been bootstrapped with a data directory other"
+                + " than %s (reported by member %s); restore the original directory, or remove the"
+                + " member, add it again, and start it with initial-cluster-state existing",
             opened.info.memberId(),
             opened.config.dataDir(),
             opened.names.of(witnessId));
@@ -81,8 +81,8 @@ final class Exclusion implements DirectoryGuard.Listener {
     }
     String voters = voterIds.stream().map(opened.names::of).collect(Collectors.joining(", "));
     stop(
-        ("the cluster of %s has another history than this member: one of the two was begun anew on"
-                + " empty data directories. %s is unchanged; see \"A lost disk\" in"
+        ("the cluster of %s has a different history from this member: one of them was bootstrapped"
+                + " again from empty data directories. %s is unchanged; see \"A lost disk\" in"
                 + " docs/reference/membership.md")
             .formatted(voters, opened.config.dataDir()));
   }
@@ -96,14 +96,17 @@ final class Exclusion implements DirectoryGuard.Listener {
     String finding =
         String.format(
             Locale.ROOT,
-            "member %s is connected to another process with the id of this member, %x: ",
+            "member %s is connected to another process that uses this member's ID, %x: ",
             opened.names.of(witnessId),
             memberId);
     Member listed = opened.restored.apply().view().members().get(memberId);
     Location now = CopyCheck.location(opened.config);
     if (listed == null
         || now.sharesAddressWith(new Location(listed.getName(), listed.getPeerURLsList()))) {
-      stop(finding + "one of the two runs on a copy of the other's data; stop the copy for good");
+      stop(
+          finding
+              + "one of the two is running on a copy of the other's data directory; stop the copy"
+              + " permanently");
       return;
     }
     // A supervisor would start it again and again, until it finds the original down.
@@ -126,7 +129,7 @@ final class Exclusion implements DirectoryGuard.Listener {
           String.format(
               Locale.ROOT,
               "initial-cluster-state: member %x has been permanently removed from the cluster; add"
-                  + " it anew (member add), and start it with initial-cluster-state existing",
+                  + " it again (member add), and start it with initial-cluster-state existing",
               opened.info.memberId()));
     } else if (ended.compareAndSet(false, true)) {
       opened.host.removed().run();
@@ -152,7 +155,8 @@ final class Exclusion implements DirectoryGuard.Listener {
   static String dropped(long memberId) {
     return String.format(
         Locale.ROOT,
-        "the cluster has removed member %x before it took part; its next start joins anew",
+        "member %x was removed from the cluster before it finished joining; restart it to join as a"
+            + " new member",
         memberId);
   }
 

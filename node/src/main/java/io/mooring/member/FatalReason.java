@@ -24,7 +24,7 @@ public record FatalReason(String text, boolean defect) {
     if (damage != null) {
       return new FatalReason(
           damage.finding()
-              + ". Its next start repairs the member, or says what to do; see"
+              + ". Restart the member; it will repair itself or log instructions. See"
               + " docs/reference/damage.md",
           false);
     }
@@ -40,6 +40,6 @@ public record FatalReason(String text, boolean defect) {
         return new FatalReason(String.valueOf(fault.getMessage()), fault.getCause() == null);
       }
     }
-    return new FatalReason("defect in " + where + ": " + thrown, true);
+    return new FatalReason("internal error in " + where + ": " + thrown, true);
   }
 }

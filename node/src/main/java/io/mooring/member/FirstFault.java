@@ -90,7 +90,8 @@ final class FirstFault implements FatalHandler {
       }
     } catch (IOException e) {
       LOG.error(
-          "data-dir: {}: cannot be marked as damaged, so do not start the member with it: {}",
+          "data-dir: {}: failed to mark the directory as corrupted; do not start the member with"
+              + " it: {}",
           locked.root(),
           IoReason.of(e));
     } finally {

@@ -126,9 +126,9 @@ public final class MemberCore implements RaftVerticle.Parts {
     if (opened.fatal.happened()) { // perhaps only just
       // On this thread, since those of engine and log may have failed.
       closing
-          .then("ending the threads of log and engine", opened.loops::closeWriters)
+          .then("stopping the Raft log and storage engine threads", opened.loops::closeWriters)
           .then("closing the engines", replica.snapshots()::abandon)
-          .then("closing the log", () -> opened.storage.log().close(false));
+          .then("closing the Raft log", () -> opened.storage.log().close(false));
     }
   }
 

@@ -82,8 +82,8 @@ final class MemberMemory {
     long maxBytes = factor * (before.account(use).capacityBytes() + before.spareBytes());
     if (wantedBytes > maxBytes) {
       LOG.warn(
-          "{} is lowered from {} to {} bytes, since no more fits a heap of {} MiB; raise"
-              + " the heap, or lower the setting",
+          "reduced {} from {} to {} bytes to fit the {} MiB heap; increase the heap or lower the"
+              + " setting",
           setting,
           wantedBytes,
           maxBytes,

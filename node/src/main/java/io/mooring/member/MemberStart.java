@@ -112,7 +112,7 @@ final class MemberStart {
     } catch (EtcdException e) {
       parts.undoStart();
       opened.afterFailedStart();
-      throw new StartException("ended before it could serve: " + e.getMessage());
+      throw new StartException("startup aborted: " + e.getMessage());
     } catch (RuntimeException | LinkageError e) {
       opened.fatal.record(e);
       parts.undoStart();
@@ -122,8 +122,8 @@ final class MemberStart {
 
   private RunningMember serve(@Nullable JwtKeys tokenKeys, Auditor.@Nullable Log auditLog) {
     DamageWatch damage = new DamageWatch(core);
-    parts.add("ending the reports of damage", damage::stop);
-    parts.add("ending the calls to former members", Newcomers.announce(core));
+    parts.add("stopping corruption reporting", damage::stop);
+    parts.add("stopping requests to former members", Newcomers.announce(core));
 
     GrpcStats calls = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // it has no thread yet
@@ -133,10 +133,10 @@ final class MemberStart {
     BackgroundTasks background = leaseVerticle.tasks();
 
     Logins logins = startLogins(tokenKeys);
-    parts.add("ending the threads for logins", logins::close);
+    parts.add("stopping the authentication threads", logins::close);
     PasswordLogins passwords = new PasswordLogins(core.raft(), logins.passwords());
     LoginMetrics.register(opened.metrics, logins, passwords);
-    parts.add("closing the catalogue", catalogue::close);
+    parts.add("closing the catalog", catalogue::close);
     DnsServer dns = servesDns() ? startDns(catalogue) : null;
     ClientApi api =
         new ClientApi(core, background, calls, logins, passwords, catalogue, dns, auditLog);
@@ -147,7 +147,9 @@ final class MemberStart {
 
     List<Integer> clientPorts;
     if (hasRegistryListeners() && MissingQuorum.await(core)) {
-      LOG.warn("no leader yet: the registry's lists are served from this member's own state");
+      LOG.warn(
+          "no leader yet; serving registry reads from this member's local state, which may be"
+              + " stale");
       startCatalogue(catalogue);
       sharePasswords(passwords);
       clientPorts = listenForClients(api);
@@ -193,7 +195,7 @@ final class MemberStart {
     Newcomers.awaitVote(core);
     Futures.awaitWithoutLimit(
         opened.fatal.or(opened.storage.directories().flush(loops.caller())),
-        "storing the ids of data directories");
+        "saving the data directory IDs");
     background.serve();
     core.network()
         .leaderRequests()
@@ -324,7 +326,7 @@ final class MemberStart {
     Futures.awaitWithoutLimit(opened.fatal.or(fetched), "fetching the verified passwords");
     Periodic rounds = new Periodic(loops.peer(), PasswordSync.PERIOD_NS, sync::run);
     rounds.start();
-    parts.add("ending the requests for verified passwords", rounds::stop);
+    parts.add("stopping the password cache requests", rounds::stop);
   }
 
   private List<Long> connectedMembers() {
@@ -377,6 +379,6 @@ final class MemberStart {
             .build();
     Command command = Command.newBuilder().setPublishMember(attributes).build();
     Future<Void> published = Publication.propose(loops.caller(), core.raft(), command);
-    Futures.awaitWithoutLimit(opened.fatal.or(published), "publishing this member");
+    Futures.awaitWithoutLimit(opened.fatal.or(published), "publishing member attributes");
   }
 }

@@ -202,7 +202,7 @@ public final class MemberStorage implements Environment.Storage {
 
   /** Leaves the directory locked. Only before a Raft driver has taken the log. */
   void closeLogAndEngine(CloseSequence closing) {
-    closing.then("closing the log", () -> log.close(false));
+    closing.then("closing the Raft log", () -> log.close(false));
     closing.then("closing the engine", engine()::close);
   }
 

@@ -64,10 +64,10 @@ public record MemberTls(Tls clients, Tls peers) {
     warnOfPlain("listen-peer-urls", config.urls().listenPeer(), settings.peers());
     checkDialects(config, dangers);
     if (settings.clients().hasCertificate()) {
-      LOG.info("TLS for clients is provided by {}", clients.provider());
+      LOG.info("TLS provider for client connections: {}", clients.provider());
     }
     if (settings.peers().hasCertificate()) {
-      LOG.info("TLS for peers is provided by {}", peers.provider());
+      LOG.info("TLS provider for peer connections: {}", peers.provider());
     }
     try {
       clients.start(fatal);
@@ -80,7 +80,8 @@ public record MemberTls(Tls clients, Tls peers) {
   private static void warnOfPlain(String flag, List<URI> urls, TlsConfig tls) {
     for (URI url : urls) {
       if (tls.hasCertificate() && !MemberUrl.isSecure(url)) {
-        LOG.warn("{}: {} has no TLS: the settings for certificates do not apply to it", flag, url);
+        LOG.warn(
+            "{}: {} does not use TLS, so the certificate settings do not apply to it", flag, url);
       }
     }
   }
@@ -100,10 +101,10 @@ public record MemberTls(Tls clients, Tls peers) {
     }
     if (!plain.isEmpty()) {
       danger.raise(
-          "Clients need a certificate, but not at "
+          "Client certificates are required, except on "
               + String.join(" and ", plain)
-              + ". Unless users are on, anyone who reaches that port can read and change the"
-              + " registry. Give the listener an address with https://.");
+              + ". Unless authentication is enabled, anyone who can reach that port can read and"
+              + " modify the registry. Use an https:// address for the listener.");
     }
   }
 

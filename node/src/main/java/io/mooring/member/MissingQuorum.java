@@ -39,7 +39,7 @@ final class MissingQuorum {
     MissingQuorum quorum = new MissingQuorum(core);
     quorum.loop.execute(quorum::start);
     return Futures.awaitWithoutLimit(
-        core.opened.fatal.or(quorum.missing.future()), "replaying the log");
+        core.opened.fatal.or(quorum.missing.future()), "replaying the Raft log");
   }
 
   private void start() {

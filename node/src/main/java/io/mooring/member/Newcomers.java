@@ -122,8 +122,7 @@ final class Newcomers {
                       .endJoining(loop)
                       .compose(stored -> core.network().promoteSelf(loop, leaderId, timeoutNs)),
               electionTimeoutNs);
-      Futures.awaitWithoutLimit(
-          core.opened.fatal.or(promotion.start()), "waiting for the promotion");
+      Futures.awaitWithoutLimit(core.opened.fatal.or(promotion.start()), "waiting for promotion");
     }
     if (records.isJoining()) { // an operator has promoted it, or has taken it over
       Futures.await(core.opened.fatal.or(records.endJoining(loop).otherwiseEmpty()), "storing");

@@ -150,7 +150,7 @@ final class OpenedMember {
       VertxLoop loop, NodeConfig config, MemberTls tls, Handler<HttpServerRequest> pages) {
     return Futures.await(
         InternalListeners.start(loop, config.urls().listenMetrics(), tls.clients(), pages),
-        "listening for monitors");
+        "starting the metrics listeners");
   }
 
   private RestoredReplica restore() {
@@ -196,7 +196,7 @@ final class OpenedMember {
    * @throws EtcdException after {@link #abort}
    */
   void awaitServing() {
-    Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the log");
+    Futures.awaitWithoutLimit(fatal.or(raft.serving()), "replaying the Raft log");
   }
 
   /** Ends a start that is in progress, and shortens {@link #close}. Any thread. */
@@ -227,15 +227,16 @@ final class OpenedMember {
       storage.closeLogAndEngine(closing);
     }
     closing
-        .then("ending the threads", loops::close)
-        .then("ending the threads of TLS", tls::close)
+        .then("stopping the threads", loops::close)
+        .then("stopping the TLS threads", tls::close)
         .then("releasing the data directory", storage::release)
         .end();
   }
 
   /** Every user of the console sees a danger, so it quotes nothing from the member's settings. */
   private void reportUnknownSettings() {
-    Dangers.Danger danger = dangers.declare("unknown-setting", "An unknown setting is ignored");
+    Dangers.Danger danger =
+        dangers.declare("unknown-setting", "An unknown setting is being ignored");
     if (config.unknownSettings().isEmpty()) {
       return;
     }
@@ -246,11 +247,11 @@ final class OpenedMember {
             .distinct()
             .collect(Collectors.joining(", "));
     danger.raise(
-        (meant.isEmpty() ? "" : "Probably meant: " + meant + ". ")
-            + "The log of the start and mooring config check name each unknown setting. Correct or"
-            + " remove it, and restart the member."
+        (meant.isEmpty() ? "" : "Did you mean " + meant + "? ")
+            + "The startup log and mooring config check list each unknown setting. Correct or"
+            + " remove it, then restart the member."
             + (meant.contains("data-dir") || meant.contains("DATA_DIR")
-                ? " What the member has stored so far stays in its present data directory."
+                ? " Existing data is not moved; it stays in the current data directory."
                 : ""));
   }
 }

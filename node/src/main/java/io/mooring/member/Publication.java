@@ -52,7 +52,7 @@ final class Publication {
     if (refusal == null) {
       published.complete();
     } else {
-      published.fail(new StartException("publishing this member: " + refusal.text()));
+      published.fail(new StartException("failed to publish member attributes: " + refusal.text()));
     }
   }
 
@@ -61,11 +61,11 @@ final class Publication {
       published.fail(cause);
       return;
     }
-    LOG.warn("this member's name and client URLs are not published yet: {}", cause.getMessage());
+    LOG.warn("failed to publish this member's name and client URLs: {}", cause.getMessage());
     loop.timer(
         RETRY_NS,
         () -> {
-          LOG.info("trying again to publish this member's name and client URLs");
+          LOG.info("retrying to publish this member's name and client URLs");
           attempt();
         });
   }

@@ -140,26 +140,27 @@ final class RegistryParts {
    */
   private void reportEndlessHistory() {
     NodeConfig config = opened.config;
-    Dangers.Danger danger = opened.dangers.declare("no-compaction", "History is never compacted");
+    Dangers.Danger danger =
+        opened.dangers.declare("no-compaction", "Automatic compaction is disabled");
     boolean isRegistry =
         !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
     NodeConfig.Compaction compaction = config.compaction();
     if (isRegistry && compaction.mode() == NodeConfig.CompactionMode.OFF && !compaction.bySpace()) {
       danger.raise(
-          "Every registration and change of status stays on the disk until that is full. Start"
-              + " the members with --preset registry, or set --auto-compaction-retention.");
+          "Every registration and status change is kept until the disk is full. Start the members"
+              + " with --preset registry, or set --auto-compaction-retention.");
     }
   }
 
   private void reportFullCatalogue() {
     Dangers.Danger danger =
-        opened.dangers.declare("catalogue-full", "The catalogue of services is nearly full");
+        opened.dangers.declare("catalogue-full", "The service catalog is nearly full");
     catalogue.addListener(
         () -> {
           if (catalogue.view().shares().isOnReserve()) {
             danger.raise(
-                "A namespace that grows beyond its share gets no further instances. Deregister"
-                    + " instances, or raise --catalogue-max-bytes or the heap.");
+                "New instances are rejected in any namespace that exceeds its share. Deregister"
+                    + " instances, or increase --catalogue-max-bytes or the heap.");
           } else {
             danger.clear();
           }

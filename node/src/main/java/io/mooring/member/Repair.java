@@ -131,12 +131,13 @@ final class Repair {
     /** What is open, the newest first. */
     private final Deque<Supplier<Future<?>>> toClose = new ArrayDeque<>();
 
-    private volatile Supplier<String> progress = () -> "checking the log";
+    private volatile Supplier<String> progress = () -> "checking the Raft log";
 
     Attempt(DataDirectory directory, ConfiguredEngine engine) throws IOException {
       this.directory = directory;
       this.engine = engine;
-      this.mark = Check.present(directory.format().mark(), "another process has removed the mark");
+      this.mark =
+          Check.present(directory.format().mark(), "another process removed the corruption marker");
       this.identity = directory.format().identity();
       this.peerUrls = knownPeerUrls();
       this.network =
@@ -200,8 +201,8 @@ final class Repair {
       directory.record(KnownClusterFile.MET, peerUrls);
       directory.repairs().repaired(mark);
       LOG.warn(
-          "repair: the others have a leader, so this member joins under a new id; its files"
-              + " stay in {} until it votes",
+          "repair: the other members have a leader, so this member is rejoining with a new ID; its"
+              + " old files are kept in {} until it is promoted",
           kept);
     }
 
@@ -213,7 +214,7 @@ final class Repair {
       LogConfig logConfig = StorageStart.logConfig(directory, host);
       engines.settle(SegmentLog.beginning(logFiles, logConfig));
       if (mark.damage().kind() == Damage.Kind.OUTVOTED) {
-        LOG.warn("repair: the outvoted store is kept in {}", directory.repairs().keep(mark));
+        LOG.warn("repair: the diverged store is kept in {}", directory.repairs().keep(mark));
       }
       StoreRepair repair =
           new StoreRepair(
@@ -222,7 +223,7 @@ final class Repair {
               engines,
               anchor -> SegmentLog.open(logFiles, logConfig, work, anchor));
       RepairRequest request =
-          Futures.awaitWithoutLimit(fatal.or(repair.checkLog()), "checking the log");
+          Futures.awaitWithoutLimit(fatal.or(repair.checkLog()), "checking the Raft log");
 
       long marginBytes =
           host.hooks().disk(DiskSpace.Disk.of(DataFile.MEMBER.in(directory.root()))).marginBytes();
@@ -242,7 +243,7 @@ final class Repair {
       directory.repairs().repaired(mark);
       directory.clearMark();
       LOG.info(
-          "repaired the store in {} ms, with the state of {}",
+          "repaired the store in {} ms, using the state at {}",
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs),
           last);
     }
@@ -271,7 +272,7 @@ final class Repair {
       StartProbes probes =
           new StartProbes(
               "data_corruption",
-              () -> "this member is damaged, and repairs itself: " + progress.get(),
+              () -> "this member is corrupted and is repairing itself: " + progress.get(),
               DamageMetrics.pageDuringRepair(identity.memberId()));
       toClose.push(OpenedMember.listenForMonitors(loops.peer(), config, tls, probes)::close);
     }
@@ -286,7 +287,7 @@ final class Repair {
 
     private void checkClosing(Promise<?> step) {
       if (host.closing().getAsBoolean()) {
-        step.tryFail(new StartException("ended during its repair: " + progress.get()));
+        step.tryFail(new StartException("stopped during repair: " + progress.get()));
       } else if (!step.future().isComplete()) {
         loops.peer().timer(CHECK_CLOSING_NS, () -> checkClosing(step));
       }
@@ -302,7 +303,8 @@ final class Repair {
       while (!toClose.isEmpty()) {
         Supplier<Future<?>> part = toClose.pop();
         closing.then(
-            "ending the repair", () -> Futures.awaitWithoutLimit(part.get(), "ending the repair"));
+            "stopping the repair",
+            () -> Futures.awaitWithoutLimit(part.get(), "stopping the repair"));
       }
       return closing;
     }

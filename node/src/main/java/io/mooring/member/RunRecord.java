@@ -54,13 +54,13 @@ final class RunRecord {
       return null;
     }
     if (Integer.parseInt(last.group(2)) >= MAX_UNVERIFIED_RUNS) {
-      return "the last " + last.group(2) + " runs have died before they had verified it";
+      return "the last " + last.group(2) + " runs exited before verification completed";
     }
     for (String pattern : reportNames()) {
       File named = new File(pattern.replace("%p", last.group(1)));
       File report = named.isAbsolute() ? named : new File(last.group(3), named.getPath());
       if (report.lastModified() >= file.toFile().lastModified()) {
-        return "the last run has crashed, see " + report;
+        return "the previous run crashed; see " + report;
       }
     }
     return null;

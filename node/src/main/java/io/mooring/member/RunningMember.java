@@ -153,7 +153,8 @@ public final class RunningMember implements AutoCloseable {
           .ifPresent(id -> LOG.info("leadership transferred to {}", opened.names.of(id)));
     } catch (EtcdException e) {
       LOG.warn(
-          "leadership not transferred ({}): the others elect a leader after an election timeout",
+          "leadership transfer failed ({}); the other members will elect a leader after the"
+              + " election timeout",
           e.getMessage());
     }
   }

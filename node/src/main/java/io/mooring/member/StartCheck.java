@@ -79,7 +79,7 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
         AuditFile.refusal(
             file, Files.notExists(needed) ? "no such directory" : "permission denied");
     if (Files.notExists(needed) && Files.notExists(DataFile.MEMBER.in(config.dataDir()))) {
-      doubts.accept(fault + ", unless the service creates it at its first start");
+      doubts.accept(fault + ", unless the service creates it on first startup");
     } else if (!Files.isWritable(needed)) {
       reportFile(fault, null);
     }
@@ -93,7 +93,7 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
     if (Files.isWritable(config.dataDir()) || (file != null && Files.isReadable(file))) {
       refusals.accept(fault);
     } else {
-      doubts.accept("a start by this user on this machine would fail: " + fault);
+      doubts.accept("startup would fail for this user on this machine: " + fault);
     }
   }
 
@@ -127,7 +127,7 @@ public record StartCheck(NodeConfig config, Consumer<String> refusals, Consumer<
         DataDirectory.openReadOnly(config.dataDir(), wanted, config.disk().walDir())) {
       checkConversion(directory.engines(), held, target);
     } catch (StartException e) {
-      doubts.accept("cannot tell whether the store fits the heap: " + e.getMessage());
+      doubts.accept("cannot determine whether the store fits in the heap: " + e.getMessage());
     } catch (IOException | EngineException e) {
       refusals.accept(
           "storage-engine: cannot convert the store from %s to %s: %s"

@@ -56,7 +56,7 @@ final class StartVerification {
         Files.createFile(DataFile.VERIFY.in(root), FileModes.privateFile());
       }
     } catch (IOException e) {
-      LOG.warn("cannot request a verification of the store at the next start: {}", e.toString());
+      LOG.warn("failed to schedule store verification for the next startup: {}", e.toString());
     }
   }
 
@@ -79,7 +79,7 @@ final class StartVerification {
     }
     String reason =
         Files.exists(DataFile.VERIFY.in(root))
-            ? "the last run has met a defect"
+            ? "the previous run stopped with an internal error"
             : runs.suspectedCrash();
     if (reason == null) {
       runs.started();
@@ -92,13 +92,13 @@ final class StartVerification {
         reason = e.getMessage(); // a page that was not checked can cause any error
       }
     }
-    LOG.warn("verifying the whole store before it serves: {}", reason);
+    LOG.warn("verifying the entire store before serving requests: {}", reason);
     InternalListeners probes =
         listenForProbes.apply(new StartProbes("storage", () -> "verifying the store"));
     try {
       return openVerified(engine, config);
     } finally {
-      Futures.await(probes.close(), "closing the listeners for probes");
+      Futures.await(probes.close(), "closing the health check listeners");
     }
   }
 
@@ -137,7 +137,7 @@ final class StartVerification {
 
   private void checkWanted() {
     if (closing.getAsBoolean()) {
-      throw new StartException("the member was closed while it verified its store");
+      throw new StartException("the member was closed during store verification");
     }
   }
 }

@@ -31,7 +31,7 @@ final class StartedParts {
 
   /** Hands over leadership as given, and then closes the parts and the member. */
   CloseSequence closeAll(Runnable handOver) {
-    return closeParts(new CloseSequence().then("giving up leadership", handOver))
+    return closeParts(new CloseSequence().then("transferring leadership", handOver))
         .then("closing the member", opened::close);
   }
 

@@ -179,7 +179,7 @@ final class StorageStart {
       throw e;
     } finally {
       if (probes != null) {
-        Futures.await(probes.close(), "closing the listeners for probes");
+        Futures.await(probes.close(), "closing the health check listeners");
       }
     }
   }
@@ -217,7 +217,8 @@ final class StorageStart {
   /** Decides which engine directory is the live one, and returns the files of the log. */
   private FileStore settleFiles() throws IOException {
     if (directory.format().mark() != null) {
-      throw DataDirectory.refuse(directory.root(), "another process has just marked it as damaged");
+      throw DataDirectory.refuse(
+          directory.root(), "another process has just marked it as corrupted");
     }
     LogConfig logConfig = logConfig(directory, host);
     FileStore logFiles = logFiles(directory, config, host);
@@ -280,13 +281,13 @@ final class StorageStart {
   private void recordStart(DirectoryRecords directories, boolean forced) throws IOException {
     if (!config.disk().syncs()) {
       LOG.warn(
-          "unsafe-no-fsync: a power failure can lose answered writes and damage this member;"
-              + " never use it for data that matters");
+          "unsafe-no-fsync: a power failure can lose acknowledged writes and corrupt this member;"
+              + " never use this setting in production");
     }
     if (!config.rules().movedFrom().isEmpty()) {
       LOG.warn(
-          "moved-from is needed for one start only; remove it from the settings, since no copy of a"
-              + " member with that name is refused while it is set");
+          "moved-from is only needed for one startup; remove it from the settings, because it"
+              + " disables the check for copies of that member's data directory");
     }
     directory.seal();
     directory.warnIfShared();
@@ -308,7 +309,7 @@ final class StorageStart {
     CloseSequence closing = new CloseSequence();
     SegmentLog log = openLog;
     if (log != null) {
-      closing.then("closing the log", () -> log.close(false));
+      closing.then("closing the Raft log", () -> log.close(false));
     }
     if (openEngine != null) {
       closing.then("closing the engine", openEngine::close);

@@ -68,11 +68,11 @@ class AutoClusterTest {
   void foundingNeedsAllAndAnEmptiedMemberWaitsForAMajority() throws Exception {
     a.start();
     b.start();
-    a.awaitNotReady("waiting for the founders c \\(no answer");
+    a.awaitNotReady("waiting for initial members c \\(no response");
     assertThat(a.probe("/livez")).isEqualTo("200 ok\n");
     c.flags.put("initial-cluster-token", "another");
     c.start();
-    a.awaitNotReady("c \\(another name, initial-cluster or initial-cluster-token");
+    a.awaitNotReady("c \\(its name, initial-cluster, initial-cluster-token");
     c.kill();
     c.flags.clear();
     serve(c);
@@ -86,7 +86,7 @@ class AutoClusterTest {
     Path oldDisk = a.loseDisk();
     a.start();
     c.start();
-    a.awaitNotReady("waiting for a leader.*If a majority is lost for good");
+    a.awaitNotReady("to have a leader.*If quorum is permanently lost");
     serve(b);
     a.awaitServing();
     assertThat(a.id()).isNotEqualTo(oldId);
@@ -116,10 +116,10 @@ class AutoClusterTest {
     b.loseDisk();
     a.start();
     b.start();
-    a.awaitNotReady("waiting for the founders c");
+    a.awaitNotReady("waiting for initial members c");
     c.start();
-    a.awaitNotReady("waiting for a leader");
-    b.awaitNotReady("waiting for a leader");
+    a.awaitNotReady("to have a leader");
+    b.awaitNotReady("to have a leader");
 
     c.kill();
     c.flags.put("force-new-cluster", "true");
@@ -138,7 +138,7 @@ class AutoClusterTest {
     a.flags.put("initial-cluster", "a=" + a.peerUrl);
     serve(a);
     b.start();
-    b.awaitNotReady("the leader does not run with initial-cluster-state auto");
+    b.awaitNotReady("the leader is not running with initial-cluster-state auto");
     a.kill();
     a.flags.clear();
     serve(a);
@@ -171,7 +171,7 @@ class AutoClusterTest {
 
     List.of(a, b, c).forEach(Machine::loseDisk);
     List.of(a, b, c).forEach(Machine::start);
-    a.awaitNotReady("waiting for a leader of cluster " + Long.toHexString(e.clusterId()));
+    a.awaitNotReady("waiting for cluster " + Long.toHexString(e.clusterId()));
   }
 
   @Test
@@ -212,7 +212,7 @@ class AutoClusterTest {
     stray.flags.put("name", "c");
     stray.flags.put("initial-advertise-peer-urls", c.peerUrl);
     stray.start();
-    stray.awaitNotReady("does not reach itself at its peer URL " + c.peerUrl);
+    stray.awaitNotReady("cannot reach itself at its peer URL " + c.peerUrl);
     serve(c);
     assertThat(c.id()).isEqualTo(id);
     awaitVoters(a, b, c);
@@ -247,7 +247,7 @@ class AutoClusterTest {
             loop.execute(() -> stray.join(leaderUrl, request, timeoutNs).onComplete(answer));
             String obstacle = answer.future().await().getObstacle();
             assertThat(obstacle).isNotEmpty();
-            return obstacle.contains("does not find this member at " + c.peerUrl);
+            return obstacle.contains("cannot reach this member at " + c.peerUrl);
           });
     } finally {
       vertx.close().await();
@@ -266,13 +266,13 @@ class AutoClusterTest {
     String cluster = "cluster " + Long.toHexString(d.clusterId());
     List.of(a, b, c).forEach(Machine::loseDisk);
     c.start();
-    c.awaitNotReady("waiting for a leader of " + cluster);
+    c.awaitNotReady("waiting for " + cluster);
     d.kill();
     c.kill();
 
     List.of(a, b, c).forEach(Machine::start);
-    a.awaitNotReady("waiting for the members of " + cluster + ", none of which answers");
-    b.awaitNotReady("waiting for the members of " + cluster + ", none of which answers");
+    a.awaitNotReady("waiting for the members of " + cluster + ", none of which is responding");
+    b.awaitNotReady("waiting for the members of " + cluster + ", none of which is responding");
   }
 
   @Test
@@ -320,7 +320,7 @@ class AutoClusterTest {
     Machine d = machines.add("d");
     d.flags.put("initial-cluster-token", "another");
     d.start();
-    d.awaitNotReady("the leader has another initial-cluster-token");
+    d.awaitNotReady("the leader has a different initial-cluster-token");
     d.kill();
     d.flags.clear();
 
@@ -330,7 +330,7 @@ class AutoClusterTest {
     a.keys(); // so that it has applied the addition
     a.removeMember(
         a.members().stream().filter(Member::getIsLearner).findAny().orElseThrow().getID());
-    assertThat(d.awaitEnd()).contains("its next start joins anew");
+    assertThat(d.awaitEnd()).contains("restart it to join as a new member");
     assertThat(d.dataDir.resolve("member").toFile().list()).containsExactly("MET-CLUSTER");
 
     d.flags.clear();

@@ -59,7 +59,7 @@ class AutoClusterTlsTest {
 
       Machine d = machines.add("d");
       d.start();
-      d.awaitNotReady("the cluster has users, so a newcomer needs");
+      d.awaitNotReady("authentication is enabled, so a joining member needs");
       assertThat(a.members()).hasSize(3);
     }
   }

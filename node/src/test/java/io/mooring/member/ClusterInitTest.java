@@ -50,7 +50,8 @@ class ClusterInitTest {
 
   private static void awaitWaitingForInit(Machine... founders) {
     for (Machine founder : founders) {
-      founder.awaitNotReady("all founders are there, and empty; waiting for mooring init");
+      founder.awaitNotReady(
+          "all initial members are up and have no data; waiting for mooring init");
     }
   }
 
@@ -58,23 +59,24 @@ class ClusterInitTest {
   void onlyInitFoundsAndOnlyOnce() {
     prepare("http");
     assertThatThrownBy(() -> machines.init(ONE_ATTEMPT, Map.of()))
-        .hasMessageContaining("timed out: waiting for the founder a (" + a.peerUrl);
+        .hasMessageContaining("timed out: waiting for initial member a (" + a.peerUrl);
     a.start();
     b.start();
-    a.awaitNotReady("waiting for the founders c .*waits for mooring init");
+    a.awaitNotReady("waiting for initial members c .*requires mooring init");
     assertThatThrownBy(() -> machines.init(ONE_ATTEMPT, Map.of()))
-        .hasMessageContaining("timed out: waiting for the founders");
+        .hasMessageContaining("timed out: waiting for initial members");
     c.start();
     awaitWaitingForInit(a, b, c); // the request has lapsed
     assertThatThrownBy(() -> machines.init(PATIENT, OTHER_TOKEN))
-        .hasMessageContaining("refused by the founder a: it has another initial-cluster-token");
+        .hasMessageContaining(
+            "rejected by initial member a: it has a different initial-cluster-token");
 
     long clusterId = machines.init(PATIENT, Map.of());
     List.of(a, b, c).forEach(Machine::awaitServing);
     assertThat(c.clusterId()).isEqualTo(clusterId);
     a.put("paid");
     assertThatThrownBy(() -> machines.init(PATIENT, Map.of()))
-        .hasMessageContaining("belongs to cluster %x already", clusterId);
+        .hasMessageContaining("already belongs to cluster %x", clusterId);
 
     a.loseDisk();
     serve(a);
@@ -95,12 +97,12 @@ class ClusterInitTest {
     serve(b);
     a.loseDisk();
     a.start();
-    a.awaitNotReady("waiting for a leader");
+    a.awaitNotReady("to have a leader");
     b.kill();
     a.kill();
     a.start();
     assertThatThrownBy(() -> machines.init(PATIENT, Map.of()))
-        .hasMessageContaining("refused")
+        .hasMessageContaining("rejected")
         .hasMessageContaining("cluster %x", clusterId);
   }
 
@@ -110,7 +112,7 @@ class ClusterInitTest {
     a.flags.put("initial-cluster-state", "auto");
     b.flags.put("initial-cluster-state", "auto");
     List.of(a, b, c).forEach(Machine::start);
-    a.awaitNotReady("waiting for the founders c .*another initial-cluster-state");
+    a.awaitNotReady("waiting for initial members c .*initial-cluster-state does not match");
   }
 
   @Test
@@ -127,7 +129,7 @@ class ClusterInitTest {
     awaitWaitingForInit(a);
     Map<String, String> noCertificate = Map.of("peer-cert-file", "", "peer-key-file", "");
     assertThatThrownBy(() -> machines.init(ONE_ATTEMPT, noCertificate))
-        .hasMessageContaining("waiting for the founder a");
+        .hasMessageContaining("waiting for initial member a");
 
     long clusterId = machines.init(PATIENT, OTHER_TOKEN);
     a.awaitServing();

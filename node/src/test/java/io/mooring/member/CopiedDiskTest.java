@@ -63,7 +63,7 @@ class CopiedDiskTest {
     b.start();
     clone.start();
     assertThat(clone.awaitEnd())
-        .contains("belongs to member c at " + c.peerUrl, "starts as clone", "--moved-from c");
+        .contains("belongs to member c at " + c.peerUrl, "was started as clone", "--moved-from c");
     serve(c);
     assertThat(b.keys()).containsExactly("acknowledged", "old");
   }
@@ -98,12 +98,13 @@ class CopiedDiskTest {
     serve(c);
     clone.flags.put("name", "c");
     clone.start();
-    assertThat(clone.awaitEnd()).contains("is connected to another process with the id of this");
+    assertThat(clone.awaitEnd())
+        .contains("is connected to another process that uses this member's ID");
     c.put("new");
 
     c.kill();
     clone.start();
-    assertThat(clone.awaitEnd()).contains("has refused it as a copy of member c");
+    assertThat(clone.awaitEnd()).contains("rejected it as a copy of member c");
   }
 
   @Test
@@ -118,12 +119,15 @@ class CopiedDiskTest {
       c.start();
       until(() -> c.hasEnded() || c.serves());
     }
-    assertThat(c.awaitEnd()).contains("this member's disk was set back").doesNotContain("defect");
+    assertThat(c.awaitEnd())
+        .contains("this member's disk was rolled back")
+        .doesNotContain("internal error");
 
     a.kill();
     b.kill();
     c.start(); // no member is left that could tell it again
-    assertThat(c.awaitEnd()).contains("disk was set back", "must not vote again", "member remove");
+    assertThat(c.awaitEnd())
+        .contains("disk was rolled back", "cannot safely vote", "member remove");
     c.recover();
     serve(c);
     assertThat(c.keys()).contains("old");
@@ -137,9 +141,11 @@ class CopiedDiskTest {
     serve(b, c);
     b.put("other");
     a.start();
-    assertThat(a.awaitEnd()).contains("the leader lacks committed writes").doesNotContain("defect");
+    assertThat(a.awaitEnd())
+        .contains("the leader is missing committed writes")
+        .doesNotContain("internal error");
     a.start();
-    assertThat(a.awaitEnd()).contains("does not repair itself", "mooring recover");
+    assertThat(a.awaitEnd()).contains("will not repair itself", "mooring recover");
 
     a.recover();
     serve(a); // although its former cluster runs
@@ -160,7 +166,7 @@ class CopiedDiskTest {
     a.start();
 
     assertThat(a.awaitEnd())
-        .contains("the cluster lacks committed writes", "does not repair itself");
+        .contains("the cluster is missing committed writes", "will not repair itself");
   }
 
   private static void copy(Machine from, Machine to) throws IOException {

@@ -269,7 +269,8 @@ class DefragmentTest {
     for (IntPredicate isFull : List.<IntPredicate>of(asked -> true, asked -> asked > 1)) {
       AtomicInteger asked = new AtomicInteger();
       member().alterStandbySpace(real -> isFull.test(asked.incrementAndGet()) ? 0 : real);
-      assertThatThrownBy(this::defragment).hasMessageContaining("of the disk must be free");
+      assertThatThrownBy(this::defragment)
+          .hasMessageContaining("not enough disk space: defragmentation");
       assertThat(engines()).containsExactly("engine-1");
       cluster.put("a", "later");
     }

@@ -121,9 +121,9 @@ class EngineConversionTest {
         .isInstanceOf(StartException.class)
         .hasMessage(
             "storage-engine: cannot convert the store from lmdb to memory: the store needs about 6"
-                + " MiB of heap, and memory may use 4 MiB of this member's 32 MiB; give the member"
-                + " at least 64 MiB (-Xmx), or compact the history first. The store is unchanged;"
-                + " with storage-engine lmdb the member serves it as before");
+                + " MiB of heap, but memory can use only 4 MiB of this member's 32 MiB; increase"
+                + " the heap to at least 64 MiB (-Xmx), or compact the history first. The store is"
+                + " unchanged; to keep using it, restart with storage-engine lmdb");
     assertUnchanged("lmdb", before);
   }
 
@@ -136,7 +136,7 @@ class EngineConversionTest {
           return new DiskSpace.Disk(0, 32 * MEBIBYTE);
         };
     assertThatThrownBy(() -> start("lmdb", Resources.PROCESS, tight, () -> false))
-        .hasMessageContaining("the disk is too full for a second store: 0 MiB are free");
+        .hasMessageContaining("not enough disk space for a second store: 0 MiB are free");
     assertUnchanged("memory", before);
   }
 
@@ -174,7 +174,7 @@ class EngineConversionTest {
     UnaryOperator<DiskSpace.Disk> filling =
         real -> isCopying() ? new DiskSpace.Disk(0, real.totalBytes()) : real;
     assertThatThrownBy(() -> start("lmdb", Resources.PROCESS, filling, () -> false))
-        .hasMessageContaining("MiB of disk beside the old one");
+        .hasMessageContaining("MiB of disk space in addition to the old one");
     assertUnchanged("memory", before);
   }
 
@@ -213,7 +213,7 @@ class EngineConversionTest {
     StoreContent before = fill("lmdb", 1);
     Engines.plugIn(List.of(new PlugIn(true)));
     assertThatThrownBy(() -> TestNode.start(data, "acme"))
-        .hasMessageMatching(".*the new store has the hash \\w{64} instead of \\w{64}.*");
+        .hasMessageMatching(".*the new store has hash \\w{64}, expected \\w{64}.*");
     assertUnchanged("lmdb", before);
   }
 
@@ -227,7 +227,7 @@ class EngineConversionTest {
 
     Engines.plugIn(List.of());
     assertThatThrownBy(() -> TestNode.start(data, "lmdb"))
-        .hasMessageContaining("to lmdb needs its present engine acme, which is not installed");
+        .hasMessageContaining("to lmdb requires its current engine, acme, which is not installed");
 
     Engines.plugIn(List.of(new PlugIn(false)));
     TestNode.start(data, "lmdb").close();

@@ -20,7 +20,8 @@ class FatalReasonTest {
     assertThat(FatalReason.of("apply", new IllegalStateException("two installations at once")))
         .isEqualTo(
             new FatalReason(
-                "defect in apply: java.lang.IllegalStateException: two installations at once",
+                "internal error in apply: java.lang.IllegalStateException: two installations at"
+                    + " once",
                 true));
   }
 }

@@ -54,7 +54,7 @@ class FlippedValueTest {
     flipAfterFounding(a);
 
     assertThatThrownBy(a.core().apply().view().engine()::sync)
-        .hasMessageContaining("changed in memory");
+        .hasMessageContaining("corrupted in memory");
 
     assertEndsAndStartsWithTheRightValue();
   }
@@ -82,7 +82,7 @@ class FlippedValueTest {
   }
 
   private void assertEndsAndStartsWithTheRightValue() {
-    assertThat(a.awaitEnd()).contains("changed in memory");
+    assertThat(a.awaitEnd()).contains("corrupted in memory");
     assertThat(a.dataDir.resolve("member/FORMAT")).content().doesNotContain("damage");
     Machines.serve(a);
     assertThat(a.keys()).contains(KEY);

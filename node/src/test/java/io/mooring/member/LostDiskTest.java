@@ -77,7 +77,8 @@ class LostDiskTest {
     a.start();
     a.awaitOpen(); // no member has answered its probe
     c.start();
-    assertThat(a.awaitEnd()).contains("has already been bootstrapped, with another data directory");
+    assertThat(a.awaitEnd())
+        .contains("has already been bootstrapped with a data directory other than");
     assertThat(c.serves()).isFalse();
     return disk;
   }
@@ -94,7 +95,7 @@ class LostDiskTest {
     a.put("new");
 
     c.start();
-    assertThat(c.awaitEnd()).contains("has another history than this member", "is unchanged");
+    assertThat(c.awaitEnd()).contains("has a different history from this member", "is unchanged");
     assertThat(a.keys()).containsExactly("new");
 
     a.kill();
@@ -114,7 +115,7 @@ class LostDiskTest {
     b.keys(); // so that both describe the added member
 
     c.start();
-    assertThat(c.awaitEnd()).contains("initial-cluster-state: is new", "set it to existing");
+    assertThat(c.awaitEnd()).contains("initial-cluster-state: set to new", "set it to existing");
     assertThat(c.dataDir).doesNotExist();
 
     a.kill();

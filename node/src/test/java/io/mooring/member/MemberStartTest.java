@@ -61,7 +61,7 @@ class MemberStartTest {
       start.join();
       assertThat(outcome.get())
           .isInstanceOf(StartException.class)
-          .hasMessageContaining("ended before it could serve");
+          .hasMessageContaining("startup aborted");
     }
     assertThat(fault.get()).isNull();
   }
@@ -111,7 +111,7 @@ class MemberStartTest {
             () -> RunningMember.start(oneOfThree(address, address), (where, cause) -> {}))
         .isInstanceOf(StartException.class)
         .hasMessageContaining("listen-peer-urls: " + address)
-        .hasMessageContaining("another URL has this address");
+        .hasMessageContaining("another URL uses the same address");
   }
 
   private NodeConfig oneOfThree() {

@@ -80,7 +80,7 @@ class RepairTest {
     until(() -> b.core().raft().links().connectedNs(id) < 0);
     a.start();
 
-    assertThat(a.awaitEnd()).contains("second damage within a day", "change the disk");
+    assertThat(a.awaitEnd()).contains("Corruption detected twice in 24 hours", "Replace the disk");
     assertThat(a.dataDir.resolve("FORMAT")).content().contains("\nformat=2\n", "damage=STORE");
     assertThat(b.probe("/metrics")).contains(damaged(id, "stopped"));
   }
@@ -98,7 +98,7 @@ class RepairTest {
     a.damageStore();
 
     a.start();
-    a.awaitNotReady("data_corruption.*no other member answers");
+    a.awaitNotReady("data_corruption.*no other member is responding");
     assertThat(a.probe("/livez")).startsWith("200");
     assertThat(a.probe("/metrics")).contains(damaged(id, "repairing"));
     a.kill();
@@ -134,7 +134,7 @@ class RepairTest {
 
     stranger.start();
 
-    stranger.awaitNotReady("its last transfer has failed");
+    stranger.awaitNotReady("its last transfer failed");
     assertThat(a.dataDir.resolve("member/engine-2")).doesNotExist();
   }
 
@@ -146,7 +146,7 @@ class RepairTest {
 
     a.start();
 
-    assertThat(a.awaitEnd()).contains("marked as damaged", "mooring snapshot restore");
+    assertThat(a.awaitEnd()).contains("marked as corrupted", "mooring snapshot restore");
   }
 
   @Test
@@ -178,7 +178,7 @@ class RepairTest {
     c.kill(); // b takes itself for the leader for some time
 
     a.start();
-    a.awaitNotReady("the others to have a leader without this member");
+    a.awaitNotReady("the other members to elect a leader without this member");
     assertThat(a.dataDir.resolve("member/FORMAT")).content().contains("damage=LOG");
     serve(c);
     until(() -> !kept(a, "damaged-").isEmpty());
@@ -198,7 +198,7 @@ class RepairTest {
 
     passCheckpoint(a);
 
-    assertThat(a.awaitEnd()).contains("a majority has another state");
+    assertThat(a.awaitEnd()).contains("a quorum of members has a different state hash");
     b.put("new");
     serve(a);
     assertThat(a.keys()).contains("new", "old");
@@ -244,7 +244,8 @@ class RepairTest {
               "Maintenance/Status",
               StatusRequest.getDefaultInstance(),
               StatusResponse.getDefaultInstance());
-      assertThat(status.getErrorsList()).anyMatch(error -> error.contains("is disputed"));
+      assertThat(status.getErrorsList())
+          .anyMatch(error -> error.contains("unresolved state hash mismatch"));
     }
     until(() -> Files.readString(a.dataDir.resolve("member/DISPUTED")).contains("=verified"));
 
@@ -253,7 +254,7 @@ class RepairTest {
     a.start();
     a.awaitOpen();
     c.start();
-    c.awaitNotReady("its own state is disputed");
+    c.awaitNotReady("unresolved state hash mismatch");
     b.start();
 
     b.awaitNotReady("alarm activated: CORRUPT");
@@ -271,7 +272,7 @@ class RepairTest {
 
     serve(c);
 
-    assertThat(a.awaitEnd()).contains("a majority has another state");
+    assertThat(a.awaitEnd()).contains("a quorum of members has a different state hash");
     until(() -> b.probe("/health").startsWith("200"));
     serve(a);
     for (Machine member : List.of(a, b, c)) {

@@ -81,7 +81,7 @@ class UnixSocketTest {
     Files.writeString(client(0), "valuable");
     assertThatThrownBy(() -> start(0))
         .isInstanceOf(MemberException.class)
-        .hasMessageContaining("the path exists, and is not a socket");
+        .hasMessageContaining("the path exists and is not a socket");
     assertThat(client(0)).hasContent("valuable");
   }
 }

@@ -28,7 +28,7 @@ class UnknownSettingDangerTest {
     try (TestNode node = start("max_txn_ops: 5\nhunter2: x\n")) {
       assertThat(MetricsPage.get(node.clientPort(), "/metrics")).contains(METRIC + 1);
       assertThat(MetricsPage.get(node.clientPort(), "/console/api/members"))
-          .contains("Probably meant: max-txn-ops.")
+          .contains("Did you mean max-txn-ops?")
           .doesNotContain("hunter2");
     }
     try (TestNode node = start("max-txn-ops: 5\n")) {

@@ -31,7 +31,7 @@ public final class EngineOption<T> {
   private EngineOption(String name, String description, Function<String, T> parser) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "the name of an option has lower-case letters, digits and hyphens: " + name);
+          "an option name may contain only lowercase letters, digits and hyphens: " + name);
     }
     this.name = name;
     this.description = Objects.requireNonNull(description, "description");
@@ -77,7 +77,7 @@ public final class EngineOption<T> {
           Matcher size = BYTES.matcher(text.toLowerCase(Locale.ROOT));
           if (!size.matches()) {
             throw new IllegalArgumentException(
-                "must be a whole number of bytes, or have the unit KiB, MiB, GiB or TiB");
+                "must be a whole number of bytes, optionally with the unit KiB, MiB, GiB or TiB");
           }
           String unit = size.group(2);
           int power = unit == null ? 0 : 1 + UNITS.indexOf(unit.toUpperCase(Locale.ROOT));

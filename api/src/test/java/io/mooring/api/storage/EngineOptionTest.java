@@ -16,7 +16,7 @@ class EngineOptionTest {
     assertThat(CACHE.parse("1025")).isEqualTo(1025);
     assertThat(CACHE.parse("2 MiB")).isEqualTo(2L << 20);
     assertThat(CACHE.parse("3Gi")).isEqualTo(3L << 30);
-    assertRefused(CACHE, "2MB", "must be a whole number of bytes, or have the unit KiB");
+    assertRefused(CACHE, "2MB", "must be a whole number of bytes, optionally with the unit KiB");
     assertRefused(CACHE, "", "must be a whole number of bytes");
   }
 

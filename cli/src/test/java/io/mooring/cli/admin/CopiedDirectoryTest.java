@@ -181,8 +181,8 @@ class CopiedDirectoryTest {
       if (damaged) {
         Files.writeString(owner, "data-dir=\\u");
       }
-      assertThatThrownBy(() -> start(copy)).hasMessageContaining("holds its LOG-LOCK");
-      assertThatThrownBy(() -> run("verify", copy)).hasMessageContaining("holds its LOG-LOCK");
+      assertThatThrownBy(() -> start(copy)).hasMessageContaining("has locked its LOG-LOCK");
+      assertThatThrownBy(() -> run("verify", copy)).hasMessageContaining("has locked its LOG-LOCK");
     }
     assertThat(run("verify", copy)).contains("are sound");
     assertServes(original);

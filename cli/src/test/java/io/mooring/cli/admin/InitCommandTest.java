@@ -36,7 +36,7 @@ class InitCommandTest {
     Terminal terminal = new Terminal();
     assertThatThrownBy(
             () -> terminal.run("init -command-timeout 1ms --experimental-x", absentFounder))
-        .hasMessageContaining("timed out: waiting for the founder a");
+        .hasMessageContaining("timed out: waiting for initial member a");
     assertThat(terminal.err()).contains("experimental-x is accepted and has no effect");
   }
 
@@ -59,13 +59,13 @@ class InitCommandTest {
     try {
       Terminal terminal = new Terminal();
       assertThatThrownBy(() -> terminal.run("init --initial-cluster a=" + url))
-          .hasMessageContaining("another initial-cluster-token");
+          .hasMessageContaining("a different initial-cluster-token");
       assertThat(terminal.output("init --command-timeout 2m --config-file", file.toString()))
           .matches("founded cluster [0-9a-f]+ of a\n");
       assertThat(starting.join().isRunning()).isTrue();
 
       terminal.environment(Map.of("MOORING_INITIAL_CLUSTER", "a=" + url));
-      assertThatThrownBy(() -> terminal.run("init")).hasMessageContainingAll("refused", "already");
+      assertThatThrownBy(() -> terminal.run("init")).hasMessageContainingAll("rejected", "already");
     } finally {
       if (!starting.cancel(true)) {
         starting.join().close();

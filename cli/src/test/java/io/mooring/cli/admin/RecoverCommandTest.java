@@ -79,7 +79,8 @@ class RecoverCommandTest {
 
   @Test
   void aDirectoryWithoutAMemberIsRefusedAndLeftAlone() {
-    assertThatThrownBy(() -> recover("--confirm=a")).hasMessageContaining("holds no member");
+    assertThatThrownBy(() -> recover("--confirm=a"))
+        .hasMessageContaining("contains no member data");
     assertThat(directory).isEmptyDirectory();
   }
 

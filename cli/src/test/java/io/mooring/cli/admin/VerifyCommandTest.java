@@ -32,7 +32,7 @@ class VerifyCommandTest {
   private final Terminal terminal = new Terminal();
 
   @ParameterizedTest
-  @CsvSource({"engine-1, a record of, STORE", "log, .seg is damaged, LOG"})
+  @CsvSource({"engine-1, a record in, STORE", "log, .seg is corrupted, LOG"})
   void findsDamageAndRemovesOnlyTheMarkOfAStore(String folder, String finding, Damage.Kind kind)
       throws IOException {
     try (TestNode node = TestNode.start(directory, "lmdb")) {
@@ -52,10 +52,10 @@ class VerifyCommandTest {
       opened.mark(new Damage(kind, finding), 1);
     }
     assertThatThrownBy(() -> TestNode.start(directory, "lmdb"))
-        .hasMessageContaining("marked as damaged");
+        .hasMessageContaining("marked as corrupted");
     if (folder.equals("log")) {
       assertThatThrownBy(this::verify)
-          .hasMessageContaining("its files verify, but it stays marked");
+          .hasMessageContaining("its files passed verification, but it remains marked");
       terminal.output("recover --confirm default --data-dir " + directory);
     } else {
       assertThat(verify()).contains("The mark of damage is removed.");

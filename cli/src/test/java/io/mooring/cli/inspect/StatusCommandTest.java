@@ -38,7 +38,7 @@ class StatusCommandTest {
 
   @Test
   void theCommandAndTheMetricSayHowManyFailuresTheClusterSurvives() {
-    awaitStatus("3 of 3 voting members up: the cluster survives 1 failure.");
+    awaitStatus("3 of 3 voting members are up. The cluster can tolerate 1 failure.");
     awaitMetric(1);
     assertThat(terminal().output("status -w json").lines().map(JsonObject::new))
         .hasSize(3)
@@ -46,7 +46,7 @@ class StatusCommandTest {
 
     cluster.stop("c");
 
-    awaitStatus("2 of 3 voting members up: the cluster survives no failure, instead of 1.");
+    awaitStatus("2 of 3 voting members are up. One more failure will cause a loss of quorum.");
     awaitMetric(0);
   }
 
@@ -100,7 +100,7 @@ class StatusCommandTest {
     String id = Long.toHexString(cluster.id("c"));
     cluster.stop("c");
     Files.writeString(directory.resolve("c/member/log/CLEAN"), "noise");
-    assertThatThrownBy(() -> cluster.start("c")).hasMessageContaining("must not vote again");
+    assertThatThrownBy(() -> cluster.start("c")).hasMessageContaining("cannot safely vote");
 
     awaitStatus(" damaged");
     Terminal terminal = terminal();

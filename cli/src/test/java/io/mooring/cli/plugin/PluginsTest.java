@@ -112,7 +112,7 @@ class PluginsTest {
     EngineProvider provider = Plugins.load(List.of(jar)).get(0);
     assertThatThrownBy(() -> open(provider))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining(jar + " cannot be opened: it needs the class acme.Library;");
+        .hasMessageContaining(jar + ": class acme.Library not found;");
   }
 
   @Test
@@ -164,10 +164,10 @@ class PluginsTest {
     Path good = jar("good.jar", current.engine("Good"));
     Path twin = jar("twin.jar", current.engine("Twin"));
     assertThatThrownBy(() -> Engines.plugIn(Plugins.load(List.of(good, twin))))
-        .hasMessage("%s: the engine name good is taken by %s", twin, good);
+        .hasMessage("%s: the engine name good is already used by %s", twin, good);
     Path lmdb = jar("lmdb.jar", current.engine("Lmdb"));
     assertThatThrownBy(() -> Engines.plugIn(Plugins.load(List.of(lmdb))))
-        .hasMessageStartingWith(lmdb + ": the engine name lmdb is taken by ");
+        .hasMessageStartingWith(lmdb + ": the engine name lmdb is already used by ");
     assertThat(Engines.find().names()).doesNotContain("good");
   }
 

@@ -201,7 +201,7 @@ class BackupRestoreTest {
     assertThat(restore("memory", "--data-dir=" + data)).contains("cluster of one");
     for (int again = 0; again < 2; again++) {
       assertThatThrownBy(() -> TestNode.start(data, "memory", cluster).close())
-          .hasMessageContainingAll("cluster of one", "--config-file", "--force-new-cluster");
+          .hasMessageContainingAll("single-member cluster", "--config-file", "--force-new-cluster");
     }
 
     TestNode.start(data, "memory", cluster, "--force-new-cluster").close();
@@ -367,7 +367,7 @@ class BackupRestoreTest {
     Path data = directory.resolve("data");
     Files.createDirectories(data.resolve("member"));
     Files.writeString(data.resolve("member/precious"), "");
-    assertRefused("not empty; a restore makes a new member");
+    assertRefused("not empty; a restore creates a new member");
     Files.delete(data.resolve("member/precious"));
     Files.delete(data.resolve("member"));
 
@@ -377,15 +377,15 @@ class BackupRestoreTest {
     byte[] damaged = file.clone();
     damaged[4 * 4096 + 8] ^= 0x10;
     Files.write(backup, damaged);
-    assertRefused("expected sha256 ", "damaged at page 4 (offset 16384, bucket key): type");
+    assertRefused("expected sha256 ", "corrupted at page 4 (offset 16384, bucket key): type");
     Files.write(backup, Arrays.copyOf(file, 4096 * 5));
-    assertRefusedWithoutHash("truncated: the database has");
+    assertRefusedWithoutHash("truncated: the database is");
     Files.write(backup, new byte[10_000]);
     assertRefusedWithoutHash("not a backup");
     put(399, KeyValue.newBuilder().setKey(key(5)).setVersion(1), 399);
     store(backup, true);
     assertRefusedWithoutHash(
-        "damaged: revision 399.0: version 1 does not follow the stored version");
+        "corrupted: revision 399.0: version 1 does not follow the stored version");
     bucket("key").remove(revision(399, ""));
     bucket("key").put(revision(400, ""), bytes("no protobuf"));
     store(backup, true);
@@ -420,10 +420,11 @@ class BackupRestoreTest {
   void aFileThatIsNoBackupIsCalledThat() throws Exception {
     assertNoBackup(directory, "it is a directory");
     assertNoBackup(new byte[0], "it is empty");
-    assertNoBackup(bytes("<html>403 Forbidden</html>\n"), "it is text");
-    assertNoBackup(bytes("x".repeat(4096 + 32)), "it is text"); // as long as a file with a hash
-    assertNoBackup("text".getBytes(StandardCharsets.UTF_16), "it is text");
-    assertNoBackup(new byte[10_000], "it has no page");
+    assertNoBackup(bytes("<html>403 Forbidden</html>\n"), "it is a text file");
+    assertNoBackup(
+        bytes("x".repeat(4096 + 32)), "it is a text file"); // as long as a file with a hash
+    assertNoBackup("text".getBytes(StandardCharsets.UTF_16), "it is a text file");
+    assertNoBackup(new byte[10_000], "it is not in bbolt format");
 
     byte[] file = Files.readAllBytes(backup);
     ByteArrayOutputStream gzip = new ByteArrayOutputStream();
@@ -438,7 +439,7 @@ class BackupRestoreTest {
     content.clear();
     bucket("logs").put(bytes("a"), bytes("b"));
     store(backup, false);
-    assertNoBackup(backup, "it is the bbolt database of another program");
+    assertNoBackup(backup, "it is another program's bbolt database");
   }
 
   @Test
@@ -449,7 +450,7 @@ class BackupRestoreTest {
     Arrays.fill(file, 0, 2 * 4096, (byte) 0);
     Files.write(backup, file);
     assertThat(refusals(backup))
-        .allSatisfy(refusal -> assertThat(refusal).contains("(pages 0 and 1) are damaged"));
+        .allSatisfy(refusal -> assertThat(refusal).contains("meta pages (0 and 1) are corrupted"));
   }
 
   @Test
@@ -466,7 +467,7 @@ class BackupRestoreTest {
     bucket("meta").put(bytes("storageVersion"), bytes("3.8.0"));
     store(backup, false);
     assertRefused(
-        "written by etcd in storage version 3.8.0, this is Mooring, which reads up to 3.7");
+        "written by etcd with storage version 3.8.0, but Mooring supports only up to 3.7");
   }
 
   /** A restore that was killed leaves its part beside the target; the next one removes it. */
@@ -518,7 +519,7 @@ class BackupRestoreTest {
     assertThat(directory.resolve(name)).isDirectoryContaining("glob:**.seg");
     assertServes(data, walDir);
     assertThatThrownBy(() -> restore("memory", "--data-dir=" + directory.resolve("other"), walDir))
-        .hasMessageContaining("holds the log of another or an earlier member");
+        .hasMessageContaining("contains the Raft log of a different or earlier member");
     assertThat(directory.resolve("other")).doesNotExist();
   }
 
@@ -535,7 +536,7 @@ class BackupRestoreTest {
     Path data = directory.resolve("it's etcd");
     store(Files.createDirectories(data.resolve("member/snap")).resolve("db"), true);
     Throwable refusal = catchThrowable(() -> TestNode.start(data, "memory").close());
-    assertThat(refusal).hasMessageContaining("holds the data of etcd itself");
+    assertThat(refusal).hasMessageContaining("contains etcd data");
     assertThat(data.toFile().list()).containsExactly("member");
 
     String command = String.valueOf(refusal.getMessage()).split("with: ", 2)[1];

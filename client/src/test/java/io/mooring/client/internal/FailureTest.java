@@ -45,7 +45,11 @@ class FailureTest {
   @Test
   void whatIsNotKnownToPrecedeTheProposalLeavesAWriteOpen() {
     assertThat(refusal(Code.INTERNAL, "something new").mayBeApplied()).isTrue();
-    assertThat(refusal(Code.RESOURCE_EXHAUSTED, "mooring: written, but too much").mayBeApplied())
+    assertThat(
+            refusal(
+                    Code.RESOURCE_EXHAUSTED,
+                    "mooring: the write was applied, but its response is too large")
+                .mayBeApplied())
         .isTrue();
     assertThat(Failure.of(MEMBER, new IOException("reset"), true).mayBeApplied()).isTrue();
     assertThat(Failure.of(MEMBER, new IOException("reset"), false).mayBeApplied()).isFalse();

@@ -72,14 +72,19 @@ record CleanMark(long segmentId, long position, long groupNumber, long lastIndex
     }
     in.flip();
     if (in.limit() < BYTES || in.getLong(0) != MAGIC) {
-      throw LogException.corrupt(NAME, 0, 0, "not a clean-shutdown mark");
+      throw LogException.corrupt(NAME, 0, 0, "not a clean-shutdown marker");
     }
     if (in.getInt(CRC_OFFSET) != crc(in)) {
-      throw LogException.corrupt(NAME, 0, 0, "wrong checksum in the clean-shutdown mark");
+      throw LogException.corrupt(NAME, 0, 0, "checksum mismatch in the clean-shutdown marker");
     }
     if (in.getInt(8) > FORMAT_VERSION) {
       throw new LogException(
-          "log " + NAME + ": written by format " + in.getInt(8) + ", this is " + FORMAT_VERSION);
+          "Raft log "
+              + NAME
+              + ": written in format "
+              + in.getInt(8)
+              + ", but this release supports format "
+              + FORMAT_VERSION);
     }
 
     return new CleanMark(in.getLong(16), in.getLong(24), in.getLong(32), in.getLong(40));

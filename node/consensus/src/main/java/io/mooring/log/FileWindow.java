@@ -98,7 +98,7 @@ final class FileWindow {
     }
     buffer.flip();
     if (buffer.limit() < bytes) {
-      throw LogException.corrupt(name, offset, 0, "the file became shorter while it was read");
+      throw LogException.corrupt(name, offset, 0, "the file was truncated while it was being read");
     }
     bufferOffset = offset;
   }

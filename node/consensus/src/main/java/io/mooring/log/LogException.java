@@ -38,12 +38,19 @@ public final class LogException extends RuntimeException {
   /** A file operation has failed. */
   static LogException io(String file, String operation, IOException cause) {
     return new LogException(
-        "log " + file + ": " + operation + " failed: " + IoReason.of(cause), cause, false);
+        "Raft log " + file + ": " + operation + " failed: " + IoReason.of(cause), cause, false);
   }
 
   /** A file differs from what was written. */
   static LogException corrupt(String file, long offset, long index, String what) {
     return damaged(
-        "log " + file + " is damaged at offset " + offset + " (index " + index + "): " + what);
+        "Raft log "
+            + file
+            + " is corrupted at offset "
+            + offset
+            + " (index "
+            + index
+            + "): "
+            + what);
   }
 }

@@ -74,7 +74,7 @@ final class LogHistory {
       return part;
     } catch (IOException | LogException e) {
       // The entries are durable here or in a snapshot, so the other member gets a snapshot instead.
-      LOG.warn("log: cannot read entries behind {}: {}", previousIndex, e.getMessage());
+      LOG.warn("Raft log: cannot read entries after {}: {}", previousIndex, e.getMessage());
       return null;
     } finally {
       if (cursor != null) {
@@ -212,7 +212,7 @@ final class LogHistory {
         try {
           open.close();
         } catch (IOException e) {
-          LOG.warn("log {}: cannot close the segment: {}", segment.name(), e.getMessage());
+          LOG.warn("Raft log {}: cannot close the segment: {}", segment.name(), e.getMessage());
         }
       }
     }

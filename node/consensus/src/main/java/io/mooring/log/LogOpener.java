@@ -119,12 +119,12 @@ final class LogOpener {
       if (Segment.isName(name)) {
         segmentNames.add(name);
       } else if (!OTHER_FILES.contains(name) && !removeTemporary(store, name)) {
-        LOG.warn("log {}: ignoring the unknown file {}", store, name);
+        LOG.warn("Raft log {}: ignoring unknown file {}", store, name);
       }
     }
     dropUnwritten(segmentNames);
     if (segmentNames.isEmpty()) {
-      throw LogException.damaged("log lost: no segment with content in " + store);
+      throw LogException.damaged("Raft log lost: no segment with content in " + store);
     }
     List<Segment> segments = new ArrayList<>();
     for (String name : segmentNames) {
@@ -175,7 +175,7 @@ final class LogOpener {
         return;
       }
     }
-    LOG.warn("log {}: removing {}, an empty segment", store, last);
+    LOG.warn("Raft log {}: removing empty segment {}", store, last);
     names.remove(last);
     if (!names.isEmpty()) {
       store.delete(last);
@@ -238,7 +238,7 @@ final class LogOpener {
       throw new LogException(
           String.format(
               Locale.ROOT,
-              "log %s belongs to member %x of cluster %x, not to member %x of cluster %x",
+              "Raft log %s belongs to member %x of cluster %x, not to member %x of cluster %x",
               name,
               segment.memberId(),
               segment.clusterId(),
@@ -255,7 +255,7 @@ final class LogOpener {
     if (segment.sequence() != before.sequence() + 1) {
       throw LogException.damaged(
           String.format(
-              "log segment missing: %s is number %s, %s is number %s",
+              "Raft log segment missing: %s is number %s, %s is number %s",
               before.name(), before.sequence(), segment.name(), segment.sequence()));
     }
     if (segment.previousId() != before.id()) {
@@ -333,7 +333,7 @@ final class LogOpener {
       throws IOException {
     LogTail tail = scanner.tail();
     SegmentScanner.Damage damage = scanner.damage();
-    String what = damage == null ? "bytes after the end" : damage.what();
+    String what = damage == null ? "unexpected trailing bytes" : damage.what();
     long offset = damage == null ? tail.position() : damage.offset();
     if (mark != null) {
       if (!mark.equals(CleanMark.of(segment, tail))) {
@@ -349,10 +349,10 @@ final class LogOpener {
     if (end > tail.position()) {
       long later = scanner.findLaterGroup();
       if (later != SegmentScanner.NOT_FOUND) {
-        throw corrupt(segment, tail, offset, what + "; a later group stands at " + later);
+        throw corrupt(segment, tail, offset, what + "; a later record group starts at " + later);
       }
       LOG.warn(
-          "log {}: cut {} bytes at offset {} after index {}, never acknowledged: {}",
+          "Raft log {}: truncated {} unacknowledged bytes at offset {} after index {}: {}",
           segment.name(),
           end - tail.position(),
           tail.position(),

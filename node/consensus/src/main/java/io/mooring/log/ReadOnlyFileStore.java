@@ -82,7 +82,8 @@ public final class ReadOnlyFileStore implements FileStore {
   }
 
   private IOException refusal(String name) {
-    return new IOException(directory.resolve(name) + " must not change: the log is only read");
+    return new IOException(
+        directory.resolve(name) + " cannot be modified: the Raft log is open read-only");
   }
 
   private final class ReadOnlyFile implements File {

@@ -132,12 +132,17 @@ record Segment(
     }
     // The checksum comes first, or a flipped bit would pass for a newer format.
     if (in.getInt(CRC_OFFSET) != crc(in) || in.getInt(12) != HEADER_BYTES) {
-      throw LogException.corrupt(file, 0, 0, "checksum of the segment header");
+      throw LogException.corrupt(file, 0, 0, "checksum mismatch in the segment header");
     }
     int version = in.getInt(8);
     if (version > FORMAT_VERSION) {
       throw new LogException(
-          "log " + file + ": written by format " + version + ", this is " + FORMAT_VERSION);
+          "Raft log "
+              + file
+              + ": written in format "
+              + version
+              + ", but this release supports format "
+              + FORMAT_VERSION);
     }
 
     LogTail before =

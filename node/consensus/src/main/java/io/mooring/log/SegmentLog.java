@@ -286,7 +286,7 @@ public final class SegmentLog {
       segments.subList(0, old.size()).clear();
       deleteAll(old, first);
     } catch (IOException e) {
-      throw LogException.io(current().name(), "restarting behind " + installed, e);
+      throw LogException.io(current().name(), "restarting after " + installed, e);
     }
     failed = false;
   }

@@ -98,7 +98,7 @@ final class SegmentPreparer {
       try {
         store.delete(name);
       } catch (IOException e) {
-        LOG.warn("log {}: cannot delete the segment: {}", name, IoReason.of(e));
+        LOG.warn("Raft log {}: cannot delete the segment: {}", name, IoReason.of(e));
         background.timer(RETRY_NS, this::deleteNext);
         return;
       }
@@ -107,7 +107,10 @@ final class SegmentPreparer {
         store.syncDirectory();
       } catch (IOException e) {
         // Another sync could succeed without a change on the disk (S2), so the rest stays.
-        LOG.warn("log {}: deletes no segments until the next start: {}", name, IoReason.of(e));
+        LOG.warn(
+            "Raft log {}: no more segments will be deleted until the next restart: {}",
+            name,
+            IoReason.of(e));
         return;
       }
       undeleted.remove();
@@ -170,7 +173,7 @@ final class SegmentPreparer {
 
   /** A full disk is not fatal here: the current segment still has room for a while. */
   private void failed(String name, IOException e) {
-    LOG.warn("log {}: cannot prepare the next segment: {}", name, e.getMessage());
+    LOG.warn("Raft log {}: cannot prepare the next segment: {}", name, e.getMessage());
     if (IoReason.isFullDisk(e)) {
       meter.lacksSpace = true;
       retryLater(name);
@@ -203,7 +206,7 @@ final class SegmentPreparer {
     try {
       file.close();
     } catch (IOException e) {
-      LOG.warn("log: closing a prepared segment failed: {}", e.getMessage());
+      LOG.warn("Raft log: failed to close a preallocated segment: {}", e.getMessage());
     }
   }
 }

@@ -86,7 +86,7 @@ final class SegmentScanner {
       return damaged(start, "the group does not follow the one before");
     }
     if (end < start + Records.GROUP_BYTES || end > window.size()) {
-      return damaged(start, "the group is cut");
+      return damaged(start, "the group is truncated");
     }
     List<Entry> entries = new ArrayList<>();
     EntryId last = tail.last();
@@ -166,14 +166,18 @@ final class SegmentScanner {
       return DAMAGED;
     }
     if (!records.isHeader(window.buffer(), at, segment.id())) {
-      damaged(offset, "checksum of a record header");
+      damaged(offset, "checksum mismatch in a record header");
       return DAMAGED;
     }
     int raftGroup = Records.raftGroup(window.buffer(), at);
     if (raftGroup != 0) {
       // The header is intact, so this is no torn tail, which a start would cut off.
       throw new LogException(
-          "log " + segment.name() + " has Raft group " + raftGroup + ": a newer version wrote it");
+          "Raft log "
+              + segment.name()
+              + " contains Raft group "
+              + raftGroup
+              + ": it was written by a newer release");
     }
     // The header's checksum covers the length. The file's size bounds it before it is allocated.
     int bytes = Records.recordBytes(window.buffer().getInt(at));
@@ -183,7 +187,7 @@ final class SegmentScanner {
       return DAMAGED;
     }
     if (!records.follows(window.buffer(), at, chain)) {
-      damaged(offset, "checksum of a record");
+      damaged(offset, "checksum mismatch in a record");
       return DAMAGED;
     }
     return at;

@@ -278,7 +278,7 @@ final class FrameChannel {
       Throwable wrapped = thrown instanceof DecoderException ? thrown.getCause() : null;
       Throwable cause = wrapped == null ? thrown : wrapped;
       if (!(cause instanceof IOException)) {
-        LOG.error("handling the connection with {} failed", channel.remoteAddress(), cause);
+        LOG.error("error on the peer connection with {}", channel.remoteAddress(), cause);
       }
       broken(cause);
     }

@@ -140,7 +140,7 @@ public final class NewcomerNetwork {
         loop.timer(
             timeoutNs,
             () -> {
-              answer.tryFail(new PeerUnavailableException("no answer in time"));
+              answer.tryFail(new PeerUnavailableException("request timed out"));
               client.closeIfSilent(url);
             });
     client

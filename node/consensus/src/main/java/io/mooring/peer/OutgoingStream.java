@@ -40,7 +40,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     private final PeerWelcome.Refusal refusal;
 
     RefusedException(PeerWelcome welcome) {
-      super("refused: " + welcome.getText(), null, false, false);
+      super("rejected: " + welcome.getText(), null, false, false);
       this.refusal = welcome.getRefusal();
     }
 
@@ -183,7 +183,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     network
         .warnings()
         .warn(
-            "member %s %s refuses this member: %s"
+            "member %s %s rejected this member: %s"
                 .formatted(network.name(memberId), route, welcome.getText()));
     closed(new RefusedException(welcome));
     if (welcome.getRefusal() == PeerWelcome.Refusal.REMOVED) {
@@ -195,7 +195,7 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private void welcomeTimedOut() {
     if (!welcomed.future().isComplete()) {
-      closed(new PeerUnavailableException("no welcome in time"));
+      closed(new PeerUnavailableException("handshake timed out"));
     }
   }
 

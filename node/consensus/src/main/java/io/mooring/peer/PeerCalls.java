@@ -109,7 +109,7 @@ final class PeerCalls {
   }
 
   private void timedOut(Call<?, ?> call) {
-    call.answer.tryFail(new PeerUnavailableException("no answer in time"));
+    call.answer.tryFail(new PeerUnavailableException("request timed out"));
     call.urls.forEach(client::closeIfSilent);
   }
 

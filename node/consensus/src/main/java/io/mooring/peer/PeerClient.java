@@ -133,7 +133,7 @@ final class PeerClient {
   /** These failures do not pass when the member has started, so they are logged at once. */
   private void reportMisconfiguration(URI url, Throwable cause) {
     if (Tls.isFault(cause)) {
-      warnings.warn("no TLS connection to " + url + ": " + Tls.reason(cause));
+      warnings.warn("TLS connection to " + url + " failed: " + Tls.reason(cause));
     } else if (cause instanceof NotUpgradedException) {
       warnings.warn(url + " is " + cause.getMessage());
     }

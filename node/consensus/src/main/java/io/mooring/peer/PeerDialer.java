@@ -176,7 +176,7 @@ final class PeerDialer {
   private void lookupOverdue(int of, URI url) {
     if (of == attempt) {
       state = State.SLOW_LOOKUP;
-      warn(url, "the lookup of " + MemberUrl.host(url) + " has no answer yet");
+      warn(url, "the DNS lookup of " + MemberUrl.host(url) + " is still pending");
       listener.failed();
     }
   }

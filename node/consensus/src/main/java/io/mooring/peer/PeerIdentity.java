@@ -88,13 +88,13 @@ public record PeerIdentity(
               + toHexString(greeting.getFrom())
               + " ("
               + greeting.getVersion()
-              + ") supports versions "
+              + ") supports peer protocol versions "
               + greeting.getOldestProtocol()
               + " to "
               + greeting.getNewestProtocol()
-              + " of the peer protocol, this one ("
+              + ", but this member ("
               + version
-              + ") "
+              + ") supports "
               + OLDEST_PROTOCOL
               + " to "
               + NEWEST_PROTOCOL);

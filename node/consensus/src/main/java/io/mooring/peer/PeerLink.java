@@ -138,7 +138,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     if (replaced && stream == null) {
       dialer.restart();
     } else if (replaced && (offer == null || movedTo != null)) {
-      broken(new PeerUnavailableException("another process has taken its place"));
+      broken(new PeerUnavailableException("replaced by another process"));
     }
     dialer.hurry();
   }
@@ -153,7 +153,7 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
       channel.close();
       return;
     }
-    OutgoingStream.greet(network, memberId, "on its own connection", channel)
+    OutgoingStream.greet(network, memberId, "over its inbound connection", channel)
         .onSuccess(
             welcomed -> {
               if (closed || offer != null || !network.sessions().isCurrent(memberId, process)) {
@@ -171,7 +171,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     if (!urls().contains(target.url())) {
       movedTo = List.of(target.url());
       LOG.warn(
-          "member {} answers at {} instead of its peer URLs {}; correct them with member update",
+          "member {} responds at {} instead of its peer URLs {}; correct them with mooring member"
+              + " update",
           network.name(memberId),
           target.url(),
           urls());

@@ -290,7 +290,7 @@ public final class PeerNetwork {
           Future<T> asked =
               urls == null || closed
                   ? Future.failedFuture(
-                      new PeerUnavailableException("no address of member " + name(memberId)))
+                      new PeerUnavailableException("no address for member " + name(memberId)))
                   : send.apply(calls.computeIfAbsent(caller, this::newCalls), urls);
           asked.onComplete(answer);
         });
@@ -490,7 +490,8 @@ public final class PeerNetwork {
 
   private PeerWelcome otherDirectory(long memberId) {
     String text =
-        "member %s has served with another data directory: it has lost its data, and must be"
+        ("member %s previously ran with a different data directory; it has lost its data and must"
+                    + " be")
                 .formatted(name(memberId))
             + " replaced";
     return PeerIdentity.refusal(Refusal.OTHER_DIRECTORY, text).toBuilder()

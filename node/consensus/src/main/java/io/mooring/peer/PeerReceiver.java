@@ -85,7 +85,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   @Override
   public void unreadable() {
-    malformed("a frame that cannot be read");
+    malformed("unreadable frame");
   }
 
   @Override
@@ -96,7 +96,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void greetingTimedOut() {
     if (!greeted && !ended) {
-      malformed("no greeting");
+      malformed("missing handshake");
     }
   }
 
@@ -120,7 +120,8 @@ final class PeerReceiver implements FrameChannel.Listener {
     } else if (liveness.tick()) {
       network
           .warnings()
-          .warn("closing the stream from member " + network.name(memberId) + ": it is silent");
+          .warn(
+              "closing the stream from member " + network.name(memberId) + ": it is unresponsive");
       end();
       channel.close();
       return;
@@ -155,11 +156,11 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void greeting(PeerGreeting greeting) {
     if (greeted) {
-      malformed("a second greeting");
+      malformed("duplicate handshake");
       return;
     }
     if (memberId != ANY_MEMBER && greeting.getFrom() != memberId) {
-      malformed("a greeting of another member than " + network.name(memberId));
+      malformed("handshake from a member other than " + network.name(memberId));
       return;
     }
     greetedUrls = PeerAddresses.reachable(greeting.getPeerUrlsList());
@@ -191,7 +192,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   private void batch(PeerBatch batch) {
     if (!greeted) {
-      malformed("messages before a greeting");
+      malformed("messages before the handshake");
       return;
     }
     if (isRemoved()) {
@@ -208,9 +209,8 @@ final class PeerReceiver implements FrameChannel.Listener {
         network
             .warnings()
             .warn(
-                "dropped a message of member "
-                    + network.name(memberId)
-                    + " that is malformed or for another member");
+                "dropped a malformed or misaddressed message from member "
+                    + network.name(memberId));
         continue;
       }
       bytes += message.sizeBytes();
@@ -220,7 +220,10 @@ final class PeerReceiver implements FrameChannel.Listener {
     if (!messages.isEmpty() && !network.events().received(messages, bytes)) {
       meter.receivedFailures.add(messages.size());
       // Raft sends again whatever matters; its limits of messages in flight make this rare.
-      LOG.debug("inbox full: dropped {} messages of {}", messages.size(), network.name(memberId));
+      LOG.debug(
+          "receive queue full: dropped {} messages from {}",
+          messages.size(),
+          network.name(memberId));
     }
   }
 
@@ -235,7 +238,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   private void malformed(String what) {
-    network.warnings().warn("refused a peer stream: " + what);
+    network.warnings().warn("rejected a peer stream: " + what);
     refuse(PeerIdentity.refusal(Refusal.MALFORMED, what));
   }
 
@@ -248,7 +251,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   }
 
   private void refuseMember(long senderId, PeerWelcome refusal) {
-    network.warnings().warn("refused member " + network.name(senderId) + ": " + refusal.getText());
+    network.warnings().warn("rejected member " + network.name(senderId) + ": " + refusal.getText());
     refuse(refusal);
   }
 

@@ -37,7 +37,7 @@ public interface PeerRequestHandler {
    * @return as for {@link #inquire}
    */
   default Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
-    return Future.failedFuture("this member takes no newcomers");
+    return Future.failedFuture("this member does not accept join requests");
   }
 
   /**
@@ -47,23 +47,23 @@ public interface PeerRequestHandler {
    * @return the answer, completed on the peer loop; a failure ends the call without one
    */
   default Future<String> inquire(String question, long deadlineNs) {
-    return Future.failedFuture("this member takes no inquiries");
+    return Future.failedFuture("this member does not accept discovery requests");
   }
 
   /** Answers a member that compares its state with this one's, as {@link #inquire} does. */
   default Future<CompareAnswer> compare(CompareRequest request) {
-    return Future.failedFuture("this member compares no states");
+    return Future.failedFuture("this member does not accept state hash comparisons");
   }
 
   /** Answers a damaged member, as {@link #inquire} does. */
   default Future<RepairAnswer> repair(RepairRequest request, long deadlineNs) {
-    return Future.failedFuture("this member helps with no repairs");
+    return Future.failedFuture("this member does not accept repair requests");
   }
 
   /**
    * Answers a member that asks for verified passwords over mutual TLS, as {@link #inquire} does.
    */
   default Future<PasswordsAnswer> passwords(PasswordsRequest request) {
-    return Future.failedFuture("this member shares no passwords");
+    return Future.failedFuture("this member does not share its password cache");
   }
 }

@@ -97,8 +97,8 @@ final class PeerSessions {
       String duplicate =
           "member "
               + Long.toHexString(memberId)
-              + " is here already, from another process;"
-              + " does one of them run on a copy of its data?";
+              + " is already connected from another process; check whether one of them is running"
+              + " on a copied data directory";
       if (current.isAlive() && (current.ownUrls || !ownUrls)) {
         return duplicate;
       }

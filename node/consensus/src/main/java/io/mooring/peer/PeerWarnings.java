@@ -34,7 +34,7 @@ final class PeerWarnings {
   void warn(String text) {
     LogThrottle throttle = throttles.computeIfAbsent(text, first -> new LogThrottle(REPEAT_NS));
     if (!throttle.tryAcquire(loop.nowNs())) {
-      LOG.debug("again: {}", text);
+      LOG.debug("repeated: {}", text);
       return;
     }
     throttles.remove(text);

@@ -54,17 +54,17 @@ final class ReverseAcceptor implements FrameChannel.Listener {
       return "it has no peer URLs";
     }
     if (!network.sessions().isCurrent(greeting.getFrom(), greeting.getProcess())) {
-      return "its process is not the one that sends as this member";
+      return "a different process is already connected as this member";
     }
     return network.self().recognizes(channel.tlsSession(), link.urls())
         ? null
-        : "it has shown no certificate for a host of its peer URLs " + link.urls();
+        : "it presented no certificate for a host in its peer URLs " + link.urls();
   }
 
   @Override
   public void unreadable() {
     if (!decided) {
-      refuse("a process without a greeting");
+      refuse("a process that sent no handshake");
     }
   }
 
@@ -75,7 +75,7 @@ final class ReverseAcceptor implements FrameChannel.Listener {
 
   private void refuse(String whoAndWhy) {
     decided = true;
-    network.warnings().warn("refused to send on a connection of " + whoAndWhy);
+    network.warnings().warn("rejected a reverse connection from " + whoAndWhy);
     channel.close();
   }
 }

@@ -35,7 +35,7 @@ final class ReverseOffer {
   private @Nullable PeerReceiver receiver;
   private boolean connecting;
   private boolean unsupported;
-  private String obstacle = "its log says why";
+  private String obstacle = "see its server log for the reason";
 
   ReverseOffer(PeerNetwork network, long memberId, PeerClient client, Target target) {
     this.network = network;
@@ -54,7 +54,7 @@ final class ReverseOffer {
     }
     List<URI> ownUrls = network.ownUrls();
     if (!MemberUrl.isSecure(target.url()) && ownUrls.stream().allMatch(MemberUrl::isSecure)) {
-      obstacle = "this member accepts no messages without TLS, which " + target.url() + " lacks";
+      obstacle = "this member requires TLS, but " + target.url() + " does not use it";
     } else if (!unsupported && !connecting && (receiver == null || receiver.seemsDead())) {
       connect();
     }
@@ -79,8 +79,8 @@ final class ReverseOffer {
               unsupported = cause instanceof PeerClient.NotUpgradedException;
               obstacle =
                   unsupported
-                      ? "its version can send only on connections that it opens itself"
-                      : "a connection for its messages failed: " + ConnectFailure.reason(cause);
+                      ? "its version does not support reverse connections"
+                      : "the reverse connection failed: " + ConnectFailure.reason(cause);
             });
   }
 

@@ -60,8 +60,7 @@ final class SnapshotReceiver {
     request.handler(this::received);
     request.exceptionHandler(cause -> broken(cause.toString()));
     request.errorHandler(error -> broken(error.toString()));
-    request.invalidMessageHandler(
-        invalid -> refuse(Refusal.MALFORMED, "a frame that cannot be read"));
+    request.invalidMessageHandler(invalid -> refuse(Refusal.MALFORMED, "unreadable frame"));
     request.endHandler(end -> senderFinished());
     request.connection().pingHandler(ping -> liveness.reset());
     loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
@@ -73,7 +72,7 @@ final class SnapshotReceiver {
       return;
     }
     if (liveness.tick()) {
-      broken("the sender is silent");
+      broken("the sender is unresponsive");
       request.connection().close();
     } else {
       loop.timer(network.config().pingIntervalNs(), this::checkLiveness);
@@ -107,7 +106,7 @@ final class SnapshotReceiver {
     memberId = header.getGreeting().getFrom();
     Message message = network.decode(header.getSnapshot(), memberId);
     if (!(message instanceof Message.InstallSnapshot snapshot) || !isExpected(snapshot)) {
-      refuse(Refusal.MALFORMED, "the header describes no snapshot for this member");
+      refuse(Refusal.MALFORMED, "the header does not describe a snapshot for this member");
       return;
     }
     loadedChunks = header.getFirstChunk();
@@ -128,7 +127,7 @@ final class SnapshotReceiver {
     meter = network.meter(memberId).snapshotsReceived();
     meter.started();
     LOG.info(
-        "member {} sends its state of {}, from chunk {}",
+        "receiving a Raft snapshot from member {} at {}, starting with chunk {}",
         network.name(memberId),
         snapshot.metadata().last(),
         loadedChunks);
@@ -194,7 +193,10 @@ final class SnapshotReceiver {
     if (!ended) {
       end(false);
       if (arriving != null) {
-        LOG.warn("the snapshot from member {} broke off: {}", network.name(memberId), reason);
+        LOG.warn(
+            "the Raft snapshot transfer from member {} was interrupted: {}",
+            network.name(memberId),
+            reason);
         arriving.suspend();
       }
     }
@@ -202,7 +204,7 @@ final class SnapshotReceiver {
 
   private void refuse(Refusal refusal, String text) {
     if (!ended) {
-      LOG.warn("refused the snapshot from member {}: {}", network.name(memberId), text);
+      LOG.warn("rejected the Raft snapshot from member {}: {}", network.name(memberId), text);
       abandon();
       respond(TransferAnswer.newBuilder().setRefusal(refusal).setText(text).build());
     }

@@ -79,7 +79,7 @@ final class SnapshotSender {
       return;
     }
     // An earlier request belongs to an earlier term, or the member no longer needs its snapshot.
-    cancel(memberId, "a newer snapshot replaces it");
+    cancel(memberId, "superseded by a newer snapshot");
     waiting.add(new Request(memberId, term, urls, source, ended));
     startWaiting();
   }
@@ -121,7 +121,7 @@ final class SnapshotSender {
 
   void close() {
     closed = true;
-    cancelAll("this member stops");
+    cancelAll("this member is shutting down");
   }
 
   private void cancel(long memberId, String reason) {
@@ -210,7 +210,7 @@ final class SnapshotSender {
     /** Stops without reporting the end. */
     void cancel(String reason) {
       if (!ended) {
-        LOG.warn("stopped sending a snapshot to member {}: {}", name, reason);
+        LOG.warn("stopped sending a Raft snapshot to member {}: {}", name, reason);
         end(false);
       }
     }
@@ -275,18 +275,18 @@ final class SnapshotSender {
     }
 
     private void readFailed(Throwable cause) {
-      fail("reading this member's state failed: " + cause.getMessage());
+      fail("failed to read this member's state: " + cause.getMessage());
     }
 
     private void installed() {
-      LOG.info("member {} installed the snapshot, {} bytes", name, sentBytes);
+      LOG.info("member {} installed the Raft snapshot ({} bytes)", name, sentBytes);
       end(true);
       transferEnded(request, true);
     }
 
     private void fail(@Nullable String reason) {
       if (!ended) {
-        LOG.warn("member {} did not install the snapshot: {}", name, reason);
+        LOG.warn("member {} did not install the Raft snapshot: {}", name, reason);
         end(false);
         transferEnded(request, false);
       }
@@ -360,7 +360,7 @@ final class SnapshotSender {
         }
         long firstChunk = window.rewind();
         LOG.info(
-            "sending the state of {} to member {}, from chunk {}",
+            "sending the Raft snapshot at {} to member {}, starting with chunk {}",
             opened.metadata().last(),
             name,
             firstChunk);
@@ -429,7 +429,7 @@ final class SnapshotSender {
           installed();
         } else {
           request.source.refused();
-          fail("it answered: " + answer.getText());
+          fail("it responded: " + answer.getText());
         }
       }
 
@@ -449,7 +449,7 @@ final class SnapshotSender {
           return;
         }
         if (liveness.tick()) {
-          broken("it does not respond");
+          broken("it is not responding");
         } else {
           Buffer payload = Buffer.buffer(new byte[PING_BYTES]);
           stream.connection().ping(payload).onSuccess(pong -> liveness.reset());
@@ -465,7 +465,10 @@ final class SnapshotSender {
           return;
         }
         if (headerSent) {
-          LOG.warn("the snapshot to member {} broke off and will be resumed: {}", name, reason);
+          LOG.warn(
+              "the Raft snapshot transfer to member {} was interrupted and will be resumed: {}",
+              name,
+              reason);
         }
         close();
       }

@@ -120,7 +120,7 @@ class LogDamageTest {
     assertThatThrownBy(() -> reopened(rotten))
         .hasMessageContaining("offset " + Segment.HEADER_BYTES)
         .hasMessageContaining("index 1")
-        .hasMessageContaining("a later group stands at");
+        .hasMessageContaining("a later record group starts at");
     // The damaged file is unchanged.
     assertThat(h.store.bytes(name)).isEqualTo(rotten);
   }
@@ -337,6 +337,6 @@ class LogDamageTest {
 
     assertThatThrownBy(() -> h.read(1))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(e.isDamage()).isTrue())
-        .hasMessageContaining(name + " is damaged at offset " + Segment.HEADER_BYTES);
+        .hasMessageContaining(name + " is corrupted at offset " + Segment.HEADER_BYTES);
   }
 }

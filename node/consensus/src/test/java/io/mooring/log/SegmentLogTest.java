@@ -364,7 +364,7 @@ class SegmentLogTest {
     ByteBuffer.wrap(bytes).putInt(Segment.HEADER_BYTES - 4, (int) checksum.getValue());
     h.store.put(h.lastSegment(), bytes);
     assertThatThrownBy(h::open)
-        .hasMessageEndingWith("written by format 9, this is 1")
+        .hasMessageEndingWith("written in format 9, but this release supports format 1")
         .matches(e -> !((LogException) e).isDamage(), "no damage");
   }
 }

@@ -159,10 +159,10 @@ class BadPeersTest {
       }
       assertThat(log.take())
           .containsExactlyInAnyOrder(
-              "WARN refused member 1: member 1 was removed from the cluster",
+              "WARN rejected member 1: member 1 was removed from the cluster",
               "WARN member 2 at "
                   + two.url()
-                  + " refuses this member: member 1 was removed from the cluster");
+                  + " rejected this member: member 1 was removed from the cluster");
     }
   }
 
@@ -172,7 +172,8 @@ class BadPeersTest {
     for (int i = 0; i < 100; i++) {
       long id = 1_000 + i;
       PeerFrame greeting = frame(greeting().setFrom(id).addPeerUrls("http://127.0.0.1:1"));
-      assertThat(refusalOf(greeting, frame(1), greeting).getText()).isEqualTo("a second greeting");
+      assertThat(refusalOf(greeting, frame(1), greeting).getText())
+          .isEqualTo("duplicate handshake");
     }
     assertThat(two.network.meters()).hasSizeLessThan(40);
     assertTwoStillWorks();
@@ -185,8 +186,8 @@ class BadPeersTest {
     assertThat(newer.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
     assertThat(newer.getText())
         .isEqualTo(
-            "member 3 (9.9.9) supports versions 5 to 6 of the peer protocol,"
-                + " this one (test) 1 to 1");
+            "member 3 (9.9.9) supports peer protocol versions 5 to 6, but this member (test)"
+                + " supports 1 to 1");
     PeerWelcome older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
     assertThat(older.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
     assertTwoStillWorks();
@@ -196,8 +197,7 @@ class BadPeersTest {
   @Covers("B91")
   void aFrameAboveTheLimitEndsTheStream() throws IOException {
     PeerFrame large = frame(PeerCluster.STEADY.maxFrameBytes() + 1);
-    assertThat(refusalOf(frame(greeting()), large).getText())
-        .isEqualTo("a frame that cannot be read");
+    assertThat(refusalOf(frame(greeting()), large).getText()).isEqualTo("unreadable frame");
     assertTwoStillWorks();
   }
 
@@ -231,7 +231,7 @@ class BadPeersTest {
     one = cluster.member(1);
     two = cluster.member(2);
     try (Stream stream = new Stream()) {
-      assertThat(stream.refusal().getText()).isEqualTo("no greeting");
+      assertThat(stream.refusal().getText()).isEqualTo("missing handshake");
       assertThatThrownBy(stream::read).isInstanceOf(EOFException.class);
     }
     assertTwoStillWorks();
@@ -241,9 +241,9 @@ class BadPeersTest {
   void aFrameThatIsNoMessageEndsTheStream() throws IOException {
     try (Stream stream = new Stream()) {
       stream.write(new byte[] {0, 0, 0, 2, -1, -1});
-      assertThat(stream.refusal().getText()).isEqualTo("a frame that cannot be read");
+      assertThat(stream.refusal().getText()).isEqualTo("unreadable frame");
     }
-    assertThat(refusalOf(frame(1)).getText()).isEqualTo("messages before a greeting");
+    assertThat(refusalOf(frame(1)).getText()).isEqualTo("messages before the handshake");
     assertTwoStillWorks();
   }
 

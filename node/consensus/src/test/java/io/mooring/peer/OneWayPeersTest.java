@@ -101,7 +101,8 @@ class OneWayPeersTest {
     Peer two = cluster.member(2);
     two.knowsReverseStreams = false;
     list(NOWHERE, two, one);
-    awaitWarning("member 2 cannot reach this member at [" + NOWHERE + "]: its version can send");
+    awaitWarning(
+        "member 2 cannot reach this member at [" + NOWHERE + "]: its version does not support");
     assertThat(one.network.connectedForNs(2)).isNegative();
     assertThat(one.network.meters().get(2L).isActive()).isFalse();
     one.deliver(new Message.TimeoutNow(1, 2, 3), two);
@@ -114,7 +115,7 @@ class OneWayPeersTest {
     list(NOWHERE, two, one);
     assertMessagesTravel(one, two);
     two.network.update(new PeerAddresses(Map.of(2L, List.of(two.url())), Set.of(1L)));
-    awaitWarning("refused to send on a connection of member 1: member 1 was removed");
+    awaitWarning("rejected a reverse connection from member 1: member 1 was removed");
     assertThat(one.network.connectedForNs(2)).isNegative();
   }
 
@@ -162,13 +163,13 @@ class OneWayPeersTest {
 
     Peer secure = cluster.member(1, tls, NOWHERE_WITH_TLS);
     list(NOWHERE_WITH_TLS, two, secure);
-    awaitWarning("this member accepts no messages without TLS");
+    awaitWarning("this member requires TLS");
     assertThat(secure.network.connectedForNs(2)).isNegative();
   }
 
   /** The URL of its greeting works, and must not be used either. */
   private void assertRefusedForItsCertificate(Peer one, Peer two) {
-    awaitWarning("of member 1: it has shown no certificate for a host of its peer URLs");
+    awaitWarning("from member 1: it presented no certificate for a host in its peer URLs");
     awaitWarning("member 2 cannot reach this member");
     long dropped = two.network.meters().get(1L).sentFailures();
     await()

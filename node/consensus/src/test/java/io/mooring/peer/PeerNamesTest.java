@@ -81,7 +81,7 @@ class PeerNamesTest {
             Set.of()));
     try {
       await().until(() -> one.network.connectedForNs(3) >= 0);
-      awaitWarning("the lookup of two.test has no answer yet");
+      awaitWarning("the DNS lookup of two.test is still pending");
       await().until(() -> one.unreachable.contains(2L));
     } finally {
       cluster.hosts.set("two.test", "127.0.0.1");
@@ -133,7 +133,7 @@ class PeerNamesTest {
       Peer wrong =
           cluster.member(2, issuer.verifying(issuer == certificates ? "kv_3" : name), null);
       URI url = list(one, "https://" + name, wrong.url());
-      awaitWarning("no TLS connection to " + url);
+      awaitWarning("TLS connection to " + url);
       Future<LeaderAnswer> answer = ask(one, 20 * SECOND_NS);
       await().until(answer::isComplete);
       assertThat(answer.cause()).isInstanceOf(SSLException.class);
@@ -165,7 +165,7 @@ class PeerNamesTest {
         }
       }
     }
-    assertThat(warnings.take()).noneMatch(line -> line.contains("no TLS connection"));
+    assertThat(warnings.take()).noneMatch(line -> line.contains("TLS connection"));
   }
 
   private void useShortConnectTimeout() {

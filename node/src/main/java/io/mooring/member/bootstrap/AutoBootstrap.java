@@ -138,7 +138,7 @@ public final class AutoBootstrap {
   private Bootstrap bootstrap(Place place) {
     LOG.info(
         "{} cluster {} as member {}",
-        place.founding() ? "founding" : "joining",
+        place.founding() ? "bootstrapping" : "joining",
         Long.toHexString(place.clusterId()),
         Long.toHexString(place.memberId()));
     return Bootstrap.at(config, place);
@@ -152,7 +152,7 @@ public final class AutoBootstrap {
             directory.storeMetCluster(met);
           } catch (IOException e) {
             LOG.warn(
-                "data-dir: {}: the cluster that this member has met is not stored: {}",
+                "data-dir: {}: failed to record the discovered cluster: {}",
                 config.dataDir(),
                 e.getMessage());
           }
@@ -174,14 +174,14 @@ public final class AutoBootstrap {
       listeners.add(listen(config.urls().listenMetrics(), clientTls, probes));
       Future<Step> found = search.start();
       loop.execute(() -> checkClosing(search, found));
-      return Futures.awaitWithoutLimit(found, "looking for the cluster");
+      return Futures.awaitWithoutLimit(found, "discovering the cluster");
     } finally {
-      search.stop(new StartException("the start has ended"));
+      search.stop(new StartException("startup aborted"));
       loop.execute(network::close);
       listeners.forEach(bound -> Futures.await(bound.close(), "closing the listeners"));
       Promise<Void> stored = loop.promise();
       loop.execute(() -> files.execute(stored::complete));
-      Futures.await(stored.future(), "storing the cluster that this member has met");
+      Futures.await(stored.future(), "recording the discovered cluster");
     }
   }
 
@@ -231,7 +231,7 @@ public final class AutoBootstrap {
 
   private void checkClosing(ClusterSearch search, Future<Step> found) {
     if (closing.getAsBoolean()) {
-      search.stop(new StartException("ended before it could serve: " + search.waitingFor()));
+      search.stop(new StartException("startup aborted: " + search.waitingFor()));
     } else if (!found.isComplete()) {
       loop.timer(CHECK_CLOSING_NS, () -> checkClosing(search, found));
     }

@@ -157,7 +157,8 @@ public final class BackupRestore {
     Path member = DataFile.MEMBER.in(target);
     if (Files.exists(member, LinkOption.NOFOLLOW_LINKS) && !isEmptyDirectory(member)) {
       throw DataDirectory.refuse(
-          target, "not empty; a restore makes a new member, so move " + member + " away first");
+          target,
+          "not empty; a restore creates a new member, so move " + member + " elsewhere first");
     }
     Path walDir = config.disk().walDir();
     if (walDir != null) {
@@ -237,7 +238,7 @@ public final class BackupRestore {
     }
     Throwable failed = failure.get();
     if (failed != null) {
-      throw new LogException("preparing the log: " + failed.getMessage());
+      throw new LogException("failed to prepare the Raft log: " + failed.getMessage());
     }
   }
 

@@ -76,20 +76,21 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
   static void checkAutomatic(NodeConfig config) {
     checkNotForced(config);
     if (config.cluster().members().isEmpty()) {
-      throw refuse(config, "must name the founders");
+      throw refuse(config, "must list the initial members");
     }
     if (!config.cluster().needsInit()
         && config.cluster().members().size() < Newcomer.MIN_FOUNDERS) {
       throw refuse(
           config,
-          "must name at least %s founders, since initial-cluster-state is auto"
+          "must list at least %s initial members when initial-cluster-state is auto"
               .formatted(Newcomer.MIN_FOUNDERS));
     }
     if (config.cluster().members().containsKey(config.name())) {
       checkAdvertised(config, own(config));
     } else if (isLocal(config.urls().advertisePeer()) && !isLocal(others(config, List.of()))) {
       throw new StartException(
-          "initial-advertise-peer-urls: must be set to where the other members reach this one");
+          "initial-advertise-peer-urls: must be set to the URLs at which other members can reach"
+              + " this member");
     }
   }
 
@@ -113,7 +114,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       throw new StartException(
           "force-new-cluster: "
               + config.dataDir()
-              + " holds no member: there is nothing to make a new cluster of");
+              + " contains no member data to create a new cluster from");
     }
   }
 
@@ -161,7 +162,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
           config,
           String.format(
               Locale.ROOT,
-              "the cluster there does not have member %x of cluster %x, which %s belongs to",
+              "the cluster at these URLs does not include member %x of cluster %x, which %s belongs"
+                  + " to",
               identity.memberId(),
               identity.clusterId(),
               config.dataDir()));
@@ -274,8 +276,8 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         throw new StartException(
             String.format(
                 Locale.ROOT,
-                "initial-cluster-state: is new, but cluster %x runs already, and expects member %x"
-                    + " at these peer URLs; set it to existing",
+                "initial-cluster-state: set to new, but cluster %x is already running and expects"
+                    + " member %x at these peer URLs; set it to existing",
                 running.clusterId(),
                 member.getID()));
       }
@@ -359,7 +361,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       }
     }
     if (!sane) {
-      throw refuse(config, "another member responds with an invalid description of the cluster");
+      throw refuse(config, "another member returned an invalid cluster description");
     }
   }
 
@@ -373,10 +375,10 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
         throw new StartException(
             String.format(
                     Locale.ROOT,
-                    "initial-cluster: member %x has already been bootstrapped; but %s is empty: ",
+                    "initial-cluster: member %x has already been bootstrapped, but %s is empty; ",
                     ownId,
                     config.dataDir())
-                + "restore it, or remove the member and add it anew");
+                + "restore the directory, or remove the member and add it again");
       }
     }
   }
@@ -387,7 +389,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
       try {
         urls.add(new URI(text));
       } catch (URISyntaxException e) {
-        throw refuse(config, "another member responds with an invalid peer URL");
+        throw refuse(config, "another member returned an invalid peer URL");
       }
     }
     return urls;

@@ -69,7 +69,7 @@ public final class ClusterInit {
    */
   public static long run(NodeConfig config, Tls tls, Duration timeout, Consumer<String> progress) {
     if (config.cluster().members().isEmpty()) {
-      throw new StartException("init: initial-cluster must name the founders");
+      throw new StartException("init: initial-cluster must list the initial members");
     }
     Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(1));
     try {
@@ -100,10 +100,10 @@ public final class ClusterInit {
         fail(
             String.format(
                 Locale.ROOT,
-                "refused: the member at %s %s cluster %x already, and empty members join that"
-                    + " by themselves; see docs/operate/cluster.md",
+                "rejected: the member at %s already %s cluster %x, which members with no data join"
+                    + " automatically; see docs/operate/cluster.md",
                 answer.getKey(),
-                ownId != 0 ? "belongs to" : "has met",
+                ownId != 0 ? "belongs to" : "knows of",
                 knownId));
         return;
       }
@@ -113,7 +113,7 @@ public final class ClusterInit {
     String url = urls.stream().filter(answers::containsKey).findFirst().orElse(null);
     if (url == null) {
       String reason = "%s: %s".formatted(urls.get(0), failures.get(urls.get(0)));
-      retry("waiting for the founder %s (%s)".formatted(first, reason), this::attempt);
+      retry("waiting for initial member %s (%s)".formatted(first, reason), this::attempt);
     } else {
       // The last attempt gets its answer, too, or it would found a cluster and report a failure.
       long timeoutNs = Math.max(0, deadlineNs - loop.nowNs()) + 2 * DESCRIBE_TIMEOUT_NS;
@@ -124,13 +124,13 @@ public final class ClusterInit {
   private void onAnswer(String first, AsyncResult<InitAnswer> answer) {
     if (answer.failed()) {
       retry(
-          "no answer of the founder %s (%s)"
+          "no response from initial member %s (%s)"
               .formatted(first, ConnectFailure.reason(answer.cause())),
           this::attempt);
     } else if (answer.result().hasClusterId()) {
       awaitServing(answer.result().getClusterId());
     } else if (answer.result().hasRefusal()) {
-      fail("refused by the founder %s: %s".formatted(first, answer.result().getRefusal()));
+      fail("rejected by initial member %s: %s".formatted(first, answer.result().getRefusal()));
     } else {
       retry(answer.result().getObstacle(), this::attempt);
     }
@@ -146,7 +146,7 @@ public final class ClusterInit {
                 retry(
                     String.format(
                         Locale.ROOT,
-                        "cluster %x is founded; waiting for its members to start",
+                        "bootstrapped cluster %x; waiting for its members to start",
                         clusterId),
                     () -> awaitServing(clusterId));
               }

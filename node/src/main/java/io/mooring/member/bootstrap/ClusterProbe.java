@@ -37,7 +37,7 @@ public interface ClusterProbe {
     long timeoutNs = TimeUnit.SECONDS.toNanos(2);
     return peerUrls -> {
       List<ClusterDescription> descriptions =
-          Futures.await(PeerProbe.ask(caller, tls, peerUrls, timeoutNs), "asking members");
+          Futures.await(PeerProbe.ask(caller, tls, peerUrls, timeoutNs), "querying members");
       return descriptions.stream()
           .filter(each -> each.getMembersCount() > 0)
           .max(Comparator.comparingLong(ClusterDescription::getAppliedIndex))

@@ -46,16 +46,17 @@ public final class CopyCheck {
     }
     String finding =
         file.refusedAsCopy()
-            ? "another member has refused it as a copy of member " + previous.name()
-            : "belongs to member %s, but starts as %s".formatted(describe(previous), describe(now));
+            ? "another member rejected it as a copy of member " + previous.name()
+            : "belongs to member %s, but was started as %s"
+                .formatted(describe(previous), describe(now));
     throw DataDirectory.refuse(config.dataDir(), finding + "; " + remedy(previous.name()));
   }
 
   /** Returns what an operator can do about a directory that is taken for a copy of a member's. */
   public static String remedy(String name) {
-    return ("a copy must not vote in place of its original. To add this machine as a new member,"
-            + " empty its data directory. If the member has moved here, and its old directory never"
-            + " starts again, start it once with --moved-from %s")
+    return ("a copied data directory must not vote in place of the original. To add this machine as"
+            + " a new member, empty its data directory. If the member was moved here and its"
+            + " old directory will never be used again, start it once with --moved-from %s")
         .formatted(name);
   }
 

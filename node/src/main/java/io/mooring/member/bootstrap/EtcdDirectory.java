@@ -37,15 +37,13 @@ public final class EtcdDirectory {
       refuseItsData(config);
     }
     if (holdsData(root)) {
-      LOG.warn(
-          "data-dir: {}: member/snap and member/wal belong to etcd, and their data is not served",
-          root);
+      LOG.warn("data-dir: {}: ignoring member/snap and member/wal, which contain etcd data", root);
     }
     Path etcdDefault = root.resolveSibling(config.name() + ".etcd");
     if (firstStart && root.endsWith(config.name() + DEFAULT_SUFFIX) && holdsData(etcdDefault)) {
       LOG.warn(
-          "data-dir: {} starts empty, though {} holds data of etcd; to convert that, start with it"
-              + " as --data-dir, which prints the command",
+          "data-dir: {} is empty, but {} contains etcd data; to see the command that converts it,"
+              + " start with that directory as --data-dir",
           root,
           etcdDefault);
     }
@@ -57,8 +55,8 @@ public final class EtcdDirectory {
     if (holdsData(root)) {
       throw DataDirectory.refuse(
           root,
-          "holds the data of etcd itself. After a clean stop of etcd, convert it (all members of a"
-              + " cluster from a copy of the same db) with: "
+          "contains etcd data. Stop etcd cleanly, then convert the data (using a copy of the same"
+              + " db file for every member) with: "
               + conversion(root, config));
     }
   }

@@ -58,8 +58,8 @@ public final class ForcedCluster {
     PreviousStart previous = stored == PreviousStart.UNKNOWN ? trace(log, memberId) : stored;
     if (ForceDecision.acts(true, previous)) {
       LOG.warn(
-          "forcing a new cluster of member {} alone; force-new-cluster acts once, so remove it from"
-              + " the settings",
+          "forcing a new cluster with {} as its only member; force-new-cluster takes effect only"
+              + " once, so remove it from the settings",
           Long.toHexString(memberId));
       MemberTable members = LogPreview.of(log, engine, log.last().index()).members();
       force(directory, log, members.list(), PeerUrls.texts(config.urls().advertisePeer()));
@@ -69,9 +69,9 @@ public final class ForcedCluster {
     if (stored != PreviousStart.UNKNOWN
         || !LogPreview.of(log, engine, log.last().index()).isAlone(memberId)) {
       LOG.warn(
-          "force-new-cluster is ignored, since it may be left from an earlier recovery; remove it"
-              + " from the settings. To make this member a cluster of one, stop it and run: mooring"
-              + " recover --data-dir {}",
+          "ignoring force-new-cluster, which may be left over from an earlier recovery; remove it"
+              + " from the settings. To turn this member into a single-member cluster, stop it and"
+              + " run: mooring recover --data-dir {}",
           config.dataDir().toAbsolutePath().normalize());
     }
     return false;

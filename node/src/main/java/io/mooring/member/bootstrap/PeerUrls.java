@@ -69,7 +69,7 @@ public final class PeerUrls {
       failures.forEach(
           (url, reason) -> {
             if (logged.add(url)) {
-              LOG.warn("waiting for the host name of {}: {}", url, reason);
+              LOG.warn("waiting for the host name of {} to resolve: {}", url, reason);
             }
           });
       LockSupport.parkNanos(RETRY_NS);

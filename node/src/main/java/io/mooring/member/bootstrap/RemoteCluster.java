@@ -220,7 +220,7 @@ public final class RemoteCluster implements AutoCloseable {
     }
     return endpointsGiven
         ? text
-        : text + "; start a member with mooring, or name the running ones with --endpoints";
+        : text + "; start a member with mooring, or specify running members with --endpoints";
   }
 
   /**

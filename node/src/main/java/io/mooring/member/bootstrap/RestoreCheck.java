@@ -36,12 +36,12 @@ public final class RestoreCheck {
     try (Snapshot snapshot = engine.snapshot()) {
       if (MemberTable.restore(snapshot).list().size() == 1) {
         throw new StartException(
-            ("data-dir: %s was restored as a cluster of one, but the settings name other members."
-                    + " Move its folder member away, and restore again with this member's settings:"
-                    + " mooring snapshot restore BACKUP --config-file FILE, or with --name,"
-                    + " --initial-cluster and --initial-advertise-peer-urls. To run it alone and"
-                    + " add the others as empty members, run mooring recover, or start it once"
-                    + " with --force-new-cluster")
+            ("data-dir: %s was restored as a single-member cluster, but the settings list other"
+                    + " members. Move its member subdirectory elsewhere and restore again with this"
+                    + " member's settings: mooring snapshot restore BACKUP --config-file FILE, or"
+                    + " with --name, --initial-cluster and --initial-advertise-peer-urls. To run it"
+                    + " alone and add the others as new members, run mooring recover, or start it"
+                    + " once with --force-new-cluster")
                 .formatted(config.dataDir()));
       }
     }

@@ -59,7 +59,8 @@ public final class SrvDiscovery {
     // As in etcd, one service is enough: some servers answer with an error for an unknown name.
     failures.forEach(failure -> LOG.warn("discovery-srv: {}", failure));
     if (found.isEmpty()) {
-      throw refuse(srv, "DNS has no records _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
+      throw refuse(
+          srv, "no DNS SRV records found for _etcd-server-ssl" + suffix + "._tcp or _etcd-server");
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
     int others = 0;
@@ -75,7 +76,7 @@ public final class SrvDiscovery {
     if (!members.containsKey(config.name())) {
       throw refuse(
           srv,
-          "none of its records (%s) is one of initial-advertise-peer-urls (%s)"
+          "none of the SRV records (%s) matches initial-advertise-peer-urls (%s)"
               .formatted(found, config.urls().advertisePeer()));
     }
     members.replaceAll((name, urls) -> List.copyOf(urls));

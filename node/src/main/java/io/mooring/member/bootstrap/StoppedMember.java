@@ -130,7 +130,9 @@ public final class StoppedMember implements AutoCloseable {
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
       throw DataDirectory.refuse(
-          root, "holds no member: there is nothing to " + purpose.name().toLowerCase(Locale.ROOT));
+          root,
+          "contains no member data, so there is nothing to "
+              + purpose.name().toLowerCase(Locale.ROOT));
     }
     ConfiguredEngine engine = Engines.find().configureStored(stored.engine(), config).asReadOnly();
     DataDirectory directory =
@@ -150,7 +152,7 @@ public final class StoppedMember implements AutoCloseable {
   private static String advice(Exception failure) {
     return Damage.provenBy(failure) == null
         ? ""
-        : ". The member is damaged, and nothing is changed; see docs/reference/damage.md";
+        : ". The member is corrupted, and nothing was changed; see docs/reference/damage.md";
   }
 
   /**
@@ -166,7 +168,9 @@ public final class StoppedMember implements AutoCloseable {
     if (mark.damage().kind() != Damage.Kind.STORE) {
       throw DataDirectory.refuse(
           directory.root(),
-          "its files verify, but it stays " + mark.describe() + ". See docs/reference/damage.md");
+          "its files passed verification, but it remains "
+              + mark.describe()
+              + ". See docs/reference/damage.md");
     }
     checkUser(directory.root());
     try {
@@ -210,7 +214,8 @@ public final class StoppedMember implements AutoCloseable {
 
   private void force(SegmentLog log) throws IOException {
     if (!log.last().equals(survivor.last)) { // between the two locks
-      throw DataDirectory.refuse(directory.root(), "its member has just run; repeat the command");
+      throw DataDirectory.refuse(
+          directory.root(), "the member was running a moment ago; retry the command");
     }
     DirectoryFile file = directory.directories();
     if (file.joining()) { // first, since a member that is joining may discard its data
@@ -236,7 +241,9 @@ public final class StoppedMember implements AutoCloseable {
       if (CurrentProcess.userId() == FileModes.ROOT
           && FileModes.ownerId(member) != FileModes.ROOT) {
         throw DataDirectory.refuse(
-            root, "run the command as its owner %s, not as root".formatted(Files.getOwner(member)));
+            root,
+            "run the command as the directory's owner, %s, not as root"
+                .formatted(Files.getOwner(member)));
       }
     } catch (IOException e) {
       throw DataDirectory.refuse(root, e);
@@ -263,8 +270,8 @@ public final class StoppedMember implements AutoCloseable {
     if (last.index() == 0 && purpose == Purpose.RECOVER) {
       throw DataDirectory.refuse(
           directory.root(),
-          "this member has joined a cluster, but has received none of its data: use the data"
-              + " directory of another member, or a backup");
+          "this member joined a cluster but never received its data; use another member's data"
+              + " directory or a backup");
     }
     Identity identity = directory.format().identity();
     Location recorded = directory.previousLocation();

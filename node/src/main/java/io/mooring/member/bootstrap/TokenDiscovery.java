@@ -81,7 +81,7 @@ public final class TokenDiscovery {
       try {
         return waitForAll();
       } catch (UnavailableException e) {
-        LOG.warn("discovery: {}; trying again in {} ms", e.getMessage(), pauseMs);
+        LOG.warn("discovery: {}; retrying in {} ms", e.getMessage(), pauseMs);
         pause(pauseMs);
       }
     }
@@ -117,7 +117,7 @@ public final class TokenDiscovery {
   private void pause(long ms) {
     for (long left = ms; left > 0; left -= POLL_MS) {
       if (aborted.getAsBoolean()) {
-        throw new StartException("discovery: ended before all members had registered");
+        throw new StartException("discovery: stopped before all members had registered");
       }
       connection.pause(POLL_MS);
     }

@@ -63,7 +63,7 @@ final class Conditions implements Hooks {
             throw new IllegalArgumentException(
                 "cannot advance by "
                     + time
-                    + ": a clock goes forward, by at most 100 years in all");
+                    + ": the clock can only move forward, by at most 100 years in total");
           }
           return ns + time.toNanos();
         });
@@ -76,7 +76,7 @@ final class Conditions implements Hooks {
 
   void delaySyncs(Duration each) {
     if (each.isNegative()) {
-      throw new IllegalArgumentException("the delay of a sync must not be negative: " + each);
+      throw new IllegalArgumentException("the fsync delay must not be negative: " + each);
     }
     delay
         .getAndSet(new Delay(TimeUnit.NANOSECONDS.convert(each), new CountDownLatch(1)))

@@ -325,7 +325,7 @@ public final class ControlledMember implements AutoCloseable {
   public MemberCore core() {
     RunningMember running = member.running();
     if (running == null) {
-      throw new IllegalStateException("the member does not run");
+      throw new IllegalStateException("the member is not running");
     }
     return running.core();
   }

@@ -45,7 +45,7 @@ public record ConfiguredEngine(
     if (Files.notExists(config.directory())) {
       throw new EngineException(
           EngineException.Kind.CORRUPT,
-          "the store is damaged: " + config.directory() + " is missing",
+          "the store is corrupted: " + config.directory() + " is missing",
           null);
     }
     Thread thread = Thread.currentThread();
@@ -59,7 +59,7 @@ public record ConfiguredEngine(
       throw e;
     } catch (RuntimeException | LinkageError e) {
       String message =
-          "the engine %s of %s cannot be opened: %s"
+          "cannot open storage engine %s from %s: %s"
               .formatted(provider.name(), Engines.origin(provider.getClass()), Engines.describe(e));
       throw new EngineException(EngineException.Kind.IO, message, e);
     } finally {

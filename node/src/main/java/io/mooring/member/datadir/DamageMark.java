@@ -44,7 +44,7 @@ public record DamageMark(Damage damage, long foundUnixMs) {
 
   /** Says what was found, and when. */
   public String describe() {
-    return "marked as damaged at "
+    return "marked as corrupted at "
         + Instant.ofEpochSecond(foundUnixMs / 1_000)
         + ": "
         + damage.finding();

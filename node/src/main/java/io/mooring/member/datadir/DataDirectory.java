@@ -91,7 +91,7 @@ public final class DataDirectory implements AutoCloseable {
     this.readOnly = true;
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
-      throw refuse(root, "holds no member");
+      throw refuse(root, "contains no member data");
     }
     stored.checkReadableBy(wanted, root);
     checkEngine();
@@ -179,7 +179,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   public static void remove(Path root) throws IOException {
     if (Files.isSymbolicLink(root)) {
-      throw refuse(root, "is a link; remove it");
+      throw refuse(root, "is a symbolic link; remove it");
     }
     if (Files.exists(root)) {
       FileOps.deleteTree(root, DirectoryLock.take(root));
@@ -237,7 +237,7 @@ public final class DataDirectory implements AutoCloseable {
   /** Leaves a link, a mount point, and a directory with files of others. */
   static void removeIfEmpty(Path directory) {
     if (!Files.isSymbolicLink(directory) && !directory.toFile().delete()) {
-      LOG.debug("{} is not removed", directory);
+      LOG.debug("failed to remove {}", directory);
     }
   }
 
@@ -291,7 +291,10 @@ public final class DataDirectory implements AutoCloseable {
       store(created);
       return created;
     } catch (IOException e) {
-      LOG.warn("data-dir: {}: has no id until the next start: {}", root, reason(e));
+      LOG.warn(
+          "data-dir: {}: failed to save the directory ID; will retry at the next startup: {}",
+          root,
+          reason(e));
       return known;
     }
   }
@@ -422,14 +425,14 @@ public final class DataDirectory implements AutoCloseable {
       FormatFile copied = FormatFile.readIfValid(root, DataFile.FORMAT_COPY.path());
       if (copied == null && Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
         LOG.warn(
-            "data-dir: {}: FORMAT is damaged or of another program, and is left alone; an older"
-                + " release needs a copy of member/FORMAT there",
+            "data-dir: {}: FORMAT is corrupted or belongs to another program, and was left"
+                + " unchanged; to run an older release, replace it with a copy of member/FORMAT",
             root);
       } else if (!format.equals(copied)) {
         format.write(copy, syncs);
       }
     } catch (IOException e) {
-      LOG.warn("data-dir: {}: FORMAT is not copied: {}", root, reason(e));
+      LOG.warn("data-dir: {}: failed to copy FORMAT: {}", root, reason(e));
     }
   }
 
@@ -439,8 +442,8 @@ public final class DataDirectory implements AutoCloseable {
       Optional<String> mode = FileModes.sharedMode(root);
       if (mode.isPresent()) {
         LOG.warn(
-            "data-dir: {}: its mode {} lets other users in; the files of this member are private,"
-                + " but a directory of mode 0700 is safer",
+            "data-dir: {}: mode {} allows access by other users; this member's files are private,"
+                + " but mode 0700 is recommended",
             root,
             mode.get());
       }
@@ -491,7 +494,7 @@ public final class DataDirectory implements AutoCloseable {
             && owner != CurrentProcess.userId()) {
           throw refuse(
               root,
-              "others can write to it, and %s in it belongs to user %s; chown or remove that"
+              "is writable by other users, and %s in it is owned by user %s; chown or remove it"
                   .formatted(name, owner));
         }
       }
@@ -508,9 +511,9 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(DataFile.MEMBER.in(DataFile.RESTORING.in(root)))) {
       throw refuse(
           root,
-          "a restore has not completed; repeat it, or remove "
+          "a restore did not complete; run it again, or remove "
               + DataFile.RESTORING.path()
-              + " to start anew");
+              + " to start with an empty directory");
     }
   }
 
@@ -557,7 +560,7 @@ public final class DataDirectory implements AutoCloseable {
           FileOps.syncDirectory(parent);
         }
       } catch (AccessDeniedException unreadable) {
-        LOG.debug("{} is not synced, since this user cannot read it", parent);
+        LOG.debug("skipping fsync of {}, which this user cannot read", parent);
       }
     }
   }
@@ -567,7 +570,7 @@ public final class DataDirectory implements AutoCloseable {
       return "is not a directory";
     }
     if (e instanceof AccessDeniedException denied) {
-      return "no permission for " + denied.getFile() + IoReason.ownerHint(denied);
+      return "permission denied for " + denied.getFile() + IoReason.ownerHint(denied);
     }
     if (e instanceof FileSystemException fault) {
       return "cannot use " + fault.getFile() + ": " + reason(fault);
@@ -598,6 +601,7 @@ public final class DataDirectory implements AutoCloseable {
   static StartException incomplete(Path root, String missing) {
     return refuse(
         root,
-        missing + " is missing, though this member was in use; put it back, or replace the member");
+        missing
+            + " is missing, but this member has been in use; restore it, or replace the member");
   }
 }

@@ -98,7 +98,7 @@ public record DirectoryFile(
     String lines = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
     if (!text.equals(withChecksum(lines))) {
       throw DataDirectory.refuse(
-          root, DataFile.DIRECTORIES.path() + " is damaged; put it back, or replace the member");
+          root, DataFile.DIRECTORIES.path() + " is corrupted; restore it, or replace the member");
     }
     DirectoryIds.Builder ids = DirectoryIds.newBuilder();
     boolean joining = false;

@@ -69,12 +69,12 @@ final class DirectoryLock implements Closeable {
     Path file = directory.toRealPath().resolve(name);
     Object claim = new Object();
     if (HELD.putIfAbsent(file, claim) != null) {
-      throw refusal.apply("in use by another member of this process, which holds its " + name);
+      throw refusal.apply("in use by another member in this process, which has locked its " + name);
     }
     try {
       FileChannel channel = tryLock(file, shared);
       if (channel == null) {
-        throw refusal.apply("in use by another process, which holds its " + name);
+        throw refusal.apply("in use by another process, which has locked its " + name);
       }
       return new DirectoryLock(file, claim, channel);
     } catch (IOException | RuntimeException e) {

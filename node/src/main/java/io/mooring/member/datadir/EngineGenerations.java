@@ -115,7 +115,7 @@ public final class EngineGenerations implements EngineDirectories {
   public String current() throws IOException {
     String name = Files.readString(DataFile.CURRENT.in(root)).strip();
     if (!NAME.matcher(name).matches()) {
-      throw DataDirectory.refuse(root, "member/CURRENT names no engine generation");
+      throw DataDirectory.refuse(root, "member/CURRENT does not name an engine generation");
     }
     return name;
   }
@@ -133,7 +133,7 @@ public final class EngineGenerations implements EngineDirectories {
       if (isCommitted(announced, logBeginning)) {
         if (!Files.isDirectory(member.resolve(announced.name))) {
           throw DataDirectory.refuse(
-              root, "member/" + announced.name + " is missing, though it has replaced the store");
+              root, "member/" + announced.name + ", which replaced the previous store, is missing");
         }
         LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
         adopt();
@@ -234,7 +234,7 @@ public final class EngineGenerations implements EngineDirectories {
   public void announceCopy() throws IOException {
     FormatFile format = FormatFile.readIfValid(root, DataFile.FORMAT.path());
     if (format == null) {
-      throw new IOException(DataFile.FORMAT.in(root) + " is missing or damaged");
+      throw new IOException(DataFile.FORMAT.in(root) + " is missing or corrupted");
     }
     announceConversion(format.engine());
   }
@@ -285,7 +285,7 @@ public final class EngineGenerations implements EngineDirectories {
     }
     Matcher line = ANNOUNCED.matcher(Files.readString(file));
     if (!line.matches()) {
-      throw DataDirectory.refuse(root, "member/INSTALL is damaged");
+      throw DataDirectory.refuse(root, "member/INSTALL is corrupted");
     }
     return new Announced(line.group(1), line.group(2));
   }

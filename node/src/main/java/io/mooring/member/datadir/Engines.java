@@ -27,7 +27,7 @@ public final class Engines {
       ServiceLoader.load(EngineProvider.class, Engines.class.getClassLoader()).forEach(this::add);
     } catch (ServiceConfigurationError | LinkageError e) {
       throw new StartException(
-          "storage-engine: one on the class path cannot be loaded: " + describe(e), e);
+          "storage-engine: failed to load an engine from the class path: " + describe(e), e);
     }
     added.forEach(this::add);
   }
@@ -36,7 +36,7 @@ public final class Engines {
     EngineProvider other = byName.putIfAbsent(provider.name(), provider);
     if (other != null) {
       throw new StartException(
-          "%s: the engine name %s is taken by %s"
+          "%s: the engine name %s is already used by %s"
               .formatted(origin(provider.getClass()), provider.name(), origin(other.getClass())));
     }
   }
@@ -73,8 +73,8 @@ public final class Engines {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
       throw new StartException(
-          ("storage-engine: %s: no such engine is installed, only %s; add its jar to the plug-ins"
-                  + " or to the class path")
+          ("storage-engine: %s: no such engine is installed (available: %s); add its jar to the"
+                  + " plugins directory or the class path")
               .formatted(name, String.join(", ", names())));
     }
     return provider;
@@ -107,8 +107,9 @@ public final class Engines {
     EngineProvider provider = byName.get(name);
     if (provider == null) {
       throw new StartException(
-          ("storage-engine: converting the store to %s needs its present engine %s, which is not"
-                  + " installed; add its jar to the plug-ins or to the class path for this start")
+          ("storage-engine: converting the store to %s requires its current engine, %s, which is"
+                  + " not installed; add its jar to the plugins directory or the class path until"
+                  + " the conversion is done")
               .formatted(config.engine(), name));
     }
     Map<String, String> options = config.disk().engineOptions().named().valuesFor(provider, byName);
@@ -137,7 +138,7 @@ public final class Engines {
     }
     String line =
         root instanceof ClassNotFoundException
-            ? "it needs the class " + root.getMessage() + "; add the jar that has it"
+            ? "class " + root.getMessage() + " not found; add the jar that contains it"
             : root.toString();
     return line.replaceAll("\\p{Cc}+", " ");
   }

@@ -91,7 +91,7 @@ public record FormatFile(
   static FormatFile read(Path root, String name) throws IOException {
     Path file = root.resolve(name);
     if (Files.size(file) > MAX_BYTES) {
-      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
+      throw DataDirectory.refuse(root, name + " is not a Mooring file");
     }
     Map<String, String> values = new LinkedHashMap<>();
     // Earlier releases wrote numbers in the digits of their locale, all of which parseInt reads.
@@ -103,7 +103,7 @@ public record FormatFile(
       }
     }
     if (!"mooring".equals(values.get("product"))) {
-      throw DataDirectory.refuse(root, name + " is not a file of Mooring");
+      throw DataDirectory.refuse(root, name + " is not a Mooring file");
     }
     try {
       int format = Integer.parseInt(required(values, "format"));
@@ -117,7 +117,7 @@ public record FormatFile(
           values.getOrDefault("written-by", "unknown"),
           format == MARKED_FORMAT ? DamageMark.parse(values) : null);
     } catch (IllegalArgumentException e) {
-      throw DataDirectory.refuse(root, name + " is damaged: " + e.getMessage());
+      throw DataDirectory.refuse(root, name + " is corrupted: " + e.getMessage());
     }
   }
 
@@ -126,19 +126,21 @@ public record FormatFile(
     if (isNewer()) {
       throw DataDirectory.refuse(
           root,
-          "format %s written by Mooring %s, this is Mooring %s, which reads up to format %s"
+          ("format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
+                  + " %s")
               .formatted(format, writtenBy, wanted.writtenBy, wanted.format));
     }
     if (!engine.equals(wanted.engine)) { // another process has converted it since FORMAT was read
       throw DataDirectory.refuse(
           root,
-          "written by engine %s, but this process asks for %s; try again"
+          "written by engine %s, but this process is configured for %s; try again"
               .formatted(engine, wanted.engine));
     }
     if (engineFormat > wanted.engineFormat) {
       throw DataDirectory.refuse(
           root,
-          "%s format %s written by Mooring %s, this is Mooring %s, which reads up to format %s"
+          ("%s format %s was written by Mooring %s; this is Mooring %s, which supports up to format"
+                  + " %s")
               .formatted(engine, engineFormat, writtenBy, wanted.writtenBy, wanted.engineFormat));
     }
   }

@@ -58,7 +58,7 @@ public enum KnownClusterFile {
     if (lines.isEmpty()
         || !lines.get(0).matches(CLUSTER + "[0-9a-f]{1,16}")
         || !lines.stream().skip(1).allMatch(line -> line.startsWith(PEER_URL))) {
-      throw DataDirectory.refuse(root, file + " is damaged; put it back, or delete it");
+      throw DataDirectory.refuse(root, file + " is corrupted; restore or delete it");
     }
     return KnownCluster.newBuilder()
         .setClusterId(Long.parseUnsignedLong(lines.get(0).substring(CLUSTER.length()), 16))

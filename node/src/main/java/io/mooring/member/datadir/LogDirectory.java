@@ -72,8 +72,8 @@ public final class LogDirectory implements Closeable {
     if (holdsLog(walDir)) {
       throw refuse(
           walDir,
-          "holds the log of another or an earlier member; put back its data directory, or remove"
-              + " the log (*.seg and CLEAN) to start anew");
+          "contains the Raft log of a different or earlier member; restore that member's data"
+              + " directory, or remove the log (*.seg and CLEAN) to start as a new member");
     }
   }
 
@@ -161,7 +161,8 @@ public final class LogDirectory implements Closeable {
         owner.write(syncs);
       } catch (IOException e) {
         LOG.warn(
-            "wal-dir: {}: does not know its data directory until the next start: {}",
+            "wal-dir: {}: failed to record the owning data directory; will retry at the next"
+                + " startup: {}",
             owner.logDir().path(),
             IoReason.of(e));
       }
@@ -198,10 +199,10 @@ public final class LogDirectory implements Closeable {
     Path log = place.toRealPath();
     return DataDirectory.refuse(
         root,
-        ("is a copy: the log in %s belongs to the directory that has last started as %s. For a"
-                + " whole copy, stop that member, copy its data directory with cp -aL, which"
-                + " follows links, and use the copy without this wal-dir. If this directory has"
-                + " taken the other's place for good, delete %s")
+        ("is a copy: the Raft log in %s belongs to the data directory last started as %s. To make a"
+                + " complete copy, stop that member, copy its data directory with cp -aL (which"
+                + " follows links), and use the copy without this wal-dir. If this directory has"
+                + " permanently replaced the original, delete %s")
             .formatted(log, recorded.dataDir().path(), log.resolve(SegmentLog.OWNER_FILE)));
   }
 
@@ -235,7 +236,7 @@ public final class LogDirectory implements Closeable {
     String where = " (in " + Files.readSymbolicLink(entry) + ")";
     return new StartException(
         DataDirectory.incomplete(root, part + where).getMessage()
-            + ". If the log has moved, set wal-dir (MOORING_WAL_DIR) to its new place");
+            + ". If the Raft log was moved, set wal-dir (MOORING_WAL_DIR) to its new location");
   }
 
   private boolean isLinked(Path place) throws IOException {
@@ -256,7 +257,7 @@ public final class LogDirectory implements Closeable {
   /** After a crash at any step, the next start finds the whole log and goes on from there. */
   private void moveOrLink(Path place) throws IOException {
     if (place.startsWith(entry)) {
-      throw refuse(place, "must not be inside of " + entry);
+      throw refuse(place, "must not be inside " + entry);
     }
     Path member = DataFile.MEMBER.in(root);
     if (!FileOps.canLinkIn(member)) {
@@ -271,7 +272,7 @@ public final class LogDirectory implements Closeable {
     claim(place);
     DataDirectory.syncParents(place);
     if (moves) {
-      LOG.info("wal-dir: moving the log from {} to {}", entry, place);
+      LOG.info("wal-dir: moving the Raft log from {} to {}", entry, place);
       copyTo(place);
     }
     if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
@@ -294,13 +295,13 @@ public final class LogDirectory implements Closeable {
     if (!copy) {
       throw refuse(
           place,
-          "holds a log, but the log of this member is in %s; remove the one that is out of date"
+          "contains a Raft log, but this member's log is in %s; remove whichever is out of date"
               .formatted(present));
     }
     if (Files.isSymbolicLink(entry)) {
       throw refuse(
           place,
-          "the log of this member is in %s; move its files here, or copy them and remove %s"
+          "this member's Raft log is in %s; move its files here, or copy them and remove %s"
               .formatted(present, entry));
     }
   }

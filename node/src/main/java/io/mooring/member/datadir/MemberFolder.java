@@ -66,8 +66,8 @@ public final class MemberFolder {
     }
     throw DataDirectory.refuse(
         root,
-        "FORMAT is missing, though member holds data; copy it from the data directory that member"
-            + " comes from, or remove member to start anew");
+        "FORMAT is missing, but the member subdirectory contains data; copy FORMAT from the"
+            + " original data directory, or remove the subdirectory to start as a new member");
   }
 
   private static boolean holdsData(Path member) throws IOException {

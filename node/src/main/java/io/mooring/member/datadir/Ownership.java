@@ -64,7 +64,7 @@ public final class Ownership {
         giveToOwner(walDir, LogDirectory::isOwnFile);
       }
     } catch (IOException e) {
-      LOG.warn("data-dir: {}: some files still belong to root: {}", root, IoReason.of(e));
+      LOG.warn("data-dir: {}: some files are still owned by root: {}", root, IoReason.of(e));
     }
   }
 

@@ -123,7 +123,7 @@ public final class ListenAddresses {
         InetSocketAddress address = new InetSocketAddress(MemberUrl.host(url), MemberUrl.port(url));
         if (address.getPort() != 0
             && held.stream().anyMatch(own -> address.equals(own.getLocalSocketAddress()))) {
-          throw new IOException("another URL has this address");
+          throw new IOException("another URL uses the same address");
         }
         socket.bind(address);
       } catch (IOException e) {
@@ -143,7 +143,7 @@ public final class ListenAddresses {
     // A socket is neither a file nor a directory nor a link.
     if (!Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
         .isOther()) {
-      throw new IOException("the path exists, and is not a socket");
+      throw new IOException("the path exists and is not a socket");
     }
     if (isListening(path)) {
       throw new IOException("Address already in use");
@@ -163,7 +163,7 @@ public final class ListenAddresses {
     try {
       socket.close();
     } catch (IOException e) {
-      throw new StartException("closing a probe of a port: " + e.getMessage());
+      throw new StartException("failed to close a test socket: " + e.getMessage());
     }
   }
 }

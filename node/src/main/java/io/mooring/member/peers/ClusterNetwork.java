@@ -208,7 +208,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   @Override
   public void cancelSends() {
     snapshotRecipients.clear();
-    network.cancelSnapshots("this member does not lead any more");
+    network.cancelSnapshots("this member is no longer the leader");
   }
 
   @Override

@@ -117,7 +117,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   public Future<String> inquire(String question, long deadlineNs) {
     BiFunction<String, Long, Future<String>> answers = inquiries;
     return answers == null
-        ? Future.failedFuture("this member does not serve yet")
+        ? Future.failedFuture("this member is not ready yet")
         : answers.apply(question, deadlineNs);
   }
 

@@ -161,7 +161,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
 
     @Override
     public Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs) {
-      return Future.failedFuture("this member is damaged");
+      return Future.failedFuture("this member is corrupted");
     }
   }
 }

@@ -82,7 +82,7 @@ class BootstrapTest {
   void forceNewClusterNeedsData() {
     assertThatThrownBy(() -> bootstrap("--data-dir typo --force-new-cluster", null))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("typo holds no member");
+        .hasMessageContaining("typo contains no member data");
   }
 
   @Test
@@ -246,12 +246,11 @@ class BootstrapTest {
             new Found(
                 1, List.of(good.get(0), good.get(1), member(3, "", "http://127.0.0.1:12380"))));
     for (Found found : nonsense) {
-      assertRefused(
-          line, found, "another member responds with an invalid description of the cluster");
+      assertRefused(line, found, "another member returned an invalid cluster description");
     }
     assertRefused(
         line,
         new Found(1, List.of(good.get(0), good.get(1), member(3, "", "http://a b"))),
-        "another member responds with an invalid peer URL");
+        "another member returned an invalid peer URL");
   }
 }

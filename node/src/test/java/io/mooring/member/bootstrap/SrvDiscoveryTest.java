@@ -186,10 +186,11 @@ class SrvDiscoveryTest {
   void missingRecordsAreRefused() {
     assertThatThrownBy(() -> discover("--discovery-srv=other.test"))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("discovery-srv: \"other.test\": DNS has no records _etcd-server");
+        .hasMessageContaining(
+            "discovery-srv: \"other.test\": no DNS SRV records found for _etcd-server");
     assertThatThrownBy(() -> discover("--discovery-srv=cluster.test"))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("is one of initial-advertise-peer-urls");
+        .hasMessageContaining("matches initial-advertise-peer-urls");
     assertThatThrownBy(
             () -> discover("--discovery-srv=cluster.test", "--initial-cluster=default=http://a:1"))
         .hasMessageContaining("cannot be set together with initial-cluster");

@@ -145,7 +145,7 @@ class DataDirectoryTest {
     Files.setPosixFilePermissions(root(), PosixFilePermissions.fromString("rwxrwxrwx"));
     Path link = Files.createSymbolicLink(root().resolve("member"), temp);
     Files.setAttribute(link, "unix:uid", 4711, LinkOption.NOFOLLOW_LINKS);
-    assertRefused(lmdb, "others can write to it, and member in it belongs to user 4711");
+    assertRefused(lmdb, "is writable by other users, and member in it is owned by user 4711");
   }
 
   @Test
@@ -203,14 +203,14 @@ class DataDirectoryTest {
   @Test
   void aRestoreThatWasKilledIsNotTakenForAnEmptyDirectory() throws IOException {
     Files.createDirectories(root().resolve(".restoring/member"));
-    assertRefused(lmdb, "a restore has not completed");
+    assertRefused(lmdb, "a restore did not complete");
   }
 
   @Test
   @Covers({"S17", "B72"})
   void aDirectoryInUseIsRefusedAndUsableAfterwards() {
     DataDirectory holder = DataDirectory.open(root(), lmdb);
-    assertRefused(lmdb, "in use by another member of this process");
+    assertRefused(lmdb, "in use by another member in this process");
     holder.close();
     DataDirectory.open(root(), lmdb).close();
   }
@@ -233,7 +233,7 @@ class DataDirectoryTest {
   @Covers("B73")
   void anotherEngineIsRefused() throws IOException {
     firstStart();
-    assertRefused(FormatFile.of("rocksdb", 1, IDENTITY), "engine lmdb", "asks for rocksdb");
+    assertRefused(FormatFile.of("rocksdb", 1, IDENTITY), "engine lmdb", "configured for rocksdb");
   }
 
   @Test
@@ -244,12 +244,12 @@ class DataDirectoryTest {
     String text = Files.readString(format);
     String newer = text.replace("\nformat=1", "\nformat=2").replace("by=", "by=9.");
     Files.writeString(format, newer);
-    assertRefused(lmdb, "format 2 written by Mooring 9.", "reads up to format 1");
+    assertRefused(lmdb, "format 2 was written by Mooring 9.", "supports up to format 1");
     Files.writeString(format, text.replace("engine-format=1", "engine-format=3"));
-    assertRefused(lmdb, "lmdb format 3 written by", "reads up to format 1");
+    assertRefused(lmdb, "lmdb format 3 was written by", "supports up to format 1");
     FileOps.deleteTree(root().resolve("member"));
     Files.writeString(root().resolve("FORMAT"), newer);
-    assertRefused(lmdb, "format 2 written by Mooring 9.", "reads up to format 1");
+    assertRefused(lmdb, "format 2 was written by Mooring 9.", "supports up to format 1");
   }
 
   @ParameterizedTest
@@ -262,7 +262,7 @@ class DataDirectoryTest {
       assertRefused(lmdb, ": " + name + " is");
     }
     Files.write(root().resolve(name), new byte[5000]);
-    assertRefused(lmdb, name + " is not a file of Mooring");
+    assertRefused(lmdb, name + " is not a Mooring file");
   }
 
   @Test
@@ -321,10 +321,10 @@ class DataDirectoryTest {
     }
     assertThatThrownBy(() -> DataDirectory.open(root(), lmdb, temp))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("the log of this member is in " + disk.toRealPath());
+        .hasMessageContaining("this member's Raft log is in " + disk.toRealPath());
     assertThatThrownBy(() -> DataDirectory.open(temp.resolve("other"), lmdb, disk))
         .hasMessageContaining(
-            "wal-dir: " + disk + ": holds the log of another or an earlier member");
+            "wal-dir: " + disk + ": contains the Raft log of a different or earlier member");
   }
 
   @Test
@@ -357,7 +357,7 @@ class DataDirectoryTest {
     Path disk = Files.createDirectory(temp.resolve("disk"));
     Files.writeString(disk.resolve(SEGMENT), "other entries");
     assertThatThrownBy(() -> DataDirectory.open(root(), lmdb, disk))
-        .hasMessageContainingAll("wal-dir: " + disk, "remove the one that is out of date");
+        .hasMessageContainingAll("wal-dir: " + disk, "remove whichever is out of date");
     assertThat(disk.resolve(SEGMENT)).hasContent("other entries");
     assertThat(root().resolve("member/log").resolve(SEGMENT)).isEmptyFile();
   }

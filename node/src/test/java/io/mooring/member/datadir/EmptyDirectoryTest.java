@@ -35,6 +35,6 @@ class EmptyDirectoryTest {
     String hex = Long.toHexString(id());
     Path file = DataFile.DIRECTORIES.in(root);
     Files.writeString(file, Files.readString(file).replace(hex, "2"));
-    assertThatThrownBy(this::id).hasMessageContaining("member/DIRECTORIES is damaged");
+    assertThatThrownBy(this::id).hasMessageContaining("member/DIRECTORIES is corrupted");
   }
 }

@@ -26,6 +26,6 @@ class KnownClusterFileTest {
 
     Files.write(file, new byte[] {(byte) 0xff, 0});
     assertThatThrownBy(() -> KnownClusterFile.MET.read(root))
-        .hasMessageContaining("member/MET-CLUSTER is damaged");
+        .hasMessageContaining("member/MET-CLUSTER is corrupted");
   }
 }

@@ -256,15 +256,16 @@ public final class DiskSpace {
         nearlyFull && !lacksSpace ? ClusterCapacity.UNLIMITED : deleteBytes, lacksSpace, index);
     if (lacksSpace && !full) {
       LOG.warn(
-          "{}; all members refuse writes that need space (alarm NOSPACE) until there is more:"
-              + " delete keys and compact, or provide more space",
+          "{}; raising the NOSPACE alarm, so all members reject writes that need space. Delete keys"
+              + " and compact, or add capacity",
           shortage(atLimit, limit));
     } else if (nearlyFull && !wasNearlyFull) {
       LOG.warn(
-          "{}; the other members go on, since this one is a learner or needs a snapshot",
+          "{}; the other members are unaffected, because this member is a learner or needs a Raft"
+              + " snapshot",
           shortage(atLimit, limit));
     } else if (!nearlyFull && wasNearlyFull) {
-      LOG.info("the store has space again: {} MiB of the disk are free", freeBytes / MEBIBYTE);
+      LOG.info("the store has space again: {} MiB free on disk", freeBytes / MEBIBYTE);
     }
     full = lacksSpace;
     if (!nearlyFull) {
@@ -292,8 +293,8 @@ public final class DiskSpace {
   /** Says what is nearly full. */
   private String shortage(boolean atLimit, Disk limit) {
     return atLimit
-        ? ("the store is near the largest size of its engine, %s MiB (for lmdb the engine option"
-                + " map-bytes)")
+        ? ("the store is near its engine's maximum size of %s MiB (for lmdb, the map-bytes engine"
+                + " option)")
             .formatted(limit.totalBytes / MEBIBYTE)
         : "the disk is nearly full: %s MiB are free".formatted(freeBytes / MEBIBYTE);
   }
@@ -303,7 +304,7 @@ public final class DiskSpace {
       storage.releaseSpace(engineFreeBytes);
     } catch (EngineException e) {
       // An engine reports its faults itself; this one may also have been closed or replaced.
-      LOG.debug("the engine released no space: {}", e.getMessage());
+      LOG.debug("the storage engine failed to release space: {}", e.getMessage());
     }
   }
 

@@ -142,9 +142,8 @@ final class ExpiryAdmission implements Proposals {
     if (first) {
       postponedNs = loop.nowNs();
       LOG.warn(
-          "{} expired leases keep their keys: the disk has too little space to delete them, or the"
-              + " heap too little free memory; compact to the newest revision, delete their keys"
-              + " in parts, or free space",
+          "cannot delete the keys of {} expired leases: not enough disk space or free heap; compact"
+              + " to the latest revision, delete the keys in batches, or free disk space",
           postponed.size());
     }
   }

@@ -20,10 +20,10 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
     return ofHeap(
         smallest.deleteMemberId(),
         "the request changes too many keys at once for this member's heap"
-            + (smallest.heapShort() ? ", of which clients or the store hold much; " : "; ")
-            + (smallest.heapShort() && keys == 0 ? "compact to the newest revision, then " : "")
+            + (smallest.heapShort() ? ", much of which is in use by clients or the store; " : "; ")
+            + (smallest.heapShort() && keys == 0 ? "compact to the latest revision, then " : "")
             + (command.hasLeaseRevoke()
-                ? "delete the keys of the lease first, in ranges of"
+                ? "delete the lease's keys first, in ranges of"
                 : "split it into requests of")
             + " at most "
             + Math.max(1, keys)
@@ -35,7 +35,7 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
         smallest.heapMemberId(),
         "the request is too large for this member's heap; write at most "
             + Math.max(maxBytes, Limits.REQUEST_BYTES)
-            + " bytes at once");
+            + " bytes per request");
   }
 
   EtcdException leaseFull(long leaseId) {
@@ -43,7 +43,7 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
         smallest.heapMemberId(),
         String.format(
                 Locale.ROOT,
-                "lease %016x has as many keys as this member's heap can delete",
+                "lease %016x already has as many keys as this member's heap can delete",
                 leaseId)
             + " at once; use another lease");
   }
@@ -59,24 +59,24 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
     String advice;
     if (command.hasPut()) {
       what = "put";
-      advice = "write less, or delete keys and compact to the newest revision";
+      advice = "write less data, or delete keys and compact to the latest revision";
     } else if (command.hasTxn() && TxnShape.puts(command.getTxn())) {
       what = "transaction";
-      advice = "split it, or compact to the newest revision";
+      advice = "split it, or compact to the latest revision";
     } else if (command.hasCompaction()) {
       what = "compaction";
-      advice = "compact to the newest revision, which needs no space";
+      advice = "compact to the latest revision, which needs no space";
     } else if (keys == 0) {
-      advice = "compact to the newest revision and try again";
+      advice = "compact to the latest revision and retry";
     } else {
       advice =
           "delete at most "
               + keys
               + (command.hasLeaseRevoke() ? " of the lease's keys" : " keys")
-              + " at a time and compact to the newest revision after each delete";
+              + " at a time and compact to the latest revision after each delete";
     }
     String details =
-        what + ", which writes more than the " + limitBytes / 1024 + " KiB that it may use: ";
+        what + ", which would write more than the " + limitBytes / 1024 + " KiB available to it: ";
     return MooringError.NO_DISK_SPACE
         .error(details + advice + ", or free space on the disk" + limitOf(smallest.diskMemberId()))
         .exception();
@@ -85,6 +85,6 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
   private String limitOf(long smallestId) {
     return smallestId == memberId
         ? ""
-        : String.format(Locale.ROOT, " (the limit is that of member %x)", smallestId);
+        : String.format(Locale.ROOT, " (limited by member %x)", smallestId);
   }
 }

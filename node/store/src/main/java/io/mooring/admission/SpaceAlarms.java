@@ -152,8 +152,9 @@ public final class SpaceAlarms {
   private void report(boolean raised) {
     if (raised && !reported && !diskFull.getAsBoolean() && !hasRoom()) {
       LOG.warn(
-          "the store has reached its quota, {} of {} bytes: all members refuse writes that need"
-              + " space (alarm NOSPACE) until there is more",
+          "storage quota exceeded ({} of {} bytes used); raising the NOSPACE alarm, so all members"
+              + " reject writes that need space. Delete keys and compact, or increase"
+              + " quota-backend-bytes",
           usedBytes.getAsLong(),
           quotaBytes);
     }

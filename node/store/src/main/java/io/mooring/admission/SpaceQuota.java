@@ -105,9 +105,9 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
       return EtcdError.NO_SPACE;
     }
     return MooringError.TOO_LITTLE_SPACE.error(
-        "the heap for the engine memory: clients hold "
+        "the heap for the memory engine: clients are using "
             + (lentBytes >> 20)
-            + " MiB of it, and the largest holder is "
+            + " MiB of it, and the heaviest user is "
             + clients.largestHolder(ClientShares.Resource.MEMORY));
   }
 }

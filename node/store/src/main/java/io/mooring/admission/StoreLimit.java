@@ -16,7 +16,7 @@ public record StoreLimit(long bytes, long memberId, Kind kind) {
     HEAP("the quota or the heap"),
     DISK("the disk"),
     /** Of a release that reports no limit. */
-    ALARM("the last alarm NOSPACE");
+    ALARM("the last NOSPACE alarm");
 
     private final String text;
 

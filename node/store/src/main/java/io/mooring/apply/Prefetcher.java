@@ -127,7 +127,7 @@ public final class Prefetcher {
       }
     } catch (RuntimeException e) {
       // The engine was closed, or the apply thread meets the same fault and reports it.
-      LOG.debug("reading ahead failed: {}", e.toString());
+      LOG.debug("prefetch failed: {}", e.toString());
     }
   }
 

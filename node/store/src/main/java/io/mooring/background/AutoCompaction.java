@@ -292,10 +292,10 @@ public final class AutoCompaction {
                 lastRevision = revision;
                 lastCompactionNs = nowNs;
                 if (outcome.refusal() == null) {
-                  LOG.info("compacted automatically to revision {}", revision);
+                  LOG.info("automatically compacted to revision {}", revision);
                 }
               } else {
-                LOG.warn("automatic compaction refused: {}", outcome.refusal().text());
+                LOG.warn("automatic compaction rejected: {}", outcome.refusal().text());
               }
             })
         .onFailure(
@@ -324,7 +324,7 @@ public final class AutoCompaction {
     if (result.succeeded() && budget.isBehind()) {
       loop.execute(() -> checkSpace(budget));
     } else if (result.failed() && !stopped && spaceWarnings.tryAcquire(loop.nowNs())) {
-      LOG.warn("automatic compaction for space failed: {}", text(result.cause()));
+      LOG.warn("automatic compaction to free space failed: {}", text(result.cause()));
     }
   }
 
@@ -361,7 +361,7 @@ public final class AutoCompaction {
     }
     if (spaceLines.tryAcquire(loop.nowNs())) {
       LOG.info(
-          "compacted automatically to revision {}, since older history does not fit: {}",
+          "automatically compacted to revision {} to free space: {}",
           drop.revision(),
           drop.limit().describe());
     }

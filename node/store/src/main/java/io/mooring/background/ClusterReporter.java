@@ -149,7 +149,7 @@ public final class ClusterReporter {
         nowNs + Math.min(MAX_REPEAT_WARNING_NS, Math.max(REPEAT_WARNING_NS, lastedNs / 6));
     String since = warned ? "still no leader after " + seconds(lastedNs) : "no leader";
     LOG.warn(
-        "{}: writes and linearizable reads wait ({}){}",
+        "{}: writes and linearizable reads are blocked ({}){}",
         since,
         reachableMembers(),
         warned ? failedSinceThen() : "");
@@ -164,18 +164,18 @@ public final class ClusterReporter {
     MemberTable members = consensus.view().members();
     FailureTolerance tolerance = FailureTolerance.seenBy(memberId, members, links);
     if (tolerance.voters() == 0) {
-      return "this member does not know the cluster yet";
+      return "cluster membership is not known yet";
     }
     List<String> missing =
         FailureTolerance.unreachableVoters(memberId, members, links).stream()
             .map(names::of)
             .toList();
-    return "%s of %s members reachable, %s needed%s"
+    return "%s of %s members reachable, quorum is %s%s"
         .formatted(
             tolerance.votersUp(),
             tolerance.voters(),
             tolerance.quorum(),
-            missing.isEmpty() ? "" : "; missing: " + String.join(", ", missing));
+            missing.isEmpty() ? "" : "; unreachable: " + String.join(", ", missing));
   }
 
   private void elected(RaftStatus status, long nowNs) {
@@ -200,7 +200,9 @@ public final class ClusterReporter {
     long failed = failedCalls.getAsLong() - failedCallsBefore;
     return failed == 0
         ? ""
-        : failed == 1 ? "; 1 call has failed since" : "; " + failed + " calls have failed since";
+        : failed == 1
+            ? "; 1 request failed in that time"
+            : "; " + failed + " requests failed in that time";
   }
 
   private void compare(MemberTable before, MemberTable now) {
@@ -215,7 +217,7 @@ public final class ClusterReporter {
         LOG.info(
             "member added: {}{}; {}",
             names.of(member),
-            member.getIsLearner() ? " as a learner, which gets all data and does not vote" : "",
+            member.getIsLearner() ? " as a non-voting learner" : "",
             votingMembers(now));
       } else if (!member.equals(known)) {
         compare(known, member, now);
@@ -225,7 +227,8 @@ public final class ClusterReporter {
 
   private void compare(Member before, Member now, MemberTable table) {
     if (before.getIsLearner() && !now.getIsLearner()) {
-      LOG.info("member promoted: {} votes now; {}", names.of(now), votingMembers(table));
+      LOG.info(
+          "member promoted: {} is now a voting member; {}", names.of(now), votingMembers(table));
     }
     if (!before.getPeerURLsList().equals(now.getPeerURLsList())) {
       LOG.info(

@@ -48,7 +48,7 @@ public final class HistoryReach {
   public HistoryReach(Loop loop, Clock clock, Supplier<View> view, Dangers dangers) {
     this.clock = clock;
     this.view = view;
-    this.danger = dangers.declare("short-history", "Too little history fits");
+    this.danger = dangers.declare("short-history", "Not enough space for history");
     this.timer = new Periodic(loop, INTERVAL_NS, this::sample);
   }
 
@@ -129,9 +129,9 @@ public final class HistoryReach {
       danger.clear();
     } else if (known && compactRevision == droppedTo && reachNs < RECONNECT_NS) {
       danger.raise(
-          "Space leaves less than 15 seconds of history, so a watcher that reconnects may have to"
-              + " read all its keys again. Raise --quota-backend-bytes, or give the fullest member"
-              + " more disk or heap.");
+          "There is space for less than 15 seconds of history, so a watcher that reconnects may"
+              + " have to reload all its keys. Increase --quota-backend-bytes, or give the fullest"
+              + " member more disk space or heap.");
     }
   }
 }

@@ -58,10 +58,10 @@ public final class MembershipDangers {
     this.links = links;
     this.memberId = memberId;
     this.names = names;
-    this.lowTolerance =
-        dangers.declare("low-tolerance", "The cluster survives fewer failures than it should");
-    this.lastingLearner = dangers.declare("lasting-learner", "A learner has not become a voter");
-    this.laggingMember = dangers.declare("lagging-member", "This member lags behind the cluster");
+    this.lowTolerance = dangers.declare("low-tolerance", "Failure tolerance is reduced");
+    this.lastingLearner = dangers.declare("lasting-learner", "A learner has not been promoted");
+    this.laggingMember =
+        dangers.declare("lagging-member", "This member is lagging behind the leader");
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
@@ -87,8 +87,8 @@ public final class MembershipDangers {
       laggingMember.clear();
     } else {
       laggingMember.raise(
-          "It treats readers as if it had no leader, until it has caught up. Check its link to the"
-              + " leader, its disk and its processors.");
+          "Until it catches up, it handles reads as if it had no leader. Check its network"
+              + " connection to the leader, its disk and its CPU.");
     }
   }
 
@@ -108,8 +108,9 @@ public final class MembershipDangers {
   private String remedy(MemberTable members) {
     List<Long> unreachable = FailureTolerance.unreachableVoters(memberId, members, links);
     return unreachable.isEmpty()
-        ? " See the log of %s for why it does not vote yet.".formatted(named(members.learners()))
-        : " Start %s, or repair the network.".formatted(named(unreachable));
+        ? " Check the server log of %s to see why it has not been promoted."
+            .formatted(named(members.learners()))
+        : " Start %s, or restore network connectivity.".formatted(named(unreachable));
   }
 
   private void checkLearners(List<Long> learners, long nowNs) {
@@ -124,9 +125,9 @@ public final class MembershipDangers {
       lastingLearner.clear();
     } else {
       lastingLearner.raise(
-          ("For more than %s minutes without a vote: %s. The log of a learner says why it does not"
-                  + " catch up, such as a disk that is too small. One that was added by hand needs"
-                  + " mooring member promote.")
+          ("Still a learner after more than %s minutes: %s. A learner's server log shows why it is"
+                  + " not catching up (for example, its disk is too small). If it was added"
+                  + " manually, run mooring member promote.")
               .formatted(TimeUnit.NANOSECONDS.toMinutes(LEARNER_GRACE_NS), named(lasting)));
     }
   }

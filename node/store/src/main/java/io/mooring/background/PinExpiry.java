@@ -65,8 +65,8 @@ public final class PinExpiry {
       firstRoomBytes = roomBytes;
     } else if (firstRoomBytes > 0 && roomBytes < firstRoomBytes / LAST_PART) {
       LOG.warn(
-          "a backup, a snapshot or a slow reader loses the compacted history from revision {} on,"
-              + " since new writes need its space",
+          "releasing compacted history from revision {} to make space for new writes; any backup,"
+              + " Raft snapshot or slow read that still needs it will fail",
           pins.lowest());
       pins.breakBelow(compactRevision);
       firstRoomBytes = NOT_HELD_BACK;

@@ -58,7 +58,7 @@ public final class SampleFile {
     } catch (NoSuchFileException firstStart) {
       return List.of();
     } catch (IOException | NumberFormatException e) {
-      LOG.warn("{} is ignored; the next compaction comes later: {}", file, e.toString());
+      LOG.warn("ignoring {}, which delays the next automatic compaction: {}", file, e.toString());
       return List.of();
     }
   }
@@ -78,7 +78,9 @@ public final class SampleFile {
         lastSave
             .compose(
                 done -> threads.submit(loop, () -> write(content), EtcdError.TOO_MANY_REQUESTS))
-            .onFailure(cause -> LOG.debug("{} is saved with the next sample", file, cause))
+            .onFailure(
+                cause ->
+                    LOG.debug("failed to save {}; will retry with the next sample", file, cause))
             .otherwiseEmpty();
     return lastSave;
   }
@@ -88,7 +90,7 @@ public final class SampleFile {
       writer.replace(file, content);
       return true;
     } catch (IOException e) {
-      LOG.debug("{} is saved with the next sample", file, e);
+      LOG.debug("failed to save {}; will retry with the next sample", file, e);
       return false;
     }
   }

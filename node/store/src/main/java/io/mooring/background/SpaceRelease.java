@@ -79,7 +79,9 @@ public final class SpaceRelease {
     waiting
         .submit(loop, () -> release(engine), EtcdError.TOO_MANY_REQUESTS)
         // An engine reports its faults itself; this one may also be closed, or lack the space.
-        .onFailure(cause -> LOG.debug("the engine released no space: {}", cause.getMessage()))
+        .onFailure(
+            cause ->
+                LOG.debug("the storage engine failed to release space: {}", cause.getMessage()))
         .onComplete(done -> releasing = false);
   }
 

@@ -37,7 +37,7 @@ public final class BackupFile {
     } catch (NoSuchFileException e) {
       throw new IOException("no such file", e);
     } catch (AccessDeniedException e) {
-      throw new IOException("no permission to read it", e);
+      throw new IOException("permission denied", e);
     }
     if (other != null) {
       throw new IOException("not a backup: " + other);
@@ -54,7 +54,7 @@ public final class BackupFile {
       while (left > 0) {
         int count = in.read(buffer, 0, (int) Math.min(left, READ_BYTES));
         if (count < 0) {
-          throw new IOException("the file became shorter while it was read");
+          throw new IOException("the file was truncated while it was being read");
         }
         digest.update(buffer, 0, count);
         left -= count;
@@ -78,11 +78,10 @@ public final class BackupFile {
     long size = Files.size(file);
     if (!hasHash(size)) {
       throw new IOException(
-          "snapshot missing hash but --skip-hash-check=false: "
+          "snapshot missing hash but --skip-hash-check=false: invalid backup size ("
               + size
-              + " bytes are no whole"
-              + " sectors with 32 bytes behind them, so the file is truncated, or was copied out of"
-              + " a data directory");
+              + " bytes): the file is truncated or was copied from a data directory; use mooring"
+              + " snapshot save");
     }
     byte[] expected;
     try (InputStream in = Files.newInputStream(file)) {
@@ -102,7 +101,7 @@ public final class BackupFile {
   private static String place(Path file) throws IOException {
     try (BoltReader database = BoltReader.open(file)) {
       database.verify();
-      return "all pages are well-formed, so a key, a value or the hash itself was changed";
+      return "all pages are well-formed, so a key, a value or the hash itself was modified";
     } catch (BoltException e) {
       return String.valueOf(e.getMessage());
     }

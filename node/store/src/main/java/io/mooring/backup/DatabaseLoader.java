@@ -250,7 +250,8 @@ public final class DatabaseLoader {
   private Loaded finish(long compactRevision, Revisions revisions) throws IOException {
     long revision = Math.max(newestMain, compactRevision);
     if (revision > Long.MAX_VALUE - revisions.bump()) {
-      throw new IOException("revision " + revision + " cannot rise by " + revisions.bump());
+      throw new IOException(
+          "revision " + revision + " is too large to bump by " + revisions.bump());
     }
     revision += revisions.bump();
     boolean keepsHistory = !revisions.markCompacted() && compactRevision < revision;

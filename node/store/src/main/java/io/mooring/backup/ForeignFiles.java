@@ -43,10 +43,11 @@ final class ForeignFiles {
   /** Returns what a file is instead of a backup; null for a backup, be it damaged. Blocks. */
   static @Nullable String describe(Path file) throws IOException {
     if (Files.isDirectory(file)) {
-      return "it is a directory; a backup is one file, which mooring snapshot save writes";
+      return "it is a directory; a backup is a single file written by mooring snapshot save";
     }
     if (Files.exists(file) && !Files.isRegularFile(file)) {
-      return "it is a pipe or a device; a backup is read more than once, so it must be a file";
+      return "it is a pipe or a device; a backup must be a regular file, because it is read more"
+          + " than once";
     }
     byte[] beginning;
     try (InputStream in = Files.newInputStream(file)) {
@@ -62,9 +63,9 @@ final class ForeignFiles {
       }
     }
     if (!BoltReader.hasPage(beginning)) {
-      return isText(beginning) ? "it is text" : "it has no page of a backup's format, bbolt";
+      return isText(beginning) ? "it is a text file" : "it is not in bbolt format";
     }
-    return hasOtherBuckets(file) ? "it is the bbolt database of another program" : null;
+    return hasOtherBuckets(file) ? "it is another program's bbolt database" : null;
   }
 
   private static boolean isText(byte[] bytes) {

@@ -27,7 +27,7 @@ final class KeyValues {
     } catch (InvalidProtocolBufferException e) {
       throw BoltReader.damaged("the value at revision " + at + ": " + e.getMessage());
     }
-    throw BoltReader.damaged("the value at revision " + at + " does not belong to it");
+    throw BoltReader.damaged("the value at revision " + at + " belongs to a different revision");
   }
 
   /** Decodes the value of a delete, which has only a key. */

@@ -40,12 +40,12 @@ record Metadata(long finishedCompaction, long compactRevision, String storageVer
       return;
     }
     if (parts.length < 2 || !parts[0].matches("[0-9]{1,4}") || !parts[1].matches("[0-9]{1,4}")) {
-      throw BoltReader.damaged("the storage version in bucket meta");
+      throw BoltReader.damaged("invalid storage version in bucket meta");
     }
     int version = Integer.parseInt(parts[0]) * 10_000 + Integer.parseInt(parts[1]);
     if (version > NEWEST_MAJOR * 10_000 + NEWEST_MINOR) {
       throw new IOException(
-          "written by etcd in storage version %s, this is Mooring, which reads up to %s.%s"
+          "written by etcd with storage version %s, but Mooring supports only up to %s.%s"
               .formatted(storageVersion, NEWEST_MAJOR, NEWEST_MINOR));
     }
   }

@@ -29,13 +29,12 @@ public final class OutgoingDatabase implements AutoCloseable {
   /** Fails a call whose client is too slow. */
   public static final WireError TOO_SLOW =
       new TransportError(
-          Code.DEADLINE_EXCEEDED, "mooring: the client takes the snapshot too slowly");
+          Code.DEADLINE_EXCEEDED, "mooring: the client is receiving the backup too slowly");
 
   private static final WireError STATE_REPLACED =
       new TransportError(
           Code.UNAVAILABLE,
-          "mooring: this member has received the whole state from its leader; begin the snapshot"
-              + " again");
+          "mooring: this member installed a Raft snapshot during the backup; retry the backup");
 
   private static final long START_NS = TimeUnit.SECONDS.toNanos(Limits.SNAPSHOT_SECONDS);
 

@@ -40,11 +40,10 @@ public record Damage(Kind kind, String finding) {
       if (cause instanceof LostEntriesException lost) {
         return lost.isOwnLog()
             ? new Damage(
-                Kind.LOG,
-                "this member's disk was set back, or has lost synced writes (" + text + ")")
+                Kind.LOG, "this member's disk was rolled back or lost synced writes (" + text + ")")
             : new Damage(
                 Kind.CONTRADICTED,
-                "the leader lacks committed writes that this member has (" + text + ")");
+                "the leader is missing committed writes that this member has (" + text + ")");
       }
     }
     return null;
@@ -56,7 +55,7 @@ public record Damage(Kind kind, String finding) {
   static Damage contradictedAt(long index) {
     return new Damage(
         Kind.CONTRADICTED,
-        "the cluster lacks committed writes that this member has (another entry at index "
+        "the cluster is missing committed writes that this member has (conflicting entry at index "
             + index
             + ")");
   }

@@ -12,8 +12,8 @@ public final class RepairDecision {
   public static final long PROBATION_MS = TimeUnit.DAYS.toMillis(1);
 
   private static final String REPLACE =
-      "run mooring member remove and mooring member add for it, and start it with an empty data"
-          + " directory and the flags that member add prints";
+      "run mooring member remove and mooring member add, then start it with an empty data directory"
+          + " and the flags that member add prints";
 
   private RepairDecision() {}
 
@@ -41,23 +41,24 @@ public final class RepairDecision {
   /** Returns why the member may not repair itself, and what an operator can do; or null. */
   public static @Nullable String refusal(Facts facts) {
     if (facts.kind == Damage.Kind.CONTRADICTED) {
-      return "It may hold the last copy of acknowledged writes, so it does not repair itself. To"
-          + " keep these writes and lose the cluster's newer ones, stop all members and run"
-          + " mooring recover on this one. To give them up, empty its data directory, and replace"
-          + " the member";
+      return "It may have the last copy of acknowledged writes, so it will not repair itself. To"
+          + " keep those writes and discard the cluster's newer ones, stop all members and"
+          + " run mooring recover on this one. To discard them instead, empty its data"
+          + " directory and replace the member";
     }
     if (facts.alone) {
-      return "It knows no other member that has its data. Move its data directory away, and restore"
-          + " a backup with mooring snapshot restore. If you have put the right files back,"
+      return "There is no other member to repair it from. Move its data directory elsewhere and"
+          + " restore a backup with mooring snapshot restore. If you have already restored"
+          + " the correct files, run"
           + (facts.kind == Damage.Kind.STORE ? " mooring verify" : " mooring recover")
-          + " removes the mark";
+          + " to clear the corruption marker";
     }
     if (facts.recurring) {
-      return "This is its second damage within a day: change the disk, and replace the member. To"
-          + " let it repair itself once more, delete member/REPAIRED";
+      return "Corruption detected twice in 24 hours. Replace the disk, then the member. To allow"
+          + " one more automatic repair instead, delete member/REPAIRED";
     }
     if (facts.kind == Damage.Kind.LOG && !facts.joins) {
-      return "It must not vote again with this log. Replace the member: " + REPLACE;
+      return "It cannot safely vote with this Raft log. To replace the member, " + REPLACE;
     }
     return null;
   }

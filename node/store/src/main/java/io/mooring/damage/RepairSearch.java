@@ -99,7 +99,7 @@ public final class RepairSearch {
 
   private Future<?> askAll(List<Long> members) {
     if (members.isEmpty() || outcome.future().isComplete()) {
-      progress = waiting("no other member answers");
+      progress = waiting("no other member is responding");
       return Future.succeededFuture();
     }
     long helperId = members.get(Math.floorMod(helperTurn, members.size()));
@@ -118,7 +118,7 @@ public final class RepairSearch {
         .ask(helperId, request, timeoutNs())
         .otherwise(
             RepairAnswer.newBuilder()
-                .setObstacle("it does not answer in time, or runs an older release")
+                .setObstacle("it did not respond in time, or runs an older release")
                 .build())
         .onSuccess(answer -> answered("member " + Long.toHexString(helperId), answer));
   }
@@ -133,7 +133,7 @@ public final class RepairSearch {
       outcome.tryFail(Damage.contradictedAt(request.getCommitted().getIndex()).exception());
     } else if (!answer.getObstacle().isEmpty()) {
       helperTurn++;
-      progress = waiting(helper + " cannot help, since " + answer.getObstacle());
+      progress = waiting(helper + " is not a usable source, because " + answer.getObstacle());
     } else if (request.getNeed() == Need.QUORUM) {
       outcome.tryComplete();
     } else {
@@ -144,9 +144,13 @@ public final class RepairSearch {
   private String waiting(String reason) {
     String what =
         request.getNeed() == Need.QUORUM
-            ? "the others to have a leader without this member"
-            : "a store";
-    return "waiting for " + what + ": " + reason + ". If this lasts, see docs/reference/damage.md";
+            ? "the other members to elect a leader without this member"
+            : "a healthy copy of the store";
+    return "waiting for "
+        + what
+        + ": "
+        + reason
+        + ". If this persists, see docs/reference/damage.md";
   }
 
   private long timeoutNs() {

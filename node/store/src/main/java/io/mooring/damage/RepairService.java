@@ -67,15 +67,16 @@ public final class RepairService {
       return Future.succeededFuture(answer("it does not know this member"));
     }
     if (links.connectedNs(memberId) >= 0) {
-      return Future.succeededFuture(answer("it is connected to a process with this member's id"));
+      return Future.succeededFuture(
+          answer("it is connected to another process with this member's ID"));
     }
     State state =
         request.getNeed() == RepairRequest.Need.OPERATOR ? State.STOPPED : State.REPAIRING;
     if (damaged.put(memberId, state) != state) {
       LOG.warn(
-          "member {} is damaged, and {}",
+          "member {} is corrupted and {}",
           Long.toHexString(memberId),
-          state == State.STOPPED ? "has stopped; see its log" : "repairs itself");
+          state == State.STOPPED ? "has stopped; see its server log" : "is repairing itself");
     }
     return switch (request.getNeed()) {
       case STORE ->
@@ -109,10 +110,10 @@ public final class RepairService {
       return answer("it has not applied index " + request.getMinIndex() + " yet");
     }
     if (disputed.getAsBoolean()) {
-      return answer("its own state is disputed");
+      return answer("it has an unresolved state hash mismatch");
     }
     boolean sending = sendStore.test(request.getGreeting().getFrom());
-    return answer(sending ? "" : "its last transfer has failed; see its log");
+    return answer(sending ? "" : "its last transfer failed; see its server log");
   }
 
   private static RepairAnswer answer(String obstacle) {

@@ -257,7 +257,9 @@ public final class StateComparison {
         store.confirm(own.index());
       }
       case OUTVOTED -> {
-        String finding = "state diverged: a majority has another state " + describe(own, hashes);
+        String finding =
+            "state diverged: a quorum of members has a different state hash "
+                + describe(own, hashes);
         fatal.fatal("comparison", new Damage(Damage.Kind.OUTVOTED, finding).exception());
       }
       case NO_MAJORITY -> raiseAlarm(describe(own, hashes));
@@ -287,7 +289,7 @@ public final class StateComparison {
     }
     if (dissenters.add(otherId) || verification == null || verification.failed()) {
       LOG.warn(
-          "member {} has another state at index {}; verifying this member's store",
+          "state hash mismatch with member {} at index {}; verifying this member's store",
           Long.toHexString(otherId),
           own.index());
       verification = verifier.get();
@@ -307,7 +309,8 @@ public final class StateComparison {
       return;
     }
     LOG.error(
-        "raising the alarm CORRUPT, since no state has a majority {}; see docs/reference/damage.md",
+        "raising the CORRUPT alarm: state hash mismatch with no quorum for any state {}; see"
+            + " docs/reference/damage.md",
         hashes);
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder()

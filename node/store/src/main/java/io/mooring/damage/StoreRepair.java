@@ -70,7 +70,8 @@ public final class StoreRepair implements ReplacementStore.Installer {
     log.close(false);
     EntryId committed = log.anchor();
     if (committed == null) {
-      throw LogException.damaged("log lost: it lacks the committed index " + log.commitIndex());
+      throw LogException.damaged(
+          "Raft log lost entries: missing committed index " + log.commitIndex());
     }
     return RepairRequest.newBuilder()
         .setNeed(RepairRequest.Need.STORE)

@@ -78,8 +78,7 @@ final class KeyLookups<L> {
               if (done.succeeded()) {
                 deliver(queue, batch, done.result());
               } else {
-                LOG.warn(
-                    "cannot read the keys of leases that run out: {}", done.cause().toString());
+                LOG.warn("failed to read the keys of expiring leases: {}", done.cause().toString());
               }
             });
   }

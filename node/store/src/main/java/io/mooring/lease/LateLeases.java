@@ -364,8 +364,8 @@ final class LateLeases {
     if (nowNs - quietUntilNs >= 0) {
       quietUntilNs = nowNs + HoldPolicy.MAX_HOLD_NS;
       LOG.warn(
-          "instances have sent no heartbeat since a member fell silent or the cluster had no"
-              + " leader: their expiry is held for up to 5 minutes and one TTL");
+          "some instances have sent no heartbeat since a member became unresponsive or the leader"
+              + " was lost; deferring their expiry for up to 5 minutes plus one TTL");
     }
   }
 

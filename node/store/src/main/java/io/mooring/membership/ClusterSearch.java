@@ -87,7 +87,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
 
   private long startedNs;
   private final LogThrottle repeatedReason = new LogThrottle(REPEAT_LOG_NS);
-  private volatile String waitingFor = "asking the other members";
+  private volatile String waitingFor = "contacting the other members";
 
   /**
    * Prepares a search; nothing runs before {@link #start}.
@@ -168,12 +168,13 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     }
     if (!certified && !request.getTokenDigest().equals(Newcomer.tokenDigest(self.token()))) {
       return Future.succeededFuture(
-          refusal("it has another initial-cluster-token, and was shown no peer certificate"));
+          refusal(
+              "it has a different initial-cluster-token, and no peer certificate was presented"));
     }
     if (!self.isFirstFounder()) {
       return Future.succeededFuture(
           refusal(
-              "it is not the first of its founders "
+              "it is not the first of the initial members "
                   + String.join(", ", self.founders().keySet())));
     }
     Promise<InitAnswer> answer = loop.promise();
@@ -280,7 +281,8 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
 
   private InitAnswer initAnswer(Step step) {
     if (known.getClusterId() != 0) {
-      return refusal(String.format(Locale.ROOT, "it knows of cluster %x", known.getClusterId()));
+      return refusal(
+          String.format(Locale.ROOT, "it already knows of cluster %x", known.getClusterId()));
     }
     return step instanceof Place place
         ? InitAnswer.newBuilder().setClusterId(place.clusterId()).build()

@@ -144,7 +144,7 @@ public final class JoinService {
   /** Carries out the changes that a decision asks for, and returns its first other step. */
   private Future<Step> serve(Function<Facts, Step> decision, long deadlineNs) {
     if (busy) {
-      return obstacle("the leader is answering another newcomer");
+      return obstacle("the leader is handling another join request");
     }
     busy = true;
     return step(decision, deadlineNs)

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderDecision {
 
   private static final String NOT_AUTO =
-      "the leader does not run with initial-cluster-state auto or join";
+      "the leader is not running with initial-cluster-state auto or join";
 
   private LeaderDecision() {}
 
@@ -114,8 +114,8 @@ public final class LeaderDecision {
       }
       if (!answersAt(urls, newcomer, probed)) {
         return new Refuse(
-            ("the leader does not find this member at %s, as it resolves that; check the name"
-                    + " service and the firewall, or stop this member if it is a stray copy")
+            ("the leader cannot reach this member at %s; check DNS and the firewall, or stop this"
+                    + " member if it is a duplicate")
                 .formatted(String.join(",", urls)));
       }
     }
@@ -126,15 +126,16 @@ public final class LeaderDecision {
     }
     int learnerCount = facts.members.learners().size();
     if (learnerCount >= rules.maxLearners) {
-      return new Refuse("the cluster has as many learners as max-learners allows");
+      return new Refuse("the cluster has reached its max-learners limit");
     }
     if (!predecessors.isEmpty()) {
-      return remove(predecessors.get(0), "an empty member has its peer URL");
+      return remove(predecessors.get(0), "a new member with no data is using its peer URL");
     }
     Member absent = absentVoter(facts);
     if (absent != null && facts.members.voters().size() % 2 == 1) {
       return new Refuse(
-          "one more voter would raise the quorum while %s is not connected; start or remove it"
+          ("adding a voting member would increase the quorum while %s is disconnected; start or"
+                  + " remove that member")
               .formatted(describe(absent)));
     }
     return add(newcomer, learnerCount + 1);
@@ -153,10 +154,10 @@ public final class LeaderDecision {
       return new Refuse(NOT_AUTO);
     }
     if (!MemberIds.isAutomatic(memberId)) {
-      return new Refuse("a learner that was added by hand is promoted by hand");
+      return new Refuse("a manually added learner must be promoted manually");
     }
     if (!facts.connected.contains(memberId)) {
-      return new Refuse("the leader is not connected with this member");
+      return new Refuse("the leader is not connected to this member");
     }
     return change(
         Command.newBuilder().setPromoteMember(PromoteMember.newBuilder().setId(memberId)),
@@ -167,17 +168,18 @@ public final class LeaderDecision {
   private static @Nullable String distrust(
       Rules rules, Facts facts, JoinRequest request, boolean certified) {
     if (request.getClusterId() != rules.clusterId) {
-      return "the leader belongs to another cluster";
+      return "the leader belongs to a different cluster";
     }
     if (!rules.auto) {
       return NOT_AUTO;
     }
     if (!request.getTokenDigest().equals(rules.tokenDigest)) {
-      return "the leader has another initial-cluster-token";
+      return "the leader has a different initial-cluster-token";
     }
     if (facts.hasUsers && !certified) {
-      return "the cluster has users, so a newcomer needs peer-client-cert-auth and a peer"
-          + " certificate for its host; or add it by hand, with member add --learner";
+      return "authentication is enabled, so a joining member needs peer-client-cert-auth and a peer"
+          + " certificate for its host; alternatively, add it manually with member add"
+          + " --learner";
     }
     return null;
   }
@@ -186,20 +188,20 @@ public final class LeaderDecision {
   private static @Nullable String conflict(
       Facts facts, Member newcomer, List<Member> predecessors) {
     if (!MemberIds.isAutomatic(newcomer.getID())) {
-      return "the cluster does not know the id of this member; empty its data directory";
+      return "the cluster does not recognize this member's ID; empty its data directory";
     }
     if (predecessors.size() > 1) {
-      return "several members have peer URLs of this one";
+      return "this member's peer URLs are used by several other members";
     }
     for (Member member : facts.members.list()) {
       if (!predecessors.contains(member)) {
         if (!member.getName().isEmpty() && member.getName().equals(newcomer.getName())) {
-          return describe(member) + " has this name, at other peer URLs; remove it first";
+          return describe(member) + " has the same name but different peer URLs; remove it first";
         }
       } else if (facts.connected.contains(member.getID())) {
-        return describe(member) + " has a peer URL of this member, and is connected";
+        return describe(member) + " is connected and already uses one of this member's peer URLs";
       } else if (member.getIsLearner() && !MemberIds.isAutomatic(member.getID())) {
-        return describe(member) + " is a learner that was added by hand; remove it first";
+        return describe(member) + " is a manually added learner; remove it first";
       }
     }
     return null;
@@ -227,11 +229,12 @@ public final class LeaderDecision {
 
   private static Step afterEarlierNewcomer(Facts facts, Member earlier, List<Member> predecessors) {
     if (predecessors.contains(earlier)) {
-      return remove(earlier, "an empty member has its peer URL");
+      return remove(earlier, "a new member with no data is using its peer URL");
     }
     return facts.stalled.contains(earlier.getID())
-        ? remove(earlier, "it makes no progress as a learner, and another newcomer waits")
-        : new Refuse(describe(earlier) + " joins first");
+        ? remove(
+            earlier, "the learner is making no progress, and another member is waiting to join")
+        : new Refuse(describe(earlier) + " must finish joining first");
   }
 
   private static @Nullable Member absentVoter(Facts facts) {

@@ -84,8 +84,8 @@ public final class NewcomerDecision {
       return new Wait(
           String.format(
               Locale.ROOT,
-              "waiting for the members of cluster %x, none of which answers now. If all are lost"
-                  + " for good, see \"A lost disk\" in docs/reference/membership.md",
+              "waiting for the members of cluster %x, none of which is responding. If all of them"
+                  + " are permanently lost, see \"A lost disk\" in docs/reference/membership.md",
               knownId));
     }
     return found(self, findings);
@@ -129,7 +129,8 @@ public final class NewcomerDecision {
       // A recovered member keeps the id of its cluster, whose other members may have returned.
       if (other.getValue().getLeads() && !ids(other.getValue()).equals(ids(leader.getValue()))) {
         return new Wait(
-            "the members at %s and %s both lead, with different members; stop the wrong cluster"
+            ("the members at %s and %s are leaders of clusters with different membership; stop the"
+                    + " wrong cluster")
                 .formatted(leader.getKey(), other.getKey()));
       }
     }
@@ -141,7 +142,7 @@ public final class NewcomerDecision {
     for (String url : self.member().getPeerURLsList()) {
       ClusterDescription own = answers.get(url);
       if (own == null || !own.getNewcomer().equals(self.member())) {
-        return new Wait("this member does not reach itself at its peer URL " + url);
+        return new Wait("this member cannot reach itself at its peer URL " + url);
       }
     }
     return new Ask(clusterId, leader.getKey());
@@ -151,7 +152,8 @@ public final class NewcomerDecision {
     return new Wait(
         String.format(
             Locale.ROOT,
-            "the members belong to different clusters, %x and %x; stop those of the wrong one",
+            "the members belong to different clusters, %x and %x; stop the members of the wrong"
+                + " cluster",
             someId,
             otherId));
   }
@@ -193,28 +195,29 @@ public final class NewcomerDecision {
     String waiting =
         String.format(
             Locale.ROOT,
-            "waiting for a leader of cluster %x that runs with auto or join",
+            "waiting for cluster %x to have a leader with initial-cluster-state auto or join",
             cluster.getClusterId());
     return missing.isEmpty()
         ? waiting
-        : "%s; missing or empty: %s. If a majority is lost for good, see docs/operate/recovery.md"
+        : ("%s; unreachable or without data: %s. If quorum is permanently lost, see"
+                + " docs/operate/recovery.md")
             .formatted(waiting, String.join(", ", missing));
   }
 
   private static String whySilent(List<String> urls, Findings findings) {
     return urls.stream()
         .filter(findings.tlsFaults::containsKey)
-        .map(url -> "no TLS connection to " + url + ": " + findings.tlsFaults.get(url))
+        .map(url -> "TLS connection to " + url + " failed: " + findings.tlsFaults.get(url))
         .findFirst()
-        .orElse("no answer at " + String.join(",", urls));
+        .orElse("no response from " + String.join(",", urls));
   }
 
   private static Step found(Newcomer self, Findings findings) {
     boolean awaitsInit = self.needsInit() && !findings.initRequested;
-    String thenInit = awaitsInit ? "; a new cluster also waits for mooring init" : "";
+    String thenInit = awaitsInit ? "; bootstrapping a new cluster also requires mooring init" : "";
     if (!self.isEmptyFounder()) {
       return new Wait(
-          "waiting for a cluster of the founders "
+          "waiting for a cluster with the initial members "
               + String.join(", ", self.founders().keySet())
               + thenInit);
     }
@@ -233,27 +236,29 @@ public final class NewcomerDecision {
       } else {
         missing.add(
             name
-                + " (another name, initial-cluster or initial-cluster-token,"
-                + " or another initial-cluster-state)");
+                + " (its name, initial-cluster, initial-cluster-token or initial-cluster-state does"
+                + " not match)");
       }
     }
     if (!missing.isEmpty()) {
-      return new Wait("waiting for the founders " + String.join(", ", missing) + thenInit);
+      return new Wait("waiting for initial members " + String.join(", ", missing) + thenInit);
     }
     if (founders.stream().map(Member::getID).distinct().count() < founders.size()) {
-      return new Wait("two founders have copies of one data directory; empty one of them");
+      return new Wait(
+          "two initial members have copies of the same data directory; empty one of them");
     }
     if (awaitsInit) {
       return new Wait(
-          "all founders are there, and empty; waiting for mooring init, or for a member of an"
-              + " existing cluster");
+          "all initial members are up and have no data; waiting for mooring init, or for a member"
+              + " of an existing cluster");
     }
     boolean listening =
         !findings.listenedLongEnough
             || findings.answers.values().stream().anyMatch(ClusterDescription::getListening);
     if (!self.isFirstFounder() || listening) {
       String first = self.founders().firstKey();
-      return new Wait("all founders are there; waiting for " + first + " to found the cluster");
+      return new Wait(
+          "all initial members are up; waiting for " + first + " to bootstrap the cluster");
     }
     founders.sort(Comparator.comparing(Member::getID, Long::compareUnsigned));
     return new Place(clusterIdOf(founders), self.member().getID(), List.copyOf(founders), true);

@@ -72,7 +72,9 @@ public final class Promotion {
   public Future<Void> start() {
     loop.execute(
         () -> {
-          LOG.info("this member is a learner, and asks to vote once it keeps up with the leader");
+          LOG.info(
+              "this member is a learner; it will request promotion once it has caught up with the"
+                  + " leader");
           keepsUpSinceNs = loop.nowNs();
           // It may be far behind, so the time before its first successful read counts as a lag.
           caughtUpNs = keepsUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
@@ -115,7 +117,7 @@ public final class Promotion {
             ? answer.result().getObstacle()
             : String.valueOf(answer.cause().getMessage());
     if (!reason.isEmpty() && !reason.equals(obstacle)) {
-      LOG.warn("this member is not promoted yet: {}", reason);
+      LOG.warn("this member has not been promoted yet: {}", reason);
     }
     obstacle = reason;
     readLater();

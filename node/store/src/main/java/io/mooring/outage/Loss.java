@@ -68,7 +68,7 @@ public final class Loss {
    */
   public static Loss ofLeases(String what, int percent, int minLoss) {
     String symptom =
-        "are not renewed in time: their expiry is held for up to %s times their TTL"
+        "were not renewed in time; deferring their expiry for up to %s times their TTL"
             .formatted(HoldPolicy.HOLD_TTLS);
     return new Loss(what, symptom, percent, minLoss);
   }
@@ -76,7 +76,7 @@ public final class Loss {
   /** Creates an empty group of probed instances, with the arguments of {@link #ofLeases}. */
   public static Loss ofProbes(String what, int percent) {
     String symptom =
-        "do not answer their probes: they keep their status for up to %s s"
+        "are not responding to probes; keeping their status for up to %s s"
             .formatted(TimeUnit.NANOSECONDS.toSeconds(HoldPolicy.MAX_HOLD_NS));
     return new Loss(what, symptom, percent, 1);
   }
@@ -145,7 +145,7 @@ public final class Loss {
       LOG.warn("{} of {} {} {}", silentWeight, healthy + silentWeight, what, symptom);
     } else if (holding && !returning) {
       holding = false;
-      LOG.info("the hold of {} is over: {} are still silent", what, silentWeight);
+      LOG.info("the grace period for {} has ended; {} still unresponsive", what, silentWeight);
     }
     return holding;
   }

@@ -73,14 +73,14 @@ final class DiskWatchdog {
         warn.accept(
             String.format(
                 Locale.ROOT,
-                "the disk has not finished a write to the log for %d ms:"
-                    + " leadership is handed over to member %x",
+                "disk stalled: a Raft log write has been pending for %d ms; transferring leadership"
+                    + " to member %x",
                 TimeUnit.NANOSECONDS.toMillis(unfinishedNs),
                 nowTransferee));
       } else if (unfinishedWarnings.tryAcquire(nowNs)) {
         warned = true;
         warn.accept(
-            "the disk has not finished a write to the log for %s ms"
+            "disk stalled: a Raft log write has been pending for %s ms"
                 .formatted(TimeUnit.NANOSECONDS.toMillis(unfinishedNs)));
       }
     }
@@ -97,8 +97,8 @@ final class DiskWatchdog {
     }
     if (slowWarnings.tryAcquire(nowNs)) {
       warn.accept(
-          ("slow disk: a write to the log took %s ms,"
-                  + " %s took longer than %s ms since the last such warning")
+          ("slow disk: a Raft log write took %s ms; %s took longer than %s ms since the last"
+                  + " warning")
               .formatted(
                   TimeUnit.NANOSECONDS.toMillis(tookNs),
                   slowWrites,

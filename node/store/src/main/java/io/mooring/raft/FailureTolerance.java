@@ -51,22 +51,28 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
     return failures() < expectedFailures();
   }
 
-  /** Returns all this as a sentence for operators. */
+  /** Returns a summary for operators, in two sentences. */
   public String describe() {
     String up =
-        "%s of %s up%s"
+        "%s of %s %s up%s. "
             .formatted(
                 votersUp,
                 count(voters, "voting member"),
-                learners == 0 ? "" : ", and " + count(learners, "learner"));
+                votersUp == 1 ? "is" : "are",
+                learners == 0 ? "" : ", plus " + count(learners, "learner"));
     if (votersUp < quorum()) {
-      return up + ": a leader needs " + quorum() + ".";
+      return up + "Quorum requires " + quorum() + ".";
     }
-    return "%s: the cluster survives %s%s."
+    if (failures() == 0) {
+      return up
+          + (votersUp < voters ? "One more" : "Any")
+          + " failure will cause a loss of quorum.";
+    }
+    return "%sThe cluster can tolerate %s%s."
         .formatted(
             up,
-            failures() == 0 ? "no failure" : count(failures(), "failure"),
-            isReduced() ? ", instead of " + expectedFailures() : "");
+            count(failures(), "failure"),
+            isReduced() ? " instead of " + expectedFailures() : "");
   }
 
   private static String count(int number, String noun) {

@@ -53,8 +53,8 @@ public final class InitialEntries {
   public static void force(SegmentLog log, long memberId, Command found) {
     if (log.last().index() == 0) {
       throw new StartException(
-          "force-new-cluster: this member has joined a cluster, but has received none of its data:"
-              + " use the data directory of another member, or a backup");
+          "force-new-cluster: this member joined a cluster but never received its data; use another"
+              + " member's data directory or a backup");
     }
     append(log, new HardState(log.hardState().term() + 1, memberId), found);
   }

@@ -492,7 +492,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
                 core.step(message);
               } else {
                 LOG.warn(
-                    "refused a change of several members at once from member {}",
+                    "rejected a request from member {} to change several members at once",
                     Long.toHexString(message.from()));
               }
             }
@@ -745,7 +745,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
     for (long member : recipients) {
       LOG.info(
-          "sending a snapshot to member {}: it needs entries that are no longer in the log",
+          "sending a Raft snapshot to member {}: it needs entries that are no longer in the Raft"
+              + " log",
           Long.toHexString(member));
       snapshotSendTerm = now.term();
       snapshots.send(member, now.term());
@@ -773,7 +774,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void install(Raft core, SnapshotMetadata snapshot) {
     Check.that(installing == null, "two installations at once (R24)");
     installing = snapshot;
-    LOG.info("loading a transfer snapshot of {}", snapshot.last());
+    LOG.info("loading the Raft snapshot at {}", snapshot.last());
     snapshots
         .load(loop, snapshot)
         .onSuccess(loaded -> guarded(() -> replaceState(core, snapshot)))
@@ -781,8 +782,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void loadFailed(Raft core, SnapshotMetadata snapshot, Throwable cause) {
-    LOG.warn(
-        "the transfer snapshot of {} was not installed: {}", snapshot.last(), cause.toString());
+    LOG.warn("failed to install the Raft snapshot at {}: {}", snapshot.last(), cause.toString());
     installing = null;
     core.installFailed(snapshot);
     replyToInstall(false);
@@ -821,7 +821,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         "member table and consensus differ (R21)",
         index);
     proposals.installed(index, loop.nowNs());
-    LOG.info("installed a transfer snapshot of {}", snapshot.last());
+    LOG.info("installed the Raft snapshot at {}", snapshot.last());
     replyToInstall(true);
     advance();
   }

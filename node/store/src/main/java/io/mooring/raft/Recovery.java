@@ -35,21 +35,34 @@ public record Recovery(LogWriter log, View view, @Nullable Configuration joining
     EntryId applied = new EntryId(engine.appliedIndex(), engine.appliedTerm());
     if (log.commitIndex() > last.index()) {
       throw LogException.damaged(
-          "log lost: index " + log.commitIndex() + " was committed, the log ends at " + last);
+          "Raft log lost entries: index "
+              + log.commitIndex()
+              + " was committed, but the log ends at "
+              + last);
     }
     if (applied.index() > last.index()) {
       throw LogException.damaged(
-          "log lost: the engine has applied " + applied + ", the log ends at " + last);
+          "Raft log lost entries: the storage engine has applied "
+              + applied
+              + ", but the log ends at "
+              + last);
     }
     if (applied.index() < log.previous().index()) {
       throw new EngineException(
           EngineException.Kind.CORRUPT,
-          "the engine has applied only " + applied + ", the log begins after " + log.previous(),
+          "the storage engine has applied only "
+              + applied
+              + ", but the Raft log starts after "
+              + log.previous(),
           null);
     }
     if (!applied.equals(log.anchor())) {
       throw LogException.damaged(
-          "the engine has applied " + applied + ", but the log holds " + log.anchor() + " there");
+          "the storage engine has applied "
+              + applied
+              + ", but the Raft log has "
+              + log.anchor()
+              + " at that index");
     }
   }
 }

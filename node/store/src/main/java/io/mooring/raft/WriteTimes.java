@@ -42,7 +42,7 @@ public abstract class WriteTimes {
     }
     String waiting = ms(waitedNs) + " ms waiting, ";
     if (agreedNs == NOT_YET) {
-      return waiting + "then no majority had it in " + ms(tookNs - waitedNs) + " ms";
+      return waiting + "then not committed by a quorum within " + ms(tookNs - waitedNs) + " ms";
     }
     return waiting
         + ms(agreedNs)

@@ -147,7 +147,7 @@ public final class Readers implements ReaderPool.Reporting, AutoCloseable {
     try {
       task.run();
     } catch (Throwable defect) {
-      LOG.error("a read failed and its client got no answer", defect);
+      LOG.error("a read failed, and no response was sent to the client", defect);
     }
   }
 }

@@ -44,7 +44,8 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
    */
   public static final WireError WRITTEN =
       new TransportError(
-          Code.RESOURCE_EXHAUSTED, "mooring: written, but too much to show it in the reply");
+          Code.RESOURCE_EXHAUSTED,
+          "mooring: the write was applied, but its response is too large to return");
 
   /** Replies up to this size count as a part of their call, which keeps them off the account. */
   public static final int FREE_BYTES = 4 << 10;

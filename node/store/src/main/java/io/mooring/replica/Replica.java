@@ -197,8 +197,8 @@ public final class Replica {
   public List<StopStep> closingSteps(Loop caller) {
     return List.of(
         new StopStep("syncing the engine", true, () -> apply().stop(caller)),
-        new StopStep("ending the transfer of snapshots", true, () -> snapshots.stop(caller)),
-        new StopStep("closing the log", false, () -> raft.closeLog(caller)));
+        new StopStep("stopping Raft snapshot transfers", true, () -> snapshots.stop(caller)),
+        new StopStep("closing the Raft log", false, () -> raft.closeLog(caller)));
   }
 
   /** Returns the other members that have reported damage. */

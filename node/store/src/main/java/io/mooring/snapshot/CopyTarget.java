@@ -74,7 +74,7 @@ final class CopyTarget {
                 state.compactRevision())
             .keyCount();
     if (keyCount != state.keyCount()) {
-      throw StoreDamage.found("its copy has " + keyCount + " keys instead of " + state.keyCount());
+      throw StoreDamage.found("its copy has " + keyCount + " keys, expected " + state.keyCount());
     }
   }
 

@@ -169,7 +169,7 @@ final class IncomingSnapshot implements SnapshotSink {
           promise.tryComplete(last);
         }
       } catch (IOException | RuntimeException e) {
-        LOG.warn("refused the snapshot of {}: {}", load.last(), e.getMessage());
+        LOG.warn("rejected the Raft snapshot at {}: {}", load.last(), e.getMessage());
         load.delete();
         // Damage in what has arrived is no proof against the live store.
         promise.tryFail(StoreDamage.proofIn(e) == null ? e : new IOException(e.getMessage()));
@@ -280,7 +280,7 @@ final class IncomingSnapshot implements SnapshotSink {
     private void sync(MvccEngine engine, EngineState state) throws IOException {
       EntryId received = new EntryId(state.appliedIndex(), state.appliedTerm());
       if (!received.equals(last())) {
-        throw new IOException("the received state is of " + received + ", not of " + last());
+        throw new IOException("the received state is at " + received + ", expected " + last());
       }
       long syncNs = work.nowNs();
       long durableIndex = engine.sync();

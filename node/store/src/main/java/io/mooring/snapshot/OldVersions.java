@@ -100,7 +100,7 @@ final class OldVersions implements AutoCloseable {
       Version old = source.get(key, compactRevision, true);
       byte[] payload = old == null ? null : old.payload();
       if (old == null || payload == null) {
-        throw StoreDamage.found("it lacks a key of revision " + main);
+        throw StoreDamage.found("a key is missing at revision " + main);
       }
       Revision revision = new Revision(main, next.sub());
       target

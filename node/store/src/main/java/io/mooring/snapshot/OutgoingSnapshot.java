@@ -106,7 +106,7 @@ final class OutgoingSnapshot implements SnapshotSource {
     View view = frozen.view();
     if (view.membership().voters().isEmpty()) {
       frozen.close();
-      promise.tryFail("this member does not know its cluster yet");
+      promise.tryFail("cluster membership is not known yet");
       return;
     }
     long oldestRevision = Math.max(1, view.compactRevision());

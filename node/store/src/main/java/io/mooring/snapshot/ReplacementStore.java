@@ -70,7 +70,7 @@ public final class ReplacementStore {
 
   private StandbyEngine openStandby(long leastBytes) throws IOException {
     if (stopped) {
-      throw new IOException("this member needs no store any more");
+      throw new IOException("this member no longer needs a replacement store");
     }
     // The engine is closed before it is live, so it has no events for the member.
     return StandbyEngine.open(directories, opener, failure -> {}, leastBytes);

@@ -215,7 +215,9 @@ public final class SnapshotService implements SnapshotTransport {
           public Future<Opened> open(Loop caller) {
             return admitted.test(memberId)
                 ? outgoing.open(caller)
-                : Future.failedFuture("it is disputed; see docs/reference/damage.md");
+                : Future.failedFuture(
+                    "this member has an unresolved state hash mismatch; see"
+                        + " docs/reference/damage.md");
           }
 
           @Override
@@ -251,7 +253,8 @@ public final class SnapshotService implements SnapshotTransport {
 
   private StandbyEngine openStandby(long leastBytes) throws IOException {
     if (stopped || loaded != null) {
-      throw new IOException(stopped ? "this member stops" : "this member is replacing its store");
+      throw new IOException(
+          stopped ? "this member is shutting down" : "this member is replacing its store");
     }
     return StandbyEngine.open(directories, opener, memberListener, leastBytes);
   }
@@ -389,7 +392,7 @@ public final class SnapshotService implements SnapshotTransport {
     private void step() {
       try {
         if (copyCancelled) {
-          throw new EngineException(Kind.CLOSED, "this member stops", null);
+          throw new EngineException(Kind.CLOSED, "this member is shutting down", null);
         }
         if (copy.step()) {
           scheduleStep();
@@ -414,7 +417,7 @@ public final class SnapshotService implements SnapshotTransport {
       long copyBytes = next.engine().stats().diskBytes();
       if (copyBytes >= from.stats().diskBytes()) {
         LOG.info(
-            "defragmentation freed no space: the store has {} bytes, and its copy has {}."
+            "defragmentation freed no space: the store is {} bytes and its copy is {} bytes."
                 + " Compact the history first to free more",
             from.stats().diskBytes(),
             copyBytes);
@@ -459,7 +462,7 @@ public final class SnapshotService implements SnapshotTransport {
 
   /** Damage may be in either store, so it is no proof against the live one, which is verified. */
   private void failRewrite(Promise<Void> promise, Exception cause) {
-    LOG.warn("the store is not defragmented: {}", cause.getMessage());
+    LOG.warn("defragmentation failed: {}", cause.getMessage());
     if (StoreDamage.proofIn(cause) != null) {
       verifyLive.run();
     }
@@ -471,7 +474,7 @@ public final class SnapshotService implements SnapshotTransport {
             ? cause
             : new EngineException(
                 Kind.IO,
-                "the store is unchanged, since its copy failed: " + cause.getMessage(),
+                "copying the store failed, and the store is unchanged: " + cause.getMessage(),
                 null));
   }
 

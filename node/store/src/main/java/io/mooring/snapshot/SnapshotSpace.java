@@ -89,7 +89,7 @@ final class SnapshotSpace {
     double ratio = Math.max(1, failedLately ? failedRatio * RETRY_FACTOR : 0);
     long neededBytes = (long) (ratio * Math.max(1, leastBytes));
     if (usableBytes < neededBytes) {
-      throw tooFull("at least " + mebibytes(neededBytes - usableBytes) + " MiB more must be free");
+      throw tooFull("free at least " + mebibytes(neededBytes - usableBytes) + " MiB more");
     }
     admittedRatio = (double) usableBytes / Math.max(1, leastBytes);
   }
@@ -108,7 +108,7 @@ final class SnapshotSpace {
       }
     }
     if (!space.holds(loading, durable)) {
-      throw exhausted("it does not fit beside this member's own state");
+      throw exhausted("it does not fit alongside this member's current state");
     }
   }
 
@@ -131,7 +131,7 @@ final class SnapshotSpace {
 
   private IOException heapTooSmall(long loadBytes) {
     return new IOException(
-        "the snapshot does not fit the heap beside this member's own state: "
+        "the Raft snapshot does not fit in the heap alongside this member's current state: "
             + HeapLimit.PROCESS.exceededBy(loadBytes + liveHeapBytes.getAsLong()).getMessage());
   }
 
@@ -162,8 +162,8 @@ final class SnapshotSpace {
 
   private static IOException tooFull(@Nullable String detail) {
     return new IOException(
-        "the disk is too full for the snapshot: "
+        "not enough disk space for the Raft snapshot: "
             + detail
-            + "; the member stays behind until there is more space");
+            + "; this member cannot catch up until more space is available");
   }
 }

@@ -81,7 +81,7 @@ final class StandbyEngine {
     try {
       engine.close();
     } catch (EngineException e) {
-      LOG.warn("closing the engine in {} failed: {}", directory, e.getMessage());
+      LOG.warn("failed to close the storage engine in {}: {}", directory, e.getMessage());
     }
     deleteDirectory(directories, directory);
   }
@@ -90,7 +90,8 @@ final class StandbyEngine {
     try {
       directories.remove(directory);
     } catch (IOException e) {
-      LOG.warn("deleting {} failed; the next start tries again: {}", directory, e.getMessage());
+      LOG.warn(
+          "failed to delete {}; will retry at the next startup: {}", directory, e.getMessage());
     }
   }
 }

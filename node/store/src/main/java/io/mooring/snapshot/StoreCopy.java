@@ -163,7 +163,8 @@ final class StoreCopy implements AutoCloseable {
     if (pin.broken()) {
       throw new EngineException(
           EngineException.Kind.FULL,
-          "new writes needed the space of history that was not copied yet; the store is unchanged",
+          "new writes needed the space used by history that had not been copied yet; the store is"
+              + " unchanged",
           null);
     }
   }
@@ -248,9 +249,9 @@ final class StoreCopy implements AutoCloseable {
   private static EngineException tooFull(String amount) {
     return new EngineException(
         EngineException.Kind.FULL,
-        "defragmenting writes a second copy of the store, for which "
+        "not enough disk space: defragmentation writes a second copy of the store, which needs "
             + amount
-            + " of the disk must be free; the store is unchanged",
+            + " free; the store is unchanged",
         null);
   }
 

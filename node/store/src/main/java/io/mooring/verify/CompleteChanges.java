@@ -49,7 +49,7 @@ public final class CompleteChanges implements ChangeCursor {
   public boolean next() {
     if (!changes.next()) {
       if (lastMain() < toMain && gapsThrough() < toMain) {
-        throw StoreDamage.found("its history lacks the revisions after " + lastMain());
+        throw StoreDamage.found("its history is missing the revisions after " + lastMain());
       }
       return false;
     }

@@ -90,7 +90,7 @@ final class ContentCheck {
     oldest = Math.max(1, compactRevision);
     fromChange = new Revision(oldest, 0);
     if (state.appliedIndex() > 0 && !StateHash.isStored(snapshot)) {
-      throw StoreDamage.found("it lacks its state hash");
+      throw StoreDamage.found("its state hash is missing");
     }
     stored = StateHash.storedSums(snapshot);
     mayBeRestored = snapshot.tableGet(Table.META, AuthTable.stateKey()) != null;
@@ -228,33 +228,34 @@ final class ContentCheck {
     Version deleted = snapshot.get(key, deletedAt - 1, false);
     if (deleted == null) {
       throw StoreDamage.found(
-          "it lacks the past of a key that revision " + deletedAt + " has deleted");
+          "the history of a key deleted at revision " + deletedAt + " is missing");
     }
     return term(digest.of(key), deleted.createRevision(), deleted.version());
   }
 
   private void compareSums() {
     if (liveKeys != state.keyCount()) {
-      throw StoreDamage.found("it has %s keys instead of %s".formatted(liveKeys, state.keyCount()));
+      throw StoreDamage.found("it has %s keys, expected %s".formatted(liveKeys, state.keyCount()));
     }
     if (stored != null && liveSum != stored.live()) {
-      throw StoreDamage.found("its keys do not match their stored sum");
+      throw StoreDamage.found("its keys do not match the stored checksum");
     }
     compareRows(rowSum);
     if (oldest < state.revision() && historyBalance != 0) {
-      throw StoreDamage.found("its history from revision " + oldest + " does not lead to its keys");
+      throw StoreDamage.found(
+          "its history from revision " + oldest + " does not match its current keys");
     }
     // A backup of etcd may have keys whose lease is gone. They get no row, not even when that id is
     // granted again. The only trace of a restore is that it writes the state of authentication.
     if (leaseBalance != 0 && !(mayBeRestored && unattachedKeys > 0)) {
-      throw StoreDamage.found("the keys that its leases list are not the keys that have a lease");
+      throw StoreDamage.found("its leases and their attached keys are inconsistent");
     }
   }
 
   void compareRows(long sum) {
     if (stored != null && sum != stored.rows()) {
       throw StoreDamage.found(
-          "its leases, members, users and alarms do not match their stored sum");
+          "its leases, members, users and alarms do not match the stored checksum");
     }
   }
 

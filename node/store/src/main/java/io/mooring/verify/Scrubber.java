@@ -151,7 +151,7 @@ public final class Scrubber {
 
   /** Stops after the current step, and releases what the pass holds. */
   public void stop() {
-    loop.execute(() -> end(new CancellationException("this member stops")));
+    loop.execute(() -> end(new CancellationException("this member is shutting down")));
   }
 
   private void schedule(long delayNs) {
@@ -207,7 +207,7 @@ public final class Scrubber {
       fatal.fatal("verification", cause);
       end(cause);
     } else {
-      LOG.warn("verifying the store failed; trying again in a minute", cause);
+      LOG.warn("store verification failed; retrying in one minute", cause);
       schedule(RETRY_NS);
     }
   }

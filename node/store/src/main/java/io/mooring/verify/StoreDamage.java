@@ -22,6 +22,6 @@ public final class StoreDamage {
 
   public static EngineException found(String finding) {
     return new EngineException(
-        EngineException.Kind.CORRUPT, "the store is damaged: " + finding, null);
+        EngineException.Kind.CORRUPT, "the store is corrupted: " + finding, null);
   }
 }

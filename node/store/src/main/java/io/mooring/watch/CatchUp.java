@@ -225,9 +225,7 @@ final class CatchUp {
 
   private void readFailed(Group group, Throwable fault) {
     LOG.warn(
-        "reading history for watchers failed at revision {}; trying again",
-        group.nextRevision,
-        fault);
+        "failed to read history for watchers at revision {}; retrying", group.nextRevision, fault);
     retryLater(group);
   }
 

@@ -212,11 +212,11 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     String reason =
         "mooring: the events of revision "
             + share.revision
-            + " take "
+            + " total "
             + responseBytes
-            + " bytes, and a response on this stream may have "
+            + " bytes, which exceeds this stream's response limit of "
             + outbox.stream().maxResponseBytes()
-            + "; watch with the option fragment";
+            + "; watch with the fragment option";
     LOG.warn("canceled a watcher: {}", reason);
     watcher.session().cancel(watcher, reason);
     end();

@@ -88,7 +88,7 @@ final class RevisionReads {
   private void failed(Read<?> read, Throwable fault) {
     running--;
     if (read.wanted()) {
-      LOG.warn("reading a large revision for watchers failed; trying again", fault);
+      LOG.warn("failed to read a large revision for watchers; retrying", fault);
     }
     retryLater(read);
   }

@@ -152,7 +152,7 @@ class DiskAdmissionTest extends AdmissionFixture {
   @Test
   void withoutAnySpaceOnlyWhatWritesNothingPasses() {
     measured(0);
-    assertRefused(Commands.delete("lock"), "compact to the newest revision and try again");
+    assertRefused(Commands.delete("lock"), "compact to the latest revision and retry");
     assertApplied(Commands.delete("absent"));
     assertApplied(Commands.compact(machine.revision()));
   }
@@ -181,7 +181,7 @@ class DiskAdmissionTest extends AdmissionFixture {
   @Test
   void aCompactionBeforeADeleteNeedsSpaceForTheDeletedValues() {
     apply(Commands.deletePrefix("k/"));
-    assertRefused(Commands.compact(machine.revision() - 1), "newest revision, which needs no");
+    assertRefused(Commands.compact(machine.revision() - 1), "latest revision, which needs no");
     assertApplied(Commands.compact(machine.revision()));
   }
 
@@ -233,10 +233,10 @@ class DiskAdmissionTest extends AdmissionFixture {
   void theFullestDiskCountsUntilItsMemberIsSilent() {
     measured(ClusterCapacity.UNLIMITED);
     otherReports(SPACE_BYTES);
-    assertRefused(Commands.deletePrefix("k/"), "on the disk (the limit is that of member 2)");
+    assertRefused(Commands.deletePrefix("k/"), "on the disk (limited by member 2)");
     assertApplied(Commands.deletePrefix("k/0"));
     measured(ClusterCapacity.UNLIMITED);
-    assertRefused(Commands.deletePrefix("k/1"), "compact to the newest revision and try again");
+    assertRefused(Commands.deletePrefix("k/1"), "compact to the latest revision and retry");
     otherReports(SPACE_BYTES);
     assertApplied(Commands.deletePrefix("k/1"));
     for (int i = 0; i < ClusterCapacity.REPORT_LIFETIME; i++) {

@@ -132,7 +132,7 @@ class HeapAdmissionTest extends AdmissionFixture {
     capacity.reported(OTHER_MEMBER, small);
     outliveReports();
     assertThat(check(deletePrefix("a/")))
-        .contains("at most " + LIMIT_KEYS / 2 + " keys", "the limit is that of member 2");
+        .contains("at most " + LIMIT_KEYS / 2 + " keys", "limited by member 2");
   }
 
   private void lendAllBut(long bytes) {
@@ -154,7 +154,8 @@ class HeapAdmissionTest extends AdmissionFixture {
     reportBorrowed();
 
     assertThat(check(deletePrefix("a/")))
-        .contains("clients or the store hold", "at most " + LIMIT_KEYS / 4 + " keys", "member 2");
+        .contains(
+            "in use by clients or the store", "at most " + LIMIT_KEYS / 4 + " keys", "member 2");
     assertThat(check(deletePrefix("a/00"))).isEqualTo(ALLOWED);
     for (int i = 0; i < LEASED_KEYS / 2; i++) {
       Command leased = put(key("b/", i), new byte[0], 7);
@@ -188,7 +189,7 @@ class HeapAdmissionTest extends AdmissionFixture {
     apply(grant(7, 60));
     fill("a/", (int) LEASED_KEYS / 2, 10, 7);
     reportBorrowed();
-    assertThat(check(deletePrefix("a/"))).contains("clients or the store hold");
+    assertThat(check(deletePrefix("a/"))).contains("in use by clients or the store");
     assertThat(check(expiry(7))).isNotEqualTo(ALLOWED);
 
     outliveReports();
@@ -196,7 +197,9 @@ class HeapAdmissionTest extends AdmissionFixture {
     assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
     assertThat(check(expiry(7))).isEqualTo(ALLOWED);
     reportBorrowed();
-    assertThat(check(deletePrefix("a/"))).as("it is back").contains("clients or the store hold");
+    assertThat(check(deletePrefix("a/")))
+        .as("it is back")
+        .contains("in use by clients or the store");
   }
 
   private static Command expiry(long leaseId) {
@@ -252,7 +255,7 @@ class HeapAdmissionTest extends AdmissionFixture {
   void aLeaseAboveTheLimitIsRevokedAfterSomeOfItsKeysAreDeleted() {
     apply(grant(7, 60));
     fill("a/", (int) LEASED_KEYS + 1, 10, 7);
-    assertThat(check(revoke(7))).contains("delete the keys of the lease first");
+    assertThat(check(revoke(7))).contains("delete the lease's keys first");
     apply(deletePrefix("a/00"));
     assertThat(check(revoke(7))).isEqualTo(ALLOWED);
   }

@@ -103,22 +103,23 @@ class ClusterReporterTest {
     world.sim.advance(LeaseWorld.SECOND);
     assertThat(log.take())
         .containsExactly(
-            "WARN no leader: writes and linearizable reads wait (1 of 3 members reachable, 2"
-                + " needed; missing: m2 (2), m3 (3))");
+            "WARN no leader: writes and linearizable reads are blocked (1 of 3 members reachable,"
+                + " quorum is 2; unreachable: m2 (2), m3 (3))");
     world.unreachable.remove(3L);
     failedCalls += 17;
     world.sim.advance(10 * LeaseWorld.SECOND);
     assertThat(log.take())
         .containsExactly(
-            "WARN still no leader after 11 s: writes and linearizable reads wait (2 of 3 members"
-                + " reachable, 2 needed; missing: m2 (2)); 17 calls have failed since");
+            "WARN still no leader after 11 s: writes and linearizable reads are blocked (2 of 3"
+                + " members reachable, quorum is 2; unreachable: m2 (2)); 17 requests failed in"
+                + " that time");
     failedCalls++;
     world.lead(3);
     world.sim.advance(LeaseWorld.SECOND);
     assertThat(log.take())
         .containsExactly(
-            "INFO leader is now m3 (3), term 4, after 11 s without one; 18 calls have failed"
-                + " since");
+            "INFO leader is now m3 (3), term 4, after 11 s without one; 18 requests failed in that"
+                + " time");
   }
 
   @Test
@@ -131,8 +132,8 @@ class ClusterReporterTest {
     world.sim.advance(2 * LeaseWorld.SECOND);
     assertThat(log.take())
         .containsExactly(
-            "WARN no leader: writes and linearizable reads wait (1 of 3 members reachable, 2"
-                + " needed; missing: m2 (2), m3 (3))");
+            "WARN no leader: writes and linearizable reads are blocked (1 of 3 members reachable,"
+                + " quorum is 2; unreachable: m2 (2), m3 (3))");
     world.lead(2);
     world.sim.advance(LeaseWorld.SECOND / 4);
     assertThat(log.take())
@@ -174,8 +175,8 @@ class ClusterReporterTest {
                     .setMaxLearners(1)));
     assertThat(log.take())
         .containsExactly(
-            "INFO member added: http://10.0.0.4:2380 (4d) as a learner, which gets all data and"
-                + " does not vote; the cluster has 3 voting members");
+            "INFO member added: http://10.0.0.4:2380 (4d) as a non-voting learner; the cluster has"
+                + " 3 voting members");
     publish(0x4d, "m4");
     assertThat(log.take())
         .containsExactly(
@@ -183,7 +184,8 @@ class ClusterReporterTest {
     apply(Command.newBuilder().setPromoteMember(PromoteMember.newBuilder().setId(0x4d)));
     assertThat(log.take())
         .containsExactly(
-            "INFO member promoted: m4 (4d) votes now; the cluster has 4 voting members");
+            "INFO member promoted: m4 (4d) is now a voting member; the cluster has 4 voting"
+                + " members");
     apply(
         Command.newBuilder()
             .setUpdateMember(

@@ -49,7 +49,7 @@ class MembershipDangersTest {
     }
     world.unreachable.add(3L);
     assertThat(raisedAfter(REDUCED_GRACE_NS + 2 * SECOND).get("low-tolerance"))
-        .contains("2 of 3 voting members up", "no failure, instead of 1", "Start ", "(3)");
+        .contains("2 of 3 voting members are up", "One more failure", "Start ", "(3)");
     world.unreachable.clear();
     assertThat(raisedAfter(2 * SECOND)).isEmpty();
   }

@@ -91,7 +91,7 @@ class StoreScansTest {
       next = opened.result().next();
       read();
     } while (next.succeeded());
-    assertThat(next.cause()).hasMessageContaining("received the whole state from its leader");
+    assertThat(next.cause()).hasMessageContaining("installed a Raft snapshot during the backup");
   }
 
   @Test

@@ -84,7 +84,7 @@ class LeaderDecisionTest {
     connected.remove(3L);
     MemberTable three = members;
     members = three.with(learner(EARLIER_ID, "d"));
-    assertRefused(join(successor), "joins first");
+    assertRefused(join(successor), "must finish joining first");
     members = three.with(learner(4, "d"));
     assertRefused(join(successor), "max-learners");
     members = three;
@@ -102,8 +102,8 @@ class LeaderDecisionTest {
   @Covers("R32")
   void aNewcomerAtAnotherAddressNeitherRemovesADeadVoterNorRaisesTheQuorum() {
     connected.remove(3L);
-    assertRefused(join(voter(NEW_ID, "d")), "would raise the quorum while member c");
-    assertRefused(join(voter(NEW_ID, "d").toBuilder().setName("c").build()), "has this name");
+    assertRefused(join(voter(NEW_ID, "d")), "would increase the quorum while member c");
+    assertRefused(join(voter(NEW_ID, "d").toBuilder().setName("c").build()), "has the same name");
   }
 
   @Test
@@ -112,7 +112,7 @@ class LeaderDecisionTest {
     connected.remove(3L);
     Member successor = voter(NEW_ID, "c").toBuilder().addPeerURLs("http://stray:1").build();
     assertThat(join(successor, null)).isEqualTo(new Probe(List.of("http://c:1")));
-    String notFound = "does not find this member at http://c:1";
+    String notFound = "cannot reach this member at http://c:1";
     assertRefused(join(successor, Map.of()), notFound);
     assertRefused(join(successor, Map.of("http://stray:1", answerOf(successor))), notFound);
     ClusterDescription restarting = ClusterDescription.newBuilder().setClusterId(CLUSTER).build();
@@ -137,9 +137,9 @@ class LeaderDecisionTest {
 
     members = three.with(learner(4, "d"));
     assertRefused(join(voter(NEW_ID, "e")), "max-learners");
-    assertRefused(LeaderDecision.promote(RULES, facts(false), 4), "promoted by hand");
+    assertRefused(LeaderDecision.promote(RULES, facts(false), 4), "promoted manually");
     connected.remove(4L);
-    assertRefused(join(voter(NEW_ID, "d")), "added by hand");
+    assertRefused(join(voter(NEW_ID, "d")), "manually added");
   }
 
   @Test
@@ -151,8 +151,9 @@ class LeaderDecisionTest {
     assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true, null), "token");
     JoinRequest elsewhere = request.toBuilder().setClusterId(CLUSTER + 1).build();
     assertRefused(
-        LeaderDecision.join(RULES, facts(false), elsewhere, true, null), "another cluster");
-    assertRefused(LeaderDecision.join(RULES, facts(true), request, false, null), "has users");
+        LeaderDecision.join(RULES, facts(false), elsewhere, true, null), "a different cluster");
+    assertRefused(
+        LeaderDecision.join(RULES, facts(true), request, false, null), "authentication is enabled");
     assertThat(LeaderDecision.join(RULES, facts(true), request, true, null))
         .isInstanceOf(Change.class);
   }

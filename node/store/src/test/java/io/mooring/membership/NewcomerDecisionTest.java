@@ -77,7 +77,7 @@ class NewcomerDecisionTest {
   void withJoinTheFirstFounderFoundsOnlyOnRequestAndNeverBesideAKnownCluster() {
     needsInit = true;
     assertWaits(A, "waiting for mooring init");
-    assertWaits(D, "waits for mooring init");
+    assertWaits(D, "requires mooring init");
     initRequested = true;
     assertThat(decide(A)).isInstanceOf(Place.class);
     meetOldCluster();
@@ -87,7 +87,7 @@ class NewcomerDecisionTest {
   @Test
   void everyFounderListensBeforeTheClusterIsFounded() {
     answer(C, empty(C).setListening(true));
-    assertWaits(A, "all founders are there");
+    assertWaits(A, "all initial members are up");
     answer(C, empty(C));
     assertThat(decide(A)).isInstanceOf(Place.class);
   }
@@ -111,19 +111,23 @@ class NewcomerDecisionTest {
     answer(D, leader(D));
     assertThat(decide(A)).isEqualTo(new Ask(OLD_CLUSTER, D.getPeerURLs(0)));
     answer(B, leader(B, C, D));
-    assertWaits(A, "both lead");
+    assertWaits(A, "are leaders of clusters with different membership");
   }
 
   @Test
   void withoutALeaderTheSilentAndEmptyVotersAreNamed() {
     Member learner = member(5, "e").toBuilder().setIsLearner(true).build();
     answer(B, leader(B, C, D, learner).setLeads(false));
-    assertWaits(A, "missing or empty: member c (3), member d (4). If a majority is lost");
+    assertWaits(
+        A,
+        "unreachable or without data: member c (3), member d (4). If quorum is permanently lost");
 
     answer(C, leader(B, C, D, learner).setLeads(false));
     answer(D, leader(B, C, D, learner).setLeads(false));
     assertThat(decide(A))
-        .isEqualTo(new Wait("waiting for a leader of cluster 7 that runs with auto or join"));
+        .isEqualTo(
+            new Wait(
+                "waiting for cluster 7 to have a leader with initial-cluster-state auto or join"));
   }
 
   @Test
@@ -136,10 +140,10 @@ class NewcomerDecisionTest {
   @Test
   void aNewcomerAsksOnlyIfItAnswersAtItsOwnUrl() {
     answer(B, leader(B));
-    assertWaits(D, "does not reach itself at its peer URL http://d:1");
+    assertWaits(D, "cannot reach itself at its peer URL http://d:1");
 
     answer(D, empty(member(9, "d")));
-    assertWaits(D, "does not reach itself");
+    assertWaits(D, "cannot reach itself");
 
     answer(D, empty(D));
     assertThat(decide(D)).isEqualTo(new Ask(OLD_CLUSTER, B.getPeerURLs(0)));
@@ -148,14 +152,14 @@ class NewcomerDecisionTest {
   @Test
   void aFounderThatIsSilentMisnamedOrACopyPreventsTheFounding() {
     answers.remove(C.getPeerURLs(0));
-    assertWaits(A, "waiting for the founders c (no answer at http://c:1)");
+    assertWaits(A, "waiting for initial members c (no response from http://c:1)");
     tlsFaults.put("http://c:1", "its certificate is not for c");
-    assertWaits(A, "c (no TLS connection to http://c:1: its certificate is not for c)");
+    assertWaits(A, "c (TLS connection to http://c:1 failed: its certificate is not for c)");
 
     answer(C, empty(D));
-    assertWaits(A, "waiting for the founders c (another name");
+    assertWaits(A, "waiting for initial members c (its name");
 
     answer(C, empty(member(B.getID(), "c")));
-    assertWaits(A, "copies of one data directory");
+    assertWaits(A, "copies of the same data directory");
   }
 }

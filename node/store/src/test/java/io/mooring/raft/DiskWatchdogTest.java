@@ -31,13 +31,13 @@ class DiskWatchdogTest {
   void warnsWhileADiskHangs() {
     assertThat(write(250, 0xab))
         .containsExactly(
-            "the disk has not finished a write to the log for 1000 ms",
-            "the disk has not finished a write to the log for 2000 ms:"
-                + " leadership is handed over to member ab",
-            "the disk has not finished a write to the log for 11000 ms",
-            "the disk has not finished a write to the log for 21000 ms",
-            "slow disk: a write to the log took 25000 ms, 1 took longer than 1000 ms since the last"
-                + " such warning");
+            "disk stalled: a Raft log write has been pending for 1000 ms",
+            "disk stalled: a Raft log write has been pending for 2000 ms; transferring leadership"
+                + " to member ab",
+            "disk stalled: a Raft log write has been pending for 11000 ms",
+            "disk stalled: a Raft log write has been pending for 21000 ms",
+            "slow disk: a Raft log write took 25000 ms; 1 took longer than 1000 ms since the last"
+                + " warning");
   }
 
   @Test

@@ -12,17 +12,17 @@ class FailureToleranceTest {
       delimiter = '|',
       textBlock =
           """
-          1|1|0|0|false|1 of 1 voting member up: the cluster survives no failure.
-          1|1|1|0|false|1 of 1 voting member up, and 1 learner: the cluster survives no failure.
-          2|2|0|0|false|2 of 2 voting members up: the cluster survives no failure.
-          2|2|1|0|true|and 1 learner: the cluster survives no failure, instead of 1.
-          3|3|0|1|false|3 of 3 voting members up: the cluster survives 1 failure.
-          3|3|1|1|false|and 1 learner: the cluster survives 1 failure.
-          3|2|0|0|true|2 of 3 voting members up: the cluster survives no failure, instead of 1.
-          3|1|0|0|true|1 of 3 voting members up: a leader needs 2.
-          4|3|0|0|true|the cluster survives no failure, instead of 1.
-          5|5|0|2|false|the cluster survives 2 failures.
-          5|4|0|1|true|the cluster survives 1 failure, instead of 2.
+          1|1|0|0|false|1 of 1 voting member is up. Any failure will cause a loss of quorum.
+          1|1|1|0|false|member is up, plus 1 learner. Any failure will cause a loss of quorum.
+          2|2|0|0|false|2 of 2 voting members are up. Any failure will cause a loss of quorum.
+          2|2|1|0|true|plus 1 learner. Any failure will cause a loss of quorum.
+          3|3|0|1|false|3 of 3 voting members are up. The cluster can tolerate 1 failure.
+          3|3|1|1|false|plus 1 learner. The cluster can tolerate 1 failure.
+          3|2|0|0|true|2 of 3 voting members are up. One more failure will cause a loss of quorum.
+          3|1|0|0|true|1 of 3 voting members is up. Quorum requires 2.
+          4|3|0|0|true|One more failure will cause a loss of quorum.
+          5|5|0|2|false|The cluster can tolerate 2 failures.
+          5|4|0|1|true|The cluster can tolerate 1 failure instead of 2.
           """)
   void onlyVotersThatAreUpCount(
       int voters, int up, int learners, int failures, boolean reduced, String sentence) {

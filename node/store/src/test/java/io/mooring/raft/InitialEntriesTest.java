@@ -112,7 +112,7 @@ class InitialEntriesTest {
     SegmentLog log = open(new SimFileStore(1));
     assertThatThrownBy(() -> InitialEntries.force(log, 9, FOUND))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining("has received none of its data");
+        .hasMessageContaining("never received its data");
     assertThat(log.last()).isEqualTo(EntryId.ZERO);
   }
 

@@ -68,7 +68,8 @@ class RecoveryTest {
     write(15);
     assertThatThrownBy(() -> check(21, 2))
         .isInstanceOf(LogException.class)
-        .hasMessage("log lost: the engine has applied 21@2, the log ends at 20@2");
+        .hasMessage(
+            "Raft log lost entries: the storage engine has applied 21@2, but the log ends at 20@2");
   }
 
   @Test
@@ -76,7 +77,8 @@ class RecoveryTest {
   void refusesAnEngineBeforeTheBeginningOfTheLog() {
     write(15);
     assertThatThrownBy(() -> check(0, 0))
-        .hasMessageMatching("the engine has applied only 0@0, the log begins after \\d+@2");
+        .hasMessageMatching(
+            "the storage engine has applied only 0@0, but the Raft log starts after \\d+@2");
   }
 
   @Test
@@ -84,7 +86,7 @@ class RecoveryTest {
   void refusesAnEngineOfAnotherTerm() {
     write(15);
     assertThatThrownBy(() -> check(18, 1))
-        .hasMessage("the engine has applied 18@1, but the log holds 18@2 there");
+        .hasMessage("the storage engine has applied 18@1, but the Raft log has 18@2 at that index");
   }
 
   @Test
@@ -94,7 +96,7 @@ class RecoveryTest {
     log.append(new Append(TERM_2, List.of(), 7, new Persisted(TERM_2, EntryId.ZERO)));
     log.close(false);
     assertThatThrownBy(() -> check(0, 0))
-        .hasMessage("log lost: index 7 was committed, the log ends at 0@0");
+        .hasMessage("Raft log lost entries: index 7 was committed, but the log ends at 0@0");
   }
 
   @Test

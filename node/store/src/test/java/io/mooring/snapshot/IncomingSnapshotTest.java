@@ -128,7 +128,7 @@ class IncomingSnapshotTest implements EngineDirectories {
     int last = chunks.size() - 1;
     Future<Boolean> loaded = send(ID, 0, last).chunk(chunks.get(last));
     sender.scheduler.runReady();
-    assertThat(loaded.cause()).hasMessageContaining("do not match their stored sum");
+    assertThat(loaded.cause()).hasMessageContaining("do not match the stored checksum");
     assertThat(StoreDamage.proofIn(loaded.cause())).isNull();
     assertThat(removed).hasSize(1);
   }
@@ -173,7 +173,8 @@ class IncomingSnapshotTest implements EngineDirectories {
   private void assertRefused(Arriving stream, int chunk) {
     Future<Boolean> loaded = stream.chunk(chunks.get(chunk));
     sender.scheduler.runReady();
-    assertThat(loaded.cause()).hasMessageStartingWith("the disk is too full for the snapshot");
+    assertThat(loaded.cause())
+        .hasMessageStartingWith("not enough disk space for the Raft snapshot");
     stream.abandon();
   }
 

@@ -76,10 +76,10 @@ class StoreVerifierTest {
     "4, 0, continues at revision 4.1",
     "4, 1, continues at revision 4.2",
     "5, 0, continues at revision 6.0",
-    "8, 0, lacks the revisions after 7",
-    "4, 2, does not lead to its keys",
-    "6, 1, does not lead to its keys",
-    "7, 1, does not lead to its keys"
+    "8, 0, is missing the revisions after 7",
+    "4, 2, does not match its current keys",
+    "6, 1, does not match its current keys",
+    "7, 1, does not match its current keys"
   })
   void aLostChangeIsFound(long main, int sub, String finding) {
     assertDamaged(LossyEngine.withoutChange(engine, main, sub), finding);
@@ -87,14 +87,14 @@ class StoreVerifierTest {
 
   @Test
   void aLostKeyIsFoundAlsoAtTheCompactRevision() {
-    assertDamaged(LossyEngine.withoutVersions(engine, 8), "5 keys instead of 6");
-    assertDamaged(LossyEngine.withoutVersions(engine, 2), "does not lead to its keys");
+    assertDamaged(LossyEngine.withoutVersions(engine, 8), "5 keys, expected 6");
+    assertDamaged(LossyEngine.withoutVersions(engine, 2), "does not match its current keys");
   }
 
   @Test
   void anotherVersionOfAKeyIsFound() {
     alter(batch -> batch.put(new Revision(9, 0), new byte[] {'f'}, 8, 2, 0, new byte[1]), 9);
-    assertDamaged(engine, "keys do not match their stored sum");
+    assertDamaged(engine, "keys do not match the stored checksum");
   }
 
   @Test
@@ -116,12 +116,12 @@ class StoreVerifierTest {
   void aLostOrWrongKeyOfALeaseIsFound() {
     alter(
         batch -> batch.tableDelete(Table.LEASE_KEY, LeaseRows.attachment(7, new byte[] {'b'})), 8);
-    assertDamaged(engine, "its leases list");
+    assertDamaged(engine, "their attached keys are inconsistent");
     alter(
         batch ->
             batch.tablePut(Table.LEASE_KEY, LeaseRows.attachment(7, new byte[] {'c'}), new byte[0]),
         8);
-    assertDamaged(engine, "its leases list");
+    assertDamaged(engine, "their attached keys are inconsistent");
   }
 
   @Test

@@ -81,7 +81,7 @@ final class DataFile implements Closeable {
     ByteBuffer first = read(0, META_BYTES);
     int bytes = first.getInt(FREE_TREE_AT);
     if (!isMeta(first) || bytes < META_BYTES || bytes > MAX_PAGE_BYTES) {
-      throw damaged(0, "is no meta page");
+      throw damaged(0, "is not a meta page");
     }
     ByteBuffer second = read(bytes, META_BYTES);
     int version = first.getInt(VERSION_AT);
@@ -92,7 +92,9 @@ final class DataFile implements Closeable {
     }
     if (version != VERSION) {
       throw new EngineException(
-          EngineException.Kind.INCOMPATIBLE, path + " has LMDB's data format " + version, null);
+          EngineException.Kind.INCOMPATIBLE,
+          path + " has unsupported LMDB data format " + version,
+          null);
     }
     return bytes;
   }
@@ -126,7 +128,7 @@ final class DataFile implements Closeable {
     int page = Long.compareUnsigned(first.commit, second.commit) < 0 ? 1 : 0;
     Meta newest = page == 0 ? first : second;
     if (newest.commit < 0 || newest.commit % META_PAGES != page || newest.lastPage < 1) {
-      throw damaged(page, "describes no commit");
+      throw damaged(page, "does not describe a commit");
     }
     return newest;
   }
@@ -145,7 +147,7 @@ final class DataFile implements Closeable {
   ByteBuffer page(Meta meta, long number, int flags) throws IOException {
     ByteBuffer page = read(checked(meta, number) * pageBytes, pageBytes);
     if (page.getLong(0) != number || page.getChar(PageFormat.FLAGS_AT) != flags) {
-      throw damaged(number, "has a wrong header");
+      throw damaged(number, "has an invalid header");
     }
     if (flags != PageFormat.OVERFLOW && !PageFormat.isPacked(page, 0, pageBytes)) {
       throw damaged(number, "has lost or misplaced rows");
@@ -163,7 +165,7 @@ final class DataFile implements Closeable {
             : leafNumber * pageBytes + inLeaf;
     long count = read(valueAt, Long.BYTES).getLong();
     if (count < 0 || count >= PageFormat.valueBytes(leaf, node) / Long.BYTES) {
-      throw damaged(leafNumber, "has a wrong count of free pages");
+      throw damaged(leafNumber, "has an invalid free page count");
     }
     long end = valueAt + Long.BYTES + count * Long.BYTES;
     for (long at = valueAt + Long.BYTES; at < end; at += READ_BYTES) {
@@ -177,7 +179,7 @@ final class DataFile implements Closeable {
   /** Returns the number of a page, if a commit has such a page. */
   long checked(Meta meta, long number) {
     if (number < META_PAGES || number > meta.lastPage) {
-      throw damaged(number, "is named, but does not exist");
+      throw damaged(number, "is referenced but does not exist");
     }
     return number;
   }
@@ -194,11 +196,11 @@ final class DataFile implements Closeable {
   }
 
   EngineException cut() throws IOException {
-    return damaged("was cut to " + file.length() + " bytes");
+    return damaged("was truncated to " + file.length() + " bytes");
   }
 
   EngineException damaged(long page, String how) {
-    return damaged("is damaged: page " + page + " " + how);
+    return damaged("is corrupted: page " + page + " " + how);
   }
 
   private EngineException damaged(String how) {

@@ -114,7 +114,10 @@ final class FileSpace {
     } catch (IOException | ArithmeticException e) {
       // It is only an estimate.
       LoggerFactory.getLogger(FileSpace.class)
-          .warn("all free pages of {} count as scattered: {}", data, e.getMessage());
+          .warn(
+              "cannot read the free list of {}; treating all free pages as fragmented: {}",
+              data,
+              e.getMessage());
       return 0;
     }
   }
@@ -141,7 +144,7 @@ final class FileSpace {
       return Files.exists(data) ? Files.size(data) : 0;
     } catch (IOException e) {
       throw new EngineException(
-          EngineException.Kind.IO, "cannot ask for the size of " + data + ": " + e, e);
+          EngineException.Kind.IO, "cannot read the size of " + data + ": " + e, e);
     }
   }
 }

@@ -29,14 +29,15 @@ public final class LmdbEngineProvider implements EngineProvider {
   private static final EngineOption<Long> MAP_BYTES =
       EngineOption.bytes(
           "map-bytes",
-          "address space for the store, and so its largest size (default: 1TiB; Windows: 1GiB)",
+          "size of the memory map, which is the maximum store size (default: 1TiB; 1GiB on"
+              + " Windows)",
           LmdbStore.SMALLEST_MAP_BYTES,
           64L << 40);
 
   private static final EngineOption<Boolean> READ_AHEAD =
       EngineOption.bool(
           "read-ahead",
-          "let the system read ahead (default: until the store exceeds half of the memory)");
+          "enable OS read-ahead (default: enabled until the store exceeds half of RAM)");
 
   @Override
   public String name() {

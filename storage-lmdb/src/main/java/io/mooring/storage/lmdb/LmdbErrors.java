@@ -32,7 +32,9 @@ final class LmdbErrors {
     String where = "LMDB in " + directory + ": ";
     if (isDeviceFull(directory, cause)) {
       return new EngineException(
-          Kind.FULL, where + "No space left on device; free space and start again", cause);
+          Kind.FULL,
+          where + "No space left on device; free disk space and restart the member",
+          cause);
     }
     return new EngineException(kind(cause), where + advice(cause), cause);
   }
@@ -47,7 +49,7 @@ final class LmdbErrors {
   }
 
   static EngineException damaged(String finding) {
-    return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is damaged: " + finding, null);
+    return new EngineException(Kind.CORRUPT, "LMDB's data.mdb is corrupted: " + finding, null);
   }
 
   static EngineException closed(Path directory) {
@@ -83,21 +85,22 @@ final class LmdbErrors {
 
   private static String advice(RuntimeException cause) {
     if (cause instanceof Env.MapFullException) {
-      return "the store has filled its map; start again, and then delete keys and compact, or"
-          + " start with a higher value of the engine option map-bytes";
+      return "the store has filled its memory map; restart the member, then delete keys and"
+          + " compact, or increase the map-bytes engine option";
     }
     if (cause instanceof Env.ReadersFullException) {
-      return "all reader slots are taken; stop other programs that read the store, and start again";
+      return "all reader slots are in use; stop other processes that read the store, then restart"
+          + " the member";
     }
     if (cause instanceof LmdbNativeException.PanicException) {
-      return "an earlier commit has failed; check the device and its free space, and start again";
+      return "an earlier commit failed; check the disk and its free space, then restart the member";
     }
     if (cause instanceof LmdbException refusal && outOfAddresses(refusal)) {
-      return text(cause) + "; raise the limit of virtual memory (ulimit -v)";
+      return text(cause) + "; increase the virtual memory limit (ulimit -v)";
     }
     return switch (kind(cause)) {
-      case FULL -> text(cause) + "; free space and start again";
-      case CORRUPT -> text(cause) + "; stored bytes are damaged";
+      case FULL -> text(cause) + "; free disk space and restart the member";
+      case CORRUPT -> text(cause) + "; the stored data is corrupted";
       case CLOSED -> "used after close";
       case IO, INCOMPATIBLE -> text(cause);
     };

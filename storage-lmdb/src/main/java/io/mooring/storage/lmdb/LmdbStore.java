@@ -158,10 +158,10 @@ final class LmdbStore implements OrderedStore {
     byte[] wanted = directory.toAbsolutePath().toString().getBytes(OperatingSystem.PATH_CHARSET);
     String spelled = new String(wanted, Charset.defaultCharset());
     if (!Arrays.equals(spelled.getBytes(Charset.defaultCharset()), wanted)) {
-      String advice = "; use one of ASCII characters, or the JVM option -Dfile.encoding=";
+      String advice = "; use an ASCII-only path, or the JVM option -Dfile.encoding=";
       throw new EngineException(
           EngineException.Kind.IO,
-          "LMDB cannot spell the path " + directory + advice + OperatingSystem.PATH_CHARSET,
+          "LMDB cannot encode the path " + directory + advice + OperatingSystem.PATH_CHARSET,
           null);
     }
     return new File(spelled);
@@ -170,15 +170,15 @@ final class LmdbStore implements OrderedStore {
   private static void logMap(long wantedBytes, long limitBytes, long mapBytes) {
     if (limitBytes < wantedBytes) {
       LOG.warn(
-          "the system refuses {} MiB of address space (engine option map-bytes), so the store can"
-              + " grow to {} MiB; for more, raise the limit of virtual memory (ulimit -v)",
+          "cannot reserve {} MiB of address space (engine option map-bytes), so the store is"
+              + " limited to {} MiB; to allow more, increase the virtual memory limit (ulimit -v)",
           wantedBytes >> 20,
           limitBytes >> 20);
     }
     if (mapBytes > limitBytes) {
       LOG.warn(
-          "the file of the store has filled its map of {} MiB, so new data must fit into its free"
-              + " pages: delete keys and compact, or raise the engine option map-bytes",
+          "the store has filled its {} MiB memory map, so new data must fit in its free pages;"
+              + " delete keys and compact, or increase the map-bytes engine option",
           limitBytes >> 20);
     }
   }

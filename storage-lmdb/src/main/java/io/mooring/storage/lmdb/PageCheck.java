@@ -88,7 +88,8 @@ final class PageCheck implements FileCheck {
         }
       }
       if (meta.commit() != view.commit()) {
-        throw file.damaged(view.commit() % DataFile.META_PAGES, "is not of the newest commit");
+        throw file.damaged(
+            view.commit() % DataFile.META_PAGES, "does not belong to the latest commit");
       }
       return new Step(file, meta).run();
     }
@@ -145,7 +146,7 @@ final class PageCheck implements FileCheck {
         if (page.getChar(node + PageFormat.NODE_FLAGS_AT) != PageFormat.VALUE_IS_TREE
             || PageFormat.valueBytes(page, node) != Tree.BYTES
             || !Databases.isName(new String(storedKey(page, node), StandardCharsets.US_ASCII))) {
-          throw file.damaged(main.root(), "has a row that is no database");
+          throw file.damaged(main.root(), "has a row that is not a database");
         }
         trees.add(Tree.at(page, PageFormat.valueAt(page, node)));
       }
@@ -162,7 +163,7 @@ final class PageCheck implements FileCheck {
           || tree.depth() > MAX_DEPTH
           || (tree.depth() == 0) != (tree.root() == DataFile.NO_PAGE)
           || Long.compareUnsigned(tree.pages(), meta.lastPage()) > 0) {
-        throw file.damaged(tree.root(), "is the root of a tree with a wrong description");
+        throw file.damaged(tree.root(), "is the root of a tree with invalid metadata");
       }
     }
 
@@ -219,7 +220,7 @@ final class PageCheck implements FileCheck {
         return key;
       }
       if (key.length != Long.BYTES) {
-        throw file.damaged(page.getLong(0), "is no list of free pages");
+        throw file.damaged(page.getLong(0), "is not a free page list");
       }
       return ByteBuffer.wrap(key)
           .putLong(page.getLong(node + PageFormat.NODE_HEADER_BYTES))
@@ -233,7 +234,7 @@ final class PageCheck implements FileCheck {
         checkOwnPages(
             leaf.getLong(PageFormat.valueAt(leaf, node)), PageFormat.valueBytes(leaf, node));
       } else if (flags != 0) {
-        throw file.damaged(leaf.getLong(0), "has a row with wrong flags");
+        throw file.damaged(leaf.getLong(0), "has a row with invalid flags");
       }
       if (inFreePages()) {
         file.readFreePages(meta, leaf, node, this::claim);
@@ -255,7 +256,7 @@ final class PageCheck implements FileCheck {
     private void claim(long number) {
       if (seen != null) {
         if (seen.get((int) number)) {
-          throw file.damaged(number, "has two uses");
+          throw file.damaged(number, "is referenced twice");
         }
         seen.set((int) number);
       }

@@ -71,7 +71,9 @@ final class ReadAheadLimit {
         adviseRandom();
       } catch (IOException | RuntimeException | LinkageError e) {
         LoggerFactory.getLogger(ReadAheadLimit.class)
-            .warn("read-ahead stays on; set the engine option read-ahead=false: {}", e.toString());
+            .warn(
+                "cannot disable read-ahead; set the engine option read-ahead=false: {}",
+                e.toString());
       }
     }
   }
@@ -88,7 +90,7 @@ final class ReadAheadLimit {
         long start = Long.parseUnsignedLong(fields[0], 0, dash, 16);
         long end = Long.parseUnsignedLong(fields[0], dash + 1, fields[0].length(), 16);
         if (libc.madvise(start, end - start, MADV_RANDOM) != 0) {
-          throw new IOException("madvise has failed");
+          throw new IOException("madvise failed");
         }
       }
     }

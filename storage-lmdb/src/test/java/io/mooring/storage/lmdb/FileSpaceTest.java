@@ -174,7 +174,7 @@ class FileSpaceTest {
       Files.write(data, cut);
       assertThatThrownBy(() -> open(MAP_BYTES))
           .isInstanceOf(EngineException.class)
-          .hasMessageContaining("data.mdb was cut to " + bytes + " bytes");
+          .hasMessageContaining("data.mdb was truncated to " + bytes + " bytes");
       assertThat(data).hasBinaryContent(cut);
     }
   }
@@ -186,7 +186,7 @@ class FileSpaceTest {
     Path file = Files.write(directory.resolve("noise"), noise);
     assertThatThrownBy(() -> FreeList.bytesFor(1, file, 4096))
         .isInstanceOf(EngineException.class)
-        .hasMessageContaining("is damaged");
+        .hasMessageContaining("is corrupted");
   }
 
   @Test
@@ -207,7 +207,7 @@ class FileSpaceTest {
       put(store, 0, 7, MIB);
       assertThatThrownBy(() -> put(store, 7, 10, MIB))
           .isInstanceOf(EngineException.class)
-          .hasMessageContainingAll("has filled its map", "map-bytes");
+          .hasMessageContainingAll("has filled its memory map", "map-bytes");
     }
     try (LmdbStore store = open(mapBytes)) {
       put(store, 7, 10, MIB); // as the log replays it

@@ -19,14 +19,14 @@ class LmdbErrorsTest {
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
-    "MDB_PAGE_NOTFOUND, -30797, CORRUPT, stored bytes are damaged",
-    "MDB_CORRUPTED, -30796, CORRUPT, stored bytes are damaged",
-    "MDB_PANIC, -30795, IO, an earlier commit has failed",
+    "MDB_PAGE_NOTFOUND, -30797, CORRUPT, the stored data is corrupted",
+    "MDB_CORRUPTED, -30796, CORRUPT, the stored data is corrupted",
+    "MDB_PANIC, -30795, IO, an earlier commit failed",
     "MDB_BAD_TXN, -30782, IO, must abort",
     "MDB_VERSION_MISMATCH, -30794, INCOMPATIBLE, version mismatch",
     "MDB_INVALID, -30793, IO, not a valid LMDB file",
     "MDB_MAP_FULL, -30792, FULL, map-bytes",
-    "MDB_READERS_FULL, -30790, FULL, stop other programs",
+    "MDB_READERS_FULL, -30790, FULL, stop other processes",
     "ENOMEM, 12, IO, ulimit -v",
     "EACCES, 13, IO, Permission denied"
   })

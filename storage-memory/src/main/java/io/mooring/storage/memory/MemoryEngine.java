@@ -106,7 +106,7 @@ final class MemoryEngine implements MvccEngine {
           if (e.kind() != Kind.CORRUPT) {
             throw e;
           }
-          LOG.error("Snapshot file is damaged, trying an older one: {}", e.getMessage());
+          LOG.error("snapshot file is corrupted; trying an older one: {}", e.getMessage());
           damage.append("; ").append(e.getMessage());
         }
       }
@@ -393,7 +393,8 @@ final class MemoryEngine implements MvccEngine {
         writeOut();
       }
     } catch (EngineException e) {
-      LOG.error("Closing without a snapshot file of the newest commits: {}", e.getMessage());
+      LOG.error(
+          "closing without writing the latest commits to a snapshot file: {}", e.getMessage());
     } finally {
       closed = true;
       writer.stop();

@@ -199,7 +199,7 @@ class MemoryEngineTest implements EngineListener {
       batch.put(new Revision(2, 0), key, 2, 1, 0, value);
       value[0] = 1;
 
-      assertThatThrownBy(() -> batch.latest(key, true)).hasMessageContaining("changed in memory");
+      assertThatThrownBy(() -> batch.latest(key, true)).hasMessageContaining("corrupted in memory");
 
       assertThat(failures).hasSize(1);
       batch.discard();

@@ -185,7 +185,7 @@ final class Flusher {
       db.write(settings.writeOptions(), nothing);
       return errors.noSpaceInBackground();
     } catch (RocksDBException e) {
-      return errors.ofWrite("a background job has failed", e);
+      return errors.ofWrite("a background job failed", e);
     }
   }
 

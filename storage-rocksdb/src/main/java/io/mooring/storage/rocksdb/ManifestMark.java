@@ -53,7 +53,7 @@ final class ManifestMark {
         && Files.exists(manifest)
         && Files.size(manifest) < durableBytes) {
       throw errors.incomplete(
-          "%s was cut from %s to %s bytes"
+          "%s was truncated from %s to %s bytes"
               .formatted(manifest.getFileName(), durableBytes, Files.size(manifest)));
     }
   }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 record NativePath(String name, @Nullable FileChannel descriptor) implements AutoCloseable {
 
   private static final String UNSPELLABLE =
-      "RocksDB cannot spell this path; use one of ASCII characters";
+      "RocksDB cannot encode this path; use an ASCII-only path";
 
   /** Names a directory that no other thread opens meanwhile. */
   static NativePath of(Path directory) throws IOException {

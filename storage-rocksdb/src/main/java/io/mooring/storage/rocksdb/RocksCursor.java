@@ -85,7 +85,7 @@ final class RocksCursor implements StoreCursor {
       try {
         iterator.status();
       } catch (RocksDBException e) {
-        throw store.errors().of("cannot walk", e);
+        throw store.errors().of("cannot iterate", e);
       }
     }
     return valid;

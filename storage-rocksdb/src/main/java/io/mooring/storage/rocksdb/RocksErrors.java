@@ -46,8 +46,8 @@ final class RocksErrors {
   private EngineException of(String action, RocksDBException cause, Kind kind) {
     String advice =
         switch (kind) {
-          case CORRUPT -> "; stored bytes are damaged";
-          case FULL -> "; free space on the device and start again";
+          case CORRUPT -> "; the stored data is corrupted";
+          case FULL -> "; free disk space and restart the member";
           case INCOMPATIBLE -> "; it was written by a newer release";
           case IO, CLOSED -> "";
         };
@@ -64,7 +64,7 @@ final class RocksErrors {
   /** The refusal of a compaction, which is no fault of the store. */
   EngineException noSpaceToCompact(long neededBytes, long freeBytes) {
     String message =
-        "RocksDB in %s: rewriting its files needs %s MiB, and %s MiB are free"
+        "RocksDB in %s: rewriting its files needs %s MiB, but only %s MiB are free"
             .formatted(directory, (neededBytes >> 20) + 1, freeBytes >> 20);
     return new EngineException(Kind.FULL, message, null);
   }
@@ -75,8 +75,8 @@ final class RocksErrors {
    */
   EngineException noSpaceInBackground() {
     String message =
-        "RocksDB in %s: a background job has failed: No space left on device; free space on the"
-            + " device and start again";
+        "RocksDB in %s: a background job failed: No space left on device; free disk space and"
+            + " restart the member";
     return new EngineException(Kind.FULL, message.formatted(directory), null);
   }
 

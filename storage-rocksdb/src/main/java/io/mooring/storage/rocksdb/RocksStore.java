@@ -181,7 +181,7 @@ final class RocksStore implements OrderedStore {
     }
     String manifest = Files.readString(current, StandardCharsets.ISO_8859_1).strip();
     if (!manifest.matches("MANIFEST-[0-9]+")) {
-      throw errors.incomplete("CURRENT names no manifest");
+      throw errors.incomplete("CURRENT does not name a manifest");
     }
     if (Files.notExists(directory.resolve(manifest))) {
       throw errors.incomplete(manifest + " is missing");

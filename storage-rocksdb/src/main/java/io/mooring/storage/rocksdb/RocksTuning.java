@@ -22,22 +22,31 @@ record RocksTuning(
   static final EngineOption<Long> BLOCK_CACHE_BYTES =
       EngineOption.bytes(
           "block-cache-bytes",
-          "RocksDB's cache and write buffers, outside the heap (default: by heap and store)",
+          "off-heap memory for RocksDB's block cache and write buffers (default: based on heap and"
+              + " store size)",
           MIN_CACHE_BYTES,
           16L << 40);
 
   static final EngineOption<String> COMPRESSION =
       EngineOption.oneOf(
-          "compression", "of new files: none, lz4 or zstd (default: lz4)", "none", "lz4", "zstd");
+          "compression",
+          "compression for new files: none, lz4 or zstd (default: lz4)",
+          "none",
+          "lz4",
+          "zstd");
 
   static final EngineOption<Long> BACKGROUND_JOBS =
       EngineOption.number(
-          "background-jobs", "flushes and compactions at the same time (default: 2)", 2, 256);
+          "background-jobs",
+          "maximum number of concurrent flushes and compactions (default: 2)",
+          2,
+          256);
 
   static final EngineOption<Boolean> MMAP_READS =
       EngineOption.bool(
           "mmap-reads",
-          "map the files (default: if the store is opened with less than twice the heap's size)");
+          "read files through mmap (default: enabled if the store is smaller than twice the heap at"
+              + " startup)");
 
   /** The defaults, which suit two cores. */
   static RocksTuning of(long cacheBytes) {

@@ -39,7 +39,7 @@ final class TableFileCheck implements FileCheck {
         long bytes = Files.size(directory.resolve(live.fileName().replace("/", "")));
         if (bytes < live.size()) {
           throw errors.incomplete(
-              "%s was cut from %s to %s bytes".formatted(file, live.size(), bytes));
+              "%s was truncated from %s to %s bytes".formatted(file, live.size(), bytes));
         }
       } catch (NoSuchFileException e) {
         if (liveFiles().contains(file)) { // or a compaction has deleted it

@@ -376,7 +376,7 @@ class RocksStoreTest {
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CORRUPT))
         .hasMessageContaining(directory.toString())
-        .hasMessageContaining("damaged");
+        .hasMessageContaining("corrupted");
   }
 
   @Test
@@ -434,7 +434,7 @@ class RocksStoreTest {
     byte[] whole = Files.readAllBytes(manifest);
     Files.write(manifest, Arrays.copyOf(whole, whole.length - 1));
     assertThatThrownBy(this::open)
-        .hasMessageContaining(manifest.getFileName() + " was cut from " + whole.length);
+        .hasMessageContaining(manifest.getFileName() + " was truncated from " + whole.length);
     Files.write(manifest, whole);
     open();
     try (StoreView view = store.view()) {
@@ -452,7 +452,8 @@ class RocksStoreTest {
     assertThat(whole).startsWith(beforeLastFlush);
 
     Files.write(manifest, beforeLastFlush);
-    assertThatThrownBy(this::open).hasMessageContaining(manifest.getFileName() + " was cut from");
+    assertThatThrownBy(this::open)
+        .hasMessageContaining(manifest.getFileName() + " was truncated from");
 
     Files.write(manifest, whole);
     open();

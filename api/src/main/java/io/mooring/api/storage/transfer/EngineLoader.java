@@ -27,7 +27,7 @@ final class EngineLoader implements TransferSink {
 
   EngineLoader(MvccEngine engine) {
     if (!engine.state().equals(EngineState.EMPTY)) {
-      throw new IllegalStateException("a transfer is loaded into an empty engine only");
+      throw new IllegalStateException("a transfer can only be loaded into an empty engine");
     }
     this.engine = engine;
   }

@@ -68,9 +68,9 @@ public record HeapLimit(long heapBytes) {
   public EngineException exceededBy(long storeBytes) {
     return new EngineException(
         EngineException.Kind.FULL,
-        ("the store needs at least %s MiB of heap, and a heap of %s MiB holds %s MiB; give"
-                + " the member %s MiB (-Xmx), or an engine on disk (storage-engine lmdb"
-                + " or rocksdb)")
+        ("the store needs at least %s MiB of heap, but a %s MiB heap has room for only %s MiB;"
+                + " increase the heap to %s MiB (-Xmx), or use a disk-based engine (storage-engine"
+                + " lmdb or rocksdb)")
             .formatted(storeBytes >> 20, heapBytes >> 20, maxBytes() >> 20, neededMib(storeBytes)),
         null);
   }

@@ -83,6 +83,6 @@ final class TransferFormat {
 
   static EngineException damaged(String what) {
     return new EngineException(
-        EngineException.Kind.CORRUPT, "transfer stream is damaged: " + what, null);
+        EngineException.Kind.CORRUPT, "transfer stream is corrupted: " + what, null);
   }
 }

@@ -78,7 +78,7 @@ public final class TransferReader implements AutoCloseable {
   /** Reads the next chunk. The array is not kept. */
   public void accept(byte[] chunk) {
     if (over) {
-      throw refuse(TransferFormat.damaged("bytes after its end"));
+      throw refuse(TransferFormat.damaged("unexpected trailing bytes"));
     }
     try {
       if (headerSeen) {
@@ -109,7 +109,7 @@ public final class TransferReader implements AutoCloseable {
     if (!complete() || carried == null) {
       throw refuse(
           TransferFormat.damaged(
-              "it ends after chunk " + sequence + ", " + records + " records, without its end"));
+              "truncated after chunk " + sequence + " (" + records + " records)"));
     }
     return carried;
   }
@@ -158,14 +158,14 @@ public final class TransferReader implements AutoCloseable {
     }
     int version = header.getInt();
     if (header.getInt() != TransferFormat.crc(chunk, 0, 12)) {
-      throw TransferFormat.damaged("checksum of the header");
+      throw TransferFormat.damaged("checksum mismatch in the header");
     }
     if (version > TransferFormat.VERSION) {
       throw new EngineException(
           EngineException.Kind.INCOMPATIBLE,
           "transfer stream was written in format version "
               + version
-              + ", this program reads up to "
+              + ", but this release supports only up to "
               + TransferFormat.VERSION,
           null);
     }
@@ -183,19 +183,19 @@ public final class TransferReader implements AutoCloseable {
     }
     ByteBuffer in = ByteBuffer.wrap(chunk);
     if (in.getInt(end) != TransferFormat.crc(chunk, 0, end)) {
-      throw TransferFormat.damaged("checksum of chunk " + sequence);
+      throw TransferFormat.damaged("checksum mismatch in chunk " + sequence);
     }
     if (in.getInt() != end - TransferFormat.CHUNK_FRONT_BYTES) {
-      throw TransferFormat.damaged("length of chunk " + sequence);
+      throw TransferFormat.damaged("invalid length of chunk " + sequence);
     }
     int found = in.getInt();
     if (found != sequence) {
-      throw TransferFormat.damaged("chunk " + found + " where " + sequence + " belongs");
+      throw TransferFormat.damaged("received chunk " + found + ", expected chunk " + sequence);
     }
     in.limit(end);
     while (in.hasRemaining()) {
       if (complete()) {
-        throw TransferFormat.damaged("records after its end");
+        throw TransferFormat.damaged("records after the end marker");
       }
       int start = in.position();
       byte kind = in.get();
@@ -236,7 +236,7 @@ public final class TransferReader implements AutoCloseable {
             && announced.compactRevision() >= -1
             && announced.compactRevision() <= announced.revision();
     if (!sane) {
-      throw TransferFormat.damaged("state " + announced);
+      throw TransferFormat.damaged("invalid state " + announced);
     }
     state = announced;
     sink.begin(announced);
@@ -252,7 +252,7 @@ public final class TransferReader implements AutoCloseable {
       lastKey = null;
     }
     if (id < lastTable || !ascends(key)) {
-      throw TransferFormat.damaged("order of rows in table " + id);
+      throw TransferFormat.damaged("rows out of order in table " + id);
     }
     lastTable = id;
     lastKey = key;
@@ -289,7 +289,7 @@ public final class TransferReader implements AutoCloseable {
       lastKey = null;
     }
     if (!ascends(key) || at.main() >= announced().compactRevision()) {
-      throw TransferFormat.damaged("order of the versions below the compact revision");
+      throw TransferFormat.damaged("versions out of order below the compact revision");
     }
     lastKey = key;
     sink.seed(at, key, create, version, leaseId, payload);
@@ -306,7 +306,8 @@ public final class TransferReader implements AutoCloseable {
     boolean readable =
         at.main() >= announced().compactRevision() && at.main() <= announced().revision();
     if (!readable || at.compareTo(lastRevision) <= 0) {
-      throw TransferFormat.damaged("order of changes at revision " + at.main() + "." + at.sub());
+      throw TransferFormat.damaged(
+          "changes out of order at revision " + at.main() + "." + at.sub());
     }
     lastRevision = at;
   }
@@ -320,10 +321,10 @@ public final class TransferReader implements AutoCloseable {
     }
     byte @Nullable [] computed = digest == null ? null : digest.digest();
     if (endsWithDigest && !Arrays.equals(announcedDigest, computed)) {
-      throw TransferFormat.damaged("digest of the whole stream");
+      throw TransferFormat.damaged("stream digest mismatch");
     }
     if (in.hasRemaining()) {
-      throw TransferFormat.damaged("records after its end");
+      throw TransferFormat.damaged("records after the end marker");
     }
     sink.end(announced());
     contentDigest = computed;
@@ -334,7 +335,7 @@ public final class TransferReader implements AutoCloseable {
   private EngineState announced() {
     EngineState announced = state;
     if (announced == null) {
-      throw TransferFormat.damaged("no state in front");
+      throw TransferFormat.damaged("missing initial state record");
     }
     return announced;
   }

@@ -131,7 +131,7 @@ class TransactionsTest {
     assertThat(transactions.readAfterWrite(root, List.of(value)).result().one(value).text())
         .isEqualTo("1");
     assertThat(transactions.readAfterWrite(root, List.of(refused)).cause())
-        .hasMessageContaining("mooring: written");
+        .hasMessageContaining("mooring: the write was applied");
   }
 
   @Test

@@ -110,7 +110,7 @@ public final class BoltReader implements AutoCloseable {
 
   /** Returns the exception for content that is damaged, though its page is well-formed. */
   public static BoltException damaged(String what) {
-    return new BoltException("damaged: " + what);
+    return new BoltException("corrupted: " + what);
   }
 
   /** Returns the length of the database. The file may be longer. */
@@ -164,12 +164,13 @@ public final class BoltReader implements AutoCloseable {
       }
     }
     if (newest == null) {
-      throw new BoltException("both metas (pages 0 and 1) are damaged");
+      throw new BoltException("both meta pages (0 and 1) are corrupted");
     }
     long needed = newest.pageCount * newest.pageBytes;
     if (file.size() < needed) {
       throw new BoltException(
-          "truncated: the database has %s bytes, the file only %s".formatted(needed, file.size()));
+          "truncated: the database is %s bytes, but the file is only %s"
+              .formatted(needed, file.size()));
     }
     return newest;
   }
@@ -235,14 +236,14 @@ public final class BoltReader implements AutoCloseable {
     void inline(ByteBuffer page) throws IOException {
       page.order(ByteOrder.LITTLE_ENDIAN);
       if (page.remaining() < PageFormat.HEADER_BYTES || page.getShort(8) != PageFormat.LEAF) {
-        throw damaged(0, "its page inside the root is no leaf");
+        throw damaged(0, "its inline page is not a leaf");
       }
       leaf(0, page);
     }
 
     void page(long id, int level) throws IOException {
       if (id < 2 || id >= meta.pageCount) {
-        throw damaged(id, "the file has pages 2 to " + (meta.pageCount - 1));
+        throw damaged(id, "out of range; valid pages are 2 to " + (meta.pageCount - 1));
       }
       if (level > MAX_LEVELS || --pagesLeft < 0) {
         throw damaged(id, "the tree has a cycle");
@@ -250,12 +251,13 @@ public final class BoltReader implements AutoCloseable {
       long offset = id * meta.pageBytes;
       ByteBuffer page = read(offset, meta.pageBytes);
       if (page.getLong(0) != id) {
-        throw damaged(id, "it states to be page " + Long.toUnsignedString(page.getLong(0)));
+        throw damaged(
+            id, "its header identifies it as page " + Long.toUnsignedString(page.getLong(0)));
       }
       long overflow = Integer.toUnsignedLong(page.getInt(12));
       long byteCount = (overflow + 1) * meta.pageBytes;
       if (id + overflow >= meta.pageCount || byteCount > MAX_READ_BYTES) {
-        throw damaged(id, "it states to have " + overflow + " more pages");
+        throw damaged(id, "invalid overflow count of " + overflow + " pages");
       }
       if (overflow > 0) {
         page = read(offset, (int) byteCount);
@@ -277,7 +279,7 @@ public final class BoltReader implements AutoCloseable {
         ByteBuffer key = part(id, page, element, page.getInt(element), page.getInt(element + 4));
         // All keys of the child are at or above this one, and all earlier ones below it.
         if (lastKeyBytes > 0 && compareWithLast(key) <= 0) {
-          throw damaged(id, "key " + i + " is not above the keys before it");
+          throw damaged(id, "key " + i + " is out of order with earlier pages");
         }
         page(page.getLong(element + 8), level + 1);
       }
@@ -293,10 +295,10 @@ public final class BoltReader implements AutoCloseable {
         ByteBuffer value =
             part(id, page, element, (long) position + keyBytes, page.getInt(element + 12));
         if (keyBytes == 0 || (lastKeyBytes > 0 && compareWithLast(key) <= 0)) {
-          throw damaged(id, "key " + i + " is not above the one before it");
+          throw damaged(id, "key " + i + " is out of order");
         }
         if (page.getInt(element) != elementFlags) {
-          throw damaged(id, "entry " + i + " has the flags " + page.getInt(element));
+          throw damaged(id, "entry " + i + " has invalid flags " + page.getInt(element));
         }
         if (lastKey.length < keyBytes) {
           lastKey = new byte[2 * keyBytes];
@@ -310,7 +312,7 @@ public final class BoltReader implements AutoCloseable {
     private int count(long id, ByteBuffer page) throws BoltException {
       int count = Short.toUnsignedInt(page.getShort(10));
       if (PageFormat.HEADER_BYTES + (long) count * PageFormat.ELEMENT_BYTES > page.limit()) {
-        throw damaged(id, "it states to have " + count + " entries");
+        throw damaged(id, "invalid count of " + count + " entries");
       }
       return count;
     }
@@ -326,14 +328,14 @@ public final class BoltReader implements AutoCloseable {
         throws BoltException {
       long from = element + position;
       if (position < 0 || length < 0 || from + length > page.limit()) {
-        throw damaged(id, "an entry ends outside of the page");
+        throw damaged(id, "an entry extends past the end of the page");
       }
       return page.slice((int) from, length);
     }
 
     private BoltException damaged(long id, String what) {
       return new BoltException(
-          "damaged at page %s (offset %s, %s): %s"
+          "corrupted at page %s (offset %s, %s): %s"
               .formatted(
                   Long.toUnsignedString(id),
                   Long.toUnsignedString(id * meta.pageBytes),

@@ -76,20 +76,23 @@ class BoltFileTest {
     file[8192 - newest + 40] ^= 1;
     assertThatThrownBy(() -> read(store(file)))
         .isInstanceOf(BoltException.class)
-        .hasMessageContaining("metas (pages 0 and 1) are damaged");
+        .hasMessageContaining("meta pages (0 and 1) are corrupted");
   }
 
   @Test
   void refusesDamageWithItsPlace() throws IOException {
     byte[] file = BoltFiles.of(random(3, 500, 20, 100));
     int page = 5 * TreeLayout.PAGE_BYTES;
-    assertDamaged(file, page, "damaged at page 5 (offset 20480, bucket b0): it states to be page");
+    assertDamaged(
+        file,
+        page,
+        "corrupted at page 5 (offset 20480, bucket b0): its header identifies it as page");
     assertDamaged(file, page + 8, "page 5 (offset 20480, bucket b0): type");
-    assertDamaged(file, page + 14, "page 5 (offset 20480, bucket b0): it states to have");
-    assertDamaged(file, page + 16 + 14, "page 5 (offset 20480, bucket b0): an entry ends outside");
+    assertDamaged(file, page + 14, "page 5 (offset 20480, bucket b0): invalid");
+    assertDamaged(file, page + 16 + 14, "page 5 (offset 20480, bucket b0): an entry extends past");
     byte[] cut = Arrays.copyOf(file, file.length - 1);
     assertThatThrownBy(() -> read(store(cut)))
-        .hasMessageContaining("truncated: the database has " + file.length + " bytes, the file");
+        .hasMessageContaining("truncated: the database is " + file.length + " bytes, but the file");
   }
 
   /** Whatever is damaged, reading ends, and with no other exception than the one for damage. */

@@ -36,8 +36,8 @@ public final class RowChecksum {
    */
   public static EngineException mismatch(HeapRow row) {
     String message =
-        "the value of revision %s.%s has changed in memory; the files are not affected. Check the"
-            + " memory of this machine, and start again";
+        "the value at revision %s.%s was corrupted in memory; the files on disk are not affected."
+            + " Check this machine's RAM, then restart the member";
     return new EngineException(EngineException.Kind.IO, message.formatted(row.main, row.sub), null);
   }
 }

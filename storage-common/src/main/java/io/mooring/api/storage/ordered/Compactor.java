@@ -381,7 +381,7 @@ final class Compactor {
         ByteBuffer key = base.key();
         long neededBy = BaseRow.neededBy(base.value());
         if (neededBy == BaseRow.DAMAGED) {
-          throw codec.damaged("in base has a damaged stamp", null);
+          throw codec.damaged("in base has a corrupted stamp", null);
         }
         meta.compactMain = RevisionKey.main(key);
         meta.compactSub = RevisionKey.sub(key);

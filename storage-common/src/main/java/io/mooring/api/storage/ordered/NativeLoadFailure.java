@@ -20,11 +20,11 @@ public final class NativeLoadFailure {
       root = root.getCause();
     }
     String message =
-        ("storage engine %s cannot load its native library on %s/%s (%s). It needs Linux or macOS"
-                + " on x86-64 or AArch64, or Windows on x86-64; with musl instead of glibc, also"
-                + " libstdc++. It also needs a writable directory that is not mounted noexec: name"
-                + " one with the JVM option -Djava.io.tmpdir=DIR (in MOORING_JAVA_OPTS for"
-                + " the launcher). The engine memory needs none of this")
+        ("storage engine %s cannot load its native library on %s/%s (%s). It requires Linux or"
+                + " macOS on x86-64 or AArch64, or Windows on x86-64; musl-based systems also need"
+                + " libstdc++. It also requires a writable directory that is not mounted noexec:"
+                + " set one with the JVM option -Djava.io.tmpdir=DIR (in MOORING_JAVA_OPTS for the"
+                + " launcher). The memory engine has none of these requirements")
             .formatted(
                 engine,
                 OperatingSystem.NAME,

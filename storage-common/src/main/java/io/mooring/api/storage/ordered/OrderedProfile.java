@@ -48,7 +48,8 @@ public record OrderedProfile(
   public static final EngineOption<Long> CACHE_BYTES =
       EngineOption.bytes(
           "cache-bytes",
-          "cache of recently used keys, as far as the heap has space (default: by heap and store)",
+          "size of the cache of recently used keys, limited by the available heap (default: based"
+              + " on heap and store size)",
           MIB,
           1L << 40);
 

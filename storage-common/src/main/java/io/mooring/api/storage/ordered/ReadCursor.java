@@ -337,7 +337,8 @@ abstract class ReadCursor implements ChangeCursor {
       int sub = RevisionKey.sub(revision);
       reads.codec.decode(walk.value(), slot);
       if (slot.main != main || slot.sub != sub) {
-        throw reads.codec.damaged("at revision " + main + "." + sub + " names another", null);
+        throw reads.codec.damaged(
+            "at revision " + main + "." + sub + " refers to a different revision", null);
       }
     }
 

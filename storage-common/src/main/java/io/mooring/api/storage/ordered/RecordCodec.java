@@ -307,7 +307,7 @@ final class RecordCodec {
       slot.payloadOffset = at;
       int end = slot.payloadOffset + (slot.reference ? 0 : slot.payloadLength);
       if (end != record.limit() || (form & ~FORM_KNOWN) != 0) {
-        throw damaged("has a wrong length or form", null);
+        throw damaged("has an invalid length or format", null);
       }
       int checkedEnd = slot.payloadCrc == VersionSlot.UNCHECKED ? end : slot.payloadOffset;
       verify(keyLength == 0 ? rowKey : null, record, start, checkedEnd, stored);
@@ -315,7 +315,7 @@ final class RecordCodec {
         slot.key = record.duplicate().limit(keyOffset + keyLength).position(keyOffset);
       }
     } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
-      throw damaged("is cut short", e);
+      throw damaged("is truncated", e);
     }
   }
 
@@ -415,7 +415,7 @@ final class RecordCodec {
 
   EngineException damaged(String how, @Nullable Throwable cause) {
     return new EngineException(
-        EngineException.Kind.CORRUPT, "a record of " + where + " " + how, cause);
+        EngineException.Kind.CORRUPT, "a record in " + where + " " + how, cause);
   }
 
   private static long getVarint(ByteBuffer from) {

@@ -199,8 +199,8 @@ final class StoreMeta {
               + format
               + (newer ? ", newer than format " : ", older than format ")
               + FORMAT_VERSION
-              + " of this program; run the "
-              + (newer ? "newer program" : "program that wrote it"),
+              + " used by this release; run the "
+              + (newer ? "newer release" : "release that wrote it"),
           null);
     }
     if (in.remaining() < FIXED_BYTES) {

@@ -256,7 +256,8 @@ abstract class StoreReads implements VersionReader {
 
   private void checkRevision(VersionSlot slot, long main, int sub) {
     if (slot.main != main || slot.sub != sub) {
-      throw codec.damaged("at revision " + main + "." + sub + " names another revision", null);
+      throw codec.damaged(
+          "at revision " + main + "." + sub + " refers to a different revision", null);
     }
   }
 
@@ -309,7 +310,7 @@ abstract class StoreReads implements VersionReader {
   /** Extracts the value from {@code | crc 4 | value |} and verifies the checksum. */
   final byte[] tableValue(byte[] storeKey, ByteBuffer stored) {
     if (stored.remaining() < Integer.BYTES) {
-      throw codec.damaged("in a table is cut short", null);
+      throw codec.damaged("in a table is truncated", null);
     }
     int expected = stored.getInt();
     byte[] value = VersionSlot.bytesOf(stored);

@@ -21,8 +21,8 @@ public final class ValueLayout {
   public static final EngineOption<String> OPTION =
       EngineOption.oneOf(
           "value-layout",
-          "inline for fast lists, separate for fast writes, or auto (default:"
-              + " auto, which separates once a store grows to 200,000 keys)",
+          "how values are stored: inline (faster lists), separate (faster writes) or auto (default:"
+              + " auto, which switches to separate at 200,000 keys)",
           "auto",
           "inline",
           "separate");

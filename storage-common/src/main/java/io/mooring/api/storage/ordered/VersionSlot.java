@@ -127,7 +127,7 @@ final class VersionSlot {
 
   private ByteBuffer narrow(ByteBuffer payload, RecordCodec codec) {
     if (reference) {
-      throw codec.damaged("at revision " + main + "." + sub + " lacks its value", null);
+      throw codec.damaged("at revision " + main + "." + sub + " is missing its value", null);
     }
     payload.limit(payloadOffset + payloadLength).position(payloadOffset);
     if (payloadCrc != UNCHECKED) {

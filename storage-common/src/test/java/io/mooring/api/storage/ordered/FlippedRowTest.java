@@ -47,7 +47,7 @@ class FlippedRowTest {
       if (use.equals("write")) {
         engine.write();
       } else {
-        assertThatThrownBy(() -> read(engine, use)).hasMessageContaining("changed in memory");
+        assertThatThrownBy(() -> read(engine, use)).hasMessageContaining("corrupted in memory");
       }
 
       assertThat(failures)

@@ -178,7 +178,7 @@ enum Mutant {
       ""),
   DIRECTORY_NOT_SYNCED(
       "the log does not sync its directory after it has named a new segment",
-      "log lost|damaged|applied only",
+      "log lost|damaged|corrupted|applied only",
       "log.LogOpener",
       """
             store.rename(temporary, segment.name());
@@ -424,7 +424,7 @@ enum Mutant {
       "the leader adds a successor, and leaves the dead voter in place",
       "R32|every server votes",
       "membership.LeaderDecision",
-      "return remove(predecessors.get(0), \"an empty member has its peer URL\");",
+      "return remove(predecessors.get(0), \"a new member with no data is using its peer URL\");",
       "return add(newcomer, learnerCount + 1);"),
   ABSENT_VOTER_REMOVED(
       "the leader removes a voter that is not connected, to let a newcomer in",

@@ -160,7 +160,7 @@ class EventLoopsIT {
         cluster.wipe(member);
         cluster.announce(leader, member);
         cluster.restart(member);
-        cluster.process(member).awaitOutput("installed a transfer snapshot");
+        cluster.process(member).awaitOutput("installed the Raft snapshot");
         cluster.process(member).awaitOutput("ready to serve");
       }
 

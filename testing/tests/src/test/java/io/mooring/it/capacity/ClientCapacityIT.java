@@ -112,7 +112,7 @@ class ClientCapacityIT {
       keys += Stores.TXN_KEYS;
       reply = Stores.putKeys(writer, keys, 0);
     }
-    assertThat(reply.status().getDescription()).contains("the largest holder is " + LEAK);
+    assertThat(reply.status().getDescription()).contains("the heaviest user is " + LEAK);
     assertThat(keys).isGreaterThan(10_000);
     return keys;
   }
@@ -145,7 +145,7 @@ class ClientCapacityIT {
 
       assertThat(Stores.fill(writer, KEYS, 0)).isEqualTo(KEYS);
       assertThat(Stores.deleteBelow(writer, 60_000).status().getDescription())
-          .contains("clients or the store hold", "the limit is that of member");
+          .contains("in use by clients or the store", "limited by member");
       Stores.deleteBelow(writer, fittingKeys(writer) * 9 / 10).value();
 
       Calls.put(writer, Watchers.key(0), "still watched").value();

@@ -73,7 +73,7 @@ class HandshakeFloodIT {
             "--listen-peer-urls=https://127.0.0.1:0"));
     Map<String, String> heap = Map.of("_JAVA_OPTIONS", "-Xms256m -Xmx256m -XX:+AlwaysPreTouch");
     return ServerProcess.run(command, heap, endpoint.port())
-        .whenReady("TLS for clients is provided by BoringSSL")
+        .whenReady("TLS provider for client connections: BoringSSL")
         .whenReady("ready to serve client requests");
   }
 }

@@ -57,8 +57,8 @@ class OversizedStoreIT {
   private static int assertRefused(ServerProcess process) {
     try (process) {
       assertThat(process.awaitEnd(60)).isNotZero();
-      assertThat(process.output()).doesNotContain("java.lang.OutOfMemoryError", "damaged");
-      Matcher advice = Pattern.compile("give the member (\\d+) MiB").matcher(process.output());
+      assertThat(process.output()).doesNotContain("java.lang.OutOfMemoryError", "corrupted");
+      Matcher advice = Pattern.compile("increase the heap to (\\d+) MiB").matcher(process.output());
       assertThat(advice.find()).as(process.output()).isTrue();
       return Integer.parseInt(advice.group(1));
     }
@@ -174,7 +174,7 @@ class OversizedStoreIT {
       assertThat(Stores.fill(client, 2 * ABOVE_THE_HEAP, VALUE_BYTES))
           .isEqualTo(2 * ABOVE_THE_HEAP);
       cluster.restart(2);
-      cluster.process(2).awaitOutput("the snapshot does not fit the heap");
+      cluster.process(2).awaitOutput("the Raft snapshot does not fit in the heap");
       Stores.awaitWrites(client);
 
       for (int end = 19_000; end < 2 * ABOVE_THE_HEAP; end += 20_000) {

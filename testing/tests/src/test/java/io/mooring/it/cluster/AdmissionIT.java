@@ -64,7 +64,7 @@ class AdmissionIT {
                   status -> status.isOk() || status.getCode() == Status.Code.FAILED_PRECONDITION);
       assertThat(answer.getDescription())
           .as(cluster::outputs)
-          .contains("too many keys at once", "the limit is that of member");
+          .contains("too many keys at once", "limited by member");
       assertThat(deleteAll(current).getDescription()).contains("too many keys at once");
     }
   }

@@ -78,7 +78,7 @@ class AwayIT {
       compact(cluster, leader);
       final long wroteMs = elapsedMs(startNs);
       final long backMs = comesBack(cluster, leader, away);
-      assertThat(cluster.output(away)).doesNotContain("installed a transfer snapshot");
+      assertThat(cluster.output(away)).doesNotContain("installed the Raft snapshot");
 
       int lost = (leader + 2) % MEMBERS;
       long lostId = cluster.memberId(lost);

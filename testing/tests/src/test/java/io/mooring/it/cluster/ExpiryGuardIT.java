@@ -43,7 +43,7 @@ class ExpiryGuardIT {
       try (RawClient client = new RawClient(cluster.clientPorts().get((leader + 1) % 3))) {
         LongStream.rangeClosed(1, LEASES).parallel().forEach(id -> grant(client, id));
         renewRegularly(() -> renew(client, 1));
-        cluster.process(leader).awaitOutput("leases are not renewed in time");
+        cluster.process(leader).awaitOutput("leases were not renewed in time");
         Awaitility.await()
             .during(Duration.ofSeconds(TTL_SECONDS / 2))
             .until(() -> MetricsPage.of(leaderPort).value("mooring_leases_held") == LEASES);
@@ -81,7 +81,7 @@ class ExpiryGuardIT {
             LockRequest.newBuilder().setName(ByteString.copyFromUtf8("job")).setLease(12).build();
         client.call("v3lockpb.Lock/Lock", lock, LockResponse.getDefaultInstance()).value();
         renewRegularly(() -> LongStream.rangeClosed(1, 12).forEach(client::keepAlive));
-        cluster.process(leader).awaitOutput(" of 11 keys under /services/pay/ are not renewed");
+        cluster.process(leader).awaitOutput(" of 11 keys under /services/pay/ were not renewed");
         Awaitility.await().until(() -> leases(client).stream().allMatch(id -> id <= 10));
         assertThat(leases(client)).hasSize(10);
         Awaitility.await()

@@ -118,12 +118,15 @@ class MoveIT {
       try (Member copy = cluster.stranger("m" + original, programs.get(original), copied)) {
         Awaitility.await()
             .atMost(LIMIT)
-            .until(() -> copy.output().contains("is here already, from another process"));
+            .until(() -> copy.output().contains("is already connected from another process"));
         // Until it exits, several election timeouts later, the copy asks for votes and gets none.
         Awaitility.await()
             .atMost(LIMIT.multipliedBy(3))
             .failFast(() -> assertThat(copy.status()).isNull())
-            .until(() -> copy.output().contains("is connected to another process with the id"));
+            .until(
+                () ->
+                    copy.output()
+                        .contains("is connected to another process that uses this member's ID"));
         assertThat(term(cluster, leader)).isEqualTo(term);
         assertThat(cluster.awaitLeader()).isEqualTo(leader);
         assertThat(ctl.run("put", "a", "2").lines()).containsExactly("OK");

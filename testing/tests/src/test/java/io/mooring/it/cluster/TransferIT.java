@@ -37,9 +37,10 @@ class TransferIT {
 
   /** Log messages of a member that receives a snapshot, in this order. */
   private static final List<String> MOMENTS =
-      List.of("sends its state", "loading a transfer snapshot", "installed a transfer snapshot");
+      List.of(
+          "receiving a Raft snapshot", "loading the Raft snapshot", "installed the Raft snapshot");
 
-  private static final String SENDING = "sending the state";
+  private static final String SENDING = "sending the Raft snapshot";
 
   private static final String NO_HELD_LOG = "--max-held-log-bytes=0";
 
@@ -133,7 +134,7 @@ class TransferIT {
     cluster.announce(leader, other);
     fill(cluster, leader);
     cluster.restart(other);
-    awaitOutput(cluster, other, "installed a transfer snapshot");
+    awaitOutput(cluster, other, "installed the Raft snapshot");
     assertSame(cluster, leader, other);
     cluster.kill9(other);
     put(cluster, leader, "last", 10);

@@ -43,7 +43,8 @@ class AutoUpgradeIT {
       cluster.process(0).awaitOutput("cannot reach member");
       cluster.restart(1, "auto");
       assertThat(cluster.awaitEnd(0)).isOne();
-      assertThat(cluster.output(0)).contains("with another data directory");
+      assertThat(cluster.output(0))
+          .containsPattern("with (another data directory|a data directory other than)");
 
       cluster.restart(2, "join");
       cluster.restart(0, "join");

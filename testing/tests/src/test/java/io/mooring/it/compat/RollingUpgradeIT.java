@@ -92,7 +92,9 @@ class RollingUpgradeIT {
       cluster.sigterm(2);
       puts.outgrowLog(cluster.awaitLeaderAmong(0, 1));
       cluster.restart(2);
-      Awaitility.await().until(() -> cluster.output(2).contains("installed a transfer snapshot"));
+      Awaitility.await()
+          .until(
+              () -> cluster.output(2).matches("(?s).*installed (a transfer|the Raft) snapshot.*"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
     }
   }
@@ -116,7 +118,7 @@ class RollingUpgradeIT {
       IntStream.range(0, 3).forEach(cluster::kill9);
       IntStream.range(0, 3).forEach(member -> restartAs(cluster, member, present));
       assertThat(cluster.process(0).awaitEnd(90)).isEqualTo(2);
-      assertThat(cluster.output(0)).contains("a majority has another state");
+      assertThat(cluster.output(0)).contains("a quorum of members has a different state hash");
 
       restartAs(cluster, 0, previous);
       assertThat(cluster.awaitEnd(0)).isEqualTo(1);

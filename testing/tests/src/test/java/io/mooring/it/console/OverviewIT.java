@@ -26,7 +26,7 @@ class OverviewIT {
 
     browser.visit(cluster.url((cluster.leader() + 1) % 3) + "/");
     browser.awaitText(
-        ".verdict", "Healthy", "3 of 3 voting members up: the cluster survives 1 failure");
+        ".verdict", "Healthy", "3 of 3 voting members are up. The cluster can tolerate 1 failure");
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");
     browser.awaitText(".tiles", markup, "1 up");
     browser.find("mc-chart canvas");
@@ -120,13 +120,14 @@ class OverviewIT {
       int watching = (next + 1) % 3;
       browser.open(cluster.url(watching), "overview");
       cluster.kill(next);
-      browser.awaitText(".verdict", "Needs attention", "2 of 3 voting members up", "leads in term");
-      browser.awaitText(".verdict", "survives no failure, instead of 1");
+      browser.awaitText(
+          ".verdict", "Needs attention", "2 of 3 voting members are up", "leads in term");
+      browser.awaitText(".verdict", "One more failure will cause a loss of quorum");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
       browser.awaitText("main", "is unreachable since ", "mooring member remove");
 
       cluster.kill((next + 2) % 3);
-      browser.awaitText("main", "Unavailable", "There is no leader, since ", "a leader needs 2");
+      browser.awaitText("main", "Unavailable", "There is no leader, since ", "Quorum requires 2");
       browser.awaitText("main", "is unreachable", "mooring recover");
       assertThat(browser.text("main")).doesNotContain("member remove");
     }

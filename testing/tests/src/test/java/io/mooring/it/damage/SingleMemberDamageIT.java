@@ -90,7 +90,7 @@ class SingleMemberDamageIT {
             .isTrue();
         client.blocking().execute(Delete.prefix("/jobs/1"));
       } catch (MemberException e) {
-        assertThat(e.getMessage()).as("seed %s: %s", seed, damage).contains("marked as damaged");
+        assertThat(e.getMessage()).as("seed %s: %s", seed, damage).contains("marked as corrupted");
         refused++;
       }
     }

@@ -168,7 +168,7 @@ class BadStartIT {
     Path format = data().resolve("FORMAT");
     String text = Files.readString(format);
     Files.writeString(format, text.replace("\nformat=1", "\nformat=2"));
-    assertRefused(1, with(), "format 2 written by Mooring", "reads up to format 1");
+    assertRefused(1, with(), "format 2 was written by Mooring", "supports up to format 1");
     Files.writeString(format, text);
 
     Path log = data().resolve("member/log");

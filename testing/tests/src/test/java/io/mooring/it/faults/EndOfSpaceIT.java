@@ -64,8 +64,8 @@ class EndOfSpaceIT {
       try (RawClient client = clientOf(cluster)) {
         assertThat(fill(cluster, client)).isGreaterThan(300);
       }
-      cluster.process(0).awaitOutput("largest size of its engine");
-      assertThat(cluster.output(0)).contains("largest size of its engine, 1024 MiB", "map-bytes");
+      cluster.process(0).awaitOutput("engine's maximum size");
+      assertThat(cluster.output(0)).contains("engine's maximum size of 1024 MiB", "map-bytes");
       cluster.kill9(0);
       cluster.restart(0);
       cluster.awaitLeader();

@@ -77,7 +77,7 @@ class HungDiskIT {
         assertThat(replacedNs).as("replaced while the disk hangs").isNotEqualTo(Long.MAX_VALUE);
         assertThat(written).as("writes go on").isGreaterThan(20);
         assertThat(puts.value(others[1], LEASED)).as("its lease was renewed").isEqualTo(LEASED);
-        assertThat(cluster.output(old)).contains("leadership is handed over to member");
+        assertThat(cluster.output(old)).contains("transferring leadership to member");
 
         disks.release(old);
         LeaseUser.keepAlive(client, lease);

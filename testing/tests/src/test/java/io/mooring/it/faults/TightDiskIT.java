@@ -127,8 +127,8 @@ class TightDiskIT {
       compact(client, status(cluster, 0).getHeader().getRevision());
       cluster.resume(2);
 
-      awaitOutput(cluster, "it does not fit beside this member's own state");
-      awaitOutput(cluster, "MiB more must be free");
+      awaitOutput(cluster, "it does not fit alongside this member's current state");
+      awaitOutput(cluster, ": free at least ");
       assertThat(SmallDisk.putMebibyte(client, 0)).isEqualTo(Status.OK);
 
       Files.delete(other);

@@ -103,7 +103,7 @@ class StatefulSetIT {
     until(
         () ->
             kubelet.sync().isEmpty()
-                && kubelet.page("mooring-0", "/readyz").contains("waiting for a leader"));
+                && kubelet.page("mooring-0", "/readyz").contains("to have a leader"));
     follow("docs/operate/kubernetes.md", "Recover from a loss of quorum");
     assertOneClusterWithUsersServes("apples");
   }

@@ -96,7 +96,7 @@ class StopIT {
         server.awaitOutput("Mooring ");
         Awaitility.await().until(() -> Files.exists(temp.resolve("data/FORMAT")));
         stopWithoutTimeout(server);
-        assertThat(server.output()).contains("ended before it could serve").contains("stopped");
+        assertThat(server.output()).contains("startup aborted").contains("stopped");
       }
     }
   }

@@ -191,14 +191,14 @@ abstract class TransferCases extends ConcurrencyCases {
       byte[] chunk = damaged.get(at).clone();
       chunk[random.nextInt(chunk.length)] ^= (byte) (1 << random.nextInt(8));
       damaged.set(at, chunk);
-      assertRefused(damaged, "damaged|format version");
+      assertRefused(damaged, "corrupted|format version");
     }
-    assertRefused(whole.subList(0, whole.size() - 1), "without its end");
+    assertRefused(whole.subList(0, whole.size() - 1), "truncated after chunk");
     assertRefused(whole.subList(1, whole.size()), "header|magic");
-    assertRefused(without(whole, 2), "chunk 3 where 2 belongs");
+    assertRefused(without(whole, 2), "received chunk 3, expected chunk 2");
     List<byte[]> longer = new ArrayList<>(whole);
     longer.add(whole.get(1));
-    assertRefused(longer, "after its end");
+    assertRefused(longer, "trailing bytes|after the end marker");
     List<byte[]> cut = new ArrayList<>(whole);
     cut.set(3, Arrays.copyOf(cut.get(3), cut.get(3).length - 7));
     assertRefused(cut, "chunk 3");
