@@ -49,6 +49,9 @@ final class RaftInvariants {
   /** When a member's request for a read index arrived at a leader. */
   private final Map<Round, Long> readNs = new HashMap<>();
 
+  /** The highest index that any member had applied when that request was sent. */
+  private final Map<Round, Long> appliedAtRequest = new HashMap<>();
+
   private final Map<Member, RaftStatus> before = new HashMap<>();
 
   /** What the Raft core of each member knew to be applied before the current step. */
@@ -92,6 +95,9 @@ final class RaftInvariants {
     } else if (message instanceof Message.Heartbeat heartbeat) {
       leads(member, message.term());
       roundNs.putIfAbsent(new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
+    } else if (message instanceof Message.ReadIndex read) {
+      appliedAtRequest.put(
+          new Round(member.id, read.term(), read.context()), world.reference.last().index());
     } else if (message instanceof Message.ReadIndexReply reply) {
       confirmsRead(life, reply);
     }
@@ -109,16 +115,27 @@ final class RaftInvariants {
     }
   }
 
-  /** Checks that a quorum answered a heartbeat that was sent after the read had arrived (R13). */
+  /**
+   * Checks a confirmed read (R13). Its index must cover everything that any member had applied when
+   * it was requested. And a quorum must vouch for the leader: the leader itself, the requester, and
+   * members that responded to a heartbeat sent after the request had arrived.
+   */
   private void confirmsRead(Incarnation life, Message.ReadIndexReply reply) {
-    Long arrivedNs = readNs.get(new Round(reply.to(), reply.term(), reply.context()));
+    Round request = new Round(reply.to(), reply.term(), reply.context());
+    Long arrivedNs = readNs.get(request);
+    that(arrivedNs != null, () -> "R13 " + reply + " has no request");
+    that(
+        reply.index() >= appliedAtRequest.getOrDefault(request, 0L),
+        () -> "R13 " + reply + " is stale");
     quorum(
         life,
         "R13 %s confirms a read",
         voter ->
             voter == life.member.id
-                || arrivedNs != null
-                    && answeredNs.getOrDefault(new EntryId(reply.term(), voter), -1L) >= arrivedNs);
+                || voter == reply.to()
+                || (arrivedNs != null
+                    && answeredNs.getOrDefault(new EntryId(reply.term(), voter), -1L)
+                        >= arrivedNs));
   }
 
   /** Returns whether a message relies on a durable term, vote or entry. */
