@@ -7,6 +7,7 @@ import java.math.BigInteger;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.MGF1ParameterSpec;
@@ -88,6 +89,15 @@ final class Algorithms {
                 && !algorithm.hasNext()
                 && key.length == ED25519_KEY_BYTES;
       }
+    }
+  }
+
+  /** Returns whether a key is one of {@link #KEYS}. */
+  static boolean isAccepted(PublicKey key) {
+    try {
+      return new Key(new Der(key.getEncoded()).next(Der.SEQUENCE)).isAccepted;
+    } catch (IllegalArgumentException malformed) {
+      return false;
     }
   }
 

@@ -3,9 +3,12 @@ package io.mooring.net.tls;
 import io.mooring.api.os.OperatingSystem;
 import io.mooring.net.tls.TlsConfig.Protocols;
 import io.netty.handler.ssl.OpenSsl;
+import java.io.FileNotFoundException;
 import java.security.PublicKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class BoringSsl {
 
   private static final int DIGITAL_SIGNATURE = 0;
+  private static final int MAX_CAUSES = 100;
 
   private static final Pattern ERROR =
       Pattern.compile("OPENSSL_internal:((?:SSLV3|TLSV1)_ALERT_)?(\\w+)");
@@ -38,7 +42,7 @@ final class BoringSsl {
       return "BoringSSL is built for glibc"; // with a shim such as gcompat, loading it may crash
     }
     if (!OpenSsl.isAvailable()) {
-      return "BoringSSL does not load: " + OpenSsl.unavailabilityCause();
+      return "BoringSSL failed to load: " + rootCause(OpenSsl.unavailabilityCause());
     }
     boolean[] usage = key.certificate().getKeyUsage();
     if (usage != null && !usage[DIGITAL_SIGNATURE]) {
@@ -56,6 +60,30 @@ final class BoringSsl {
   private static boolean signsQuickly(PublicKey key) {
     return (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() <= 256)
         || (key instanceof RSAPublicKey rsa && rsa.getModulus().bitLength() <= 2048);
+  }
+
+  /**
+   * Describes the innermost cause of a failure. Netty tries several library names and attaches each
+   * attempt as a suppressed exception; the one that found a library has the actual reason.
+   */
+  static String rootCause(Throwable failure) {
+    List<Throwable> all = new ArrayList<>(List.of(failure));
+    Throwable root = failure;
+    for (int i = 0; i < all.size() && i < MAX_CAUSES; i++) {
+      Throwable next = all.get(i);
+      all.addAll(List.of(next.getSuppressed()));
+      if (next.getCause() != null) {
+        all.add(next.getCause());
+      } else if (!isNotFound(next)) {
+        root = next;
+      }
+    }
+    return root.toString();
+  }
+
+  private static boolean isNotFound(Throwable failure) {
+    return failure instanceof FileNotFoundException
+        || String.valueOf(failure.getMessage()).contains("java.library.path");
   }
 
   /** Returns an error of BoringSSL as the JDK words it, and any other text unchanged. */

@@ -41,12 +41,15 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
    * Parses a certificate and its key.
    *
    * @param contents the contents of the files
-   * @throws TlsException if they are malformed or do not belong together
+   * @throws TlsException if they are malformed, of an unsupported type, or do not belong together
    */
   static CertifiedKey parse(KeyFiles files, Map<PemFile, String> contents) {
     PemFile certificateFile = files.certificate();
     CertifiedKey pair =
         new CertifiedKey(files.key().privateKey(contents), certificateFile.certificates(contents));
+    if (!Algorithms.isAccepted(pair.certificate().getPublicKey())) {
+      throw certificateFile.refuse("has an unsupported key type; use " + Algorithms.KEYS);
+    }
     if (!pair.fits()) {
       throw files.key().refuse("is not the key of " + certificateFile.path());
     }

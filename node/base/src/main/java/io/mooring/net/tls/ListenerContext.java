@@ -89,7 +89,7 @@ final class ListenerContext extends SslContext {
               .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, Tls.MAX_CHAIN_BYTES);
       return new Choice(build(builder), "BoringSSL");
     } catch (SSLException e) {
-      return jdk("BoringSSL refuses the certificates: " + e.getMessage());
+      return jdk("BoringSSL rejected the certificates: " + BoringSsl.rootCause(e));
     }
   }
 

@@ -20,6 +20,7 @@ import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerOptions;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -228,6 +229,29 @@ class TlsTest {
       assertThat(subject(client, port)).isEqualTo("CN=" + kind);
       assertThat(ask(client, port, "TLSv1.2")).isEqualTo("null");
     }
+  }
+
+  @Test
+  void anUnsupportedKeyIsRejectedAndNeverReplacesAWorkingOne() throws Exception {
+    CertificateDraft root = CertificateDraft.root("one");
+    Path ca = Files.writeString(directory.resolve("ca.crt"), root.pem());
+    root.leaf().subject("CN=good").write(directory, "a");
+    Tls tls = tls(ANYBODY);
+    int port = listen(tls);
+    root.leaf().key(KeyPairGenerator.getInstance("Ed448").generateKeyPair()).write(directory, "a");
+    tls.refresh();
+    SSLContext client = ClientTls.read(Map.of("cacert", ca.toString()), Instant::now).context();
+    assertThat(subject(client, port)).isEqualTo("CN=good");
+    assertThatThrownBy(() -> tls(ANYBODY)).hasMessageContaining("unsupported key type");
+  }
+
+  @Test
+  void theFallbackFromBoringSslNamesTheRootCause() {
+    Throwable failure = new IllegalArgumentException("Failed to load any of the given libraries");
+    Throwable mapping = new UnsatisfiedLinkError("failed to map segment");
+    failure.addSuppressed(new UnsatisfiedLinkError("could not load").initCause(mapping));
+    failure.addSuppressed(new UnsatisfiedLinkError("b").initCause(new FileNotFoundException("b")));
+    assertThat(BoringSsl.rootCause(failure)).endsWith("failed to map segment");
   }
 
   @Test
