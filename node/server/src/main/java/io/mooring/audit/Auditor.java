@@ -159,7 +159,7 @@ public final class Auditor {
     if (wrong && failedLogins.admit(loop)) {
       write(
           new Author(origin, Future.succeededFuture("")),
-          Changes.ofLogin(name, view.get().auth()),
+          Changes.ofUser("login", name),
           Future.failedFuture(failure));
     }
   }
@@ -191,6 +191,9 @@ public final class Auditor {
 
   private void write(Author author, JsonObject change, AsyncResult<?> result) {
     Changes.nameMember(change, author.members);
+    if (result.failed()) {
+      Changes.omitUnknownUser(change, author.users);
+    }
     // A stranger's write can succeed if users are turned off at that moment.
     Future<String> known = result.succeeded() ? author.user.otherwise("") : author.user;
     known.onSuccess(
@@ -237,6 +240,8 @@ public final class Auditor {
 
     /** With the name of a member that the change removes. */
     final MemberTable members = view.get().members();
+
+    final AuthTable users = view.get().auth();
 
     Author(@Nullable Origin origin, Future<String> user) {
       this.user = user;

@@ -2,6 +2,7 @@ package io.mooring.audit;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Permission;
+import io.mooring.api.error.Secrets;
 import io.mooring.api.etcdserverpb.AlarmRequest;
 import io.mooring.api.etcdserverpb.AuthRoleRevokePermissionRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
@@ -50,7 +51,10 @@ public final class Changes {
   /** Describes the request to add a member that has no id yet. */
   public static JsonObject ofNewMember(List<String> peerUrls, boolean learner) {
     return of(
-        "member-add", new JsonObject().put("peer_urls", texts(peerUrls)).put("learner", learner));
+        "member-add",
+        new JsonObject()
+            .put("peer_urls", texts(peerUrls.stream().map(Secrets::plainPart).toList()))
+            .put("learner", learner));
   }
 
   /** Describes a change of a user. */
@@ -64,13 +68,24 @@ public final class Changes {
   }
 
   /**
-   * Describes a login that has failed. A name that no user has is left out, since it may be a
-   * password or a token in the wrong place.
+   * Removes the name of a user who does not exist from a change that did not succeed. It may be a
+   * password or a token in the wrong place, as in {@code user passwd ann:PASSWORD}.
    */
-  static JsonObject ofLogin(String name, AuthTable users) {
-    return users.user(name) == null
-        ? new JsonObject().put("action", "login")
-        : ofUser("login", name);
+  static void omitUnknownUser(JsonObject change, AuthTable users) {
+    JsonObject target = change.getJsonObject("target");
+    if (target != null && target.getValue("user") instanceof String name && !exists(name, users)) {
+      target.remove("user");
+      if (target.isEmpty()) {
+        change.remove("target");
+      }
+    }
+  }
+
+  /** The name is in the escaped form of {@link KeyText}. */
+  private static boolean exists(String name, AuthTable users) {
+    return name.contains("%")
+        ? users.userNames().stream().map(KeyText::of).anyMatch(name::equals)
+        : users.user(name) != null;
   }
 
   /**

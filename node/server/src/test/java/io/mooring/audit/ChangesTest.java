@@ -3,9 +3,12 @@ package io.mooring.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.UserRecord;
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.cluster.MemberTable;
 import io.vertx.core.json.JsonObject;
 import org.junit.jupiter.api.Test;
@@ -30,6 +33,21 @@ class ChangesTest {
     assertThat(removal(-1, members)).isEqualTo("{'member':'ffffffffffffffff','name':'a'}");
     assertThat(removal(2, members)).isEqualTo("{'member':'2','peer_urls':['http://b:1']}");
     assertThat(removal(3, members)).isEqualTo("{'member':'3'}");
+  }
+
+  @Test
+  void aUserWhoDoesNotExistIsNotNamed() {
+    AuthTable users =
+        AuthTable.OFF.with(
+            UserRecord.newBuilder()
+                .setUser(User.newBuilder().setName(ByteString.copyFromUtf8("a%b")))
+                .build());
+    JsonObject unknown = Changes.ofUser("user-passwd", "ann:hunter2");
+    Changes.omitUnknownUser(unknown, users);
+    assertThat(unknown).isEqualTo(JsonObject.of("action", "user-passwd"));
+    JsonObject known = Changes.ofUser("user-passwd", "a%b");
+    Changes.omitUnknownUser(known, users);
+    assertThat(known).isEqualTo(Changes.ofUser("user-passwd", "a%b"));
   }
 
   private static String removal(long id, MemberTable members) {
