@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.storage.EngineOption;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Hints;
@@ -148,7 +149,7 @@ final class ConfigCommand {
         String value = setting.printable();
         String origin = setting.origin();
         if (flag.name().equals("data-dir")) {
-          value = start.config.dataDir().toString();
+          value = Secrets.plainPart(start.config.dataDir().toString());
         } else if (flag.name().equals("storage-engine")) {
           value = start.engine;
           origin = start.engineOrigin;

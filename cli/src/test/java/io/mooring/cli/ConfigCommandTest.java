@@ -44,7 +44,7 @@ class ConfigCommandTest {
             file,
             "--listen-client-urls=http://127.0.0.1:1",
             "--advertise-client-urls=http://a:1",
-            "--discovery-password=secret");
+            "--discovery-password=hunter2");
     assertThat(shown.lines().map(line -> line.replaceAll(" +", " ")))
         .contains(
             "SETTING VALUE SET BY DEFAULT",
@@ -54,7 +54,7 @@ class ConfigCommandTest {
             "election-timeout 2000 " + file + " 1000",
             "max-txn-ops 128 default 128",
             "max-wals 3 " + file + " (no effect) 5");
-    assertThat(shown).doesNotContain("secret");
+    assertThat(shown).doesNotContain("hunter2");
   }
 
   @Test

@@ -6,9 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Takes secrets out of what a user has typed, before an error, the log or a report repeats it. An
- * error repeats just those texts that could not be parsed, so nothing here relies on their syntax:
- * in doubt it hides too much.
+ * Removes secrets from user input before an error, the log or a report repeats it. Input that may
+ * be malformed goes through {@link #plainPart}, which keeps only what it recognizes as harmless.
  */
 public final class Secrets {
 
@@ -17,7 +16,7 @@ public final class Secrets {
 
   private static final String SECRET_NAME =
       "(?:password|passwd|passphrase|secret|credentials?"
-          + "|(?<!auth[-_]|cluster[-_])token|(?:secret|access|api)[-_.]?key)";
+          + "|(?<!auth[-_])token|(?:secret|access|api)[-_.]?key)";
 
   /** What a secret follows. A key in PEM form is often given in the place of its file. */
   private static final Pattern BEFORE_SECRET =
@@ -32,7 +31,40 @@ public final class Secrets {
   private static final Pattern CUT_LOGIN =
       Pattern.compile("(?:\\w++://)?+[\\w.-]++:(?!\\d*+(?:/|$))");
 
+  /** Words, paths, addresses and lists of them. Every other separator may introduce a secret. */
+  private static final Pattern PLAIN =
+      Pattern.compile(
+          "(?:, *+|\\[[\\p{XDigit}:.]++]|[\\p{L}\\p{N}]{1,64}+(?![\\p{L}\\p{N}])|[_./\\\\*+~$(){}-]"
+              + "|://|::(?=\\p{XDigit}{0,4}+(?:[/,]|\\z))|:\\d{1,5}+(?=[/,]|\\z)"
+              + "|=(?=(?:https?|unixs?)://))*+");
+
+  /** An absolute path may also contain spaces and other punctuation, unless a flag follows it. */
+  private static final Pattern PATH =
+      Pattern.compile("(?:/|[A-Za-z]:[\\\\/])(?!.*(?: -|\\p{Alnum}{65}))[^:=\\p{C}]*+");
+
   private Secrets() {}
+
+  /**
+   * Returns the start of a text as far as it consists of words, paths and addresses. Anything after
+   * the first other separator, such as a colon, an equals sign or a space, becomes {@link #HIDDEN}.
+   */
+  public static String plainPart(String text) {
+    if (PATH.matcher(text).matches()) {
+      return text;
+    }
+    Matcher plain = PLAIN.matcher(text);
+    int end = plain.lookingAt() ? plain.end() : 0;
+    if (end == text.length()) {
+      return text;
+    }
+    if (text.indexOf('@') >= 0) {
+      // Credentials precede the @ and may look like a host and a port.
+      int scheme = text.indexOf("://");
+      return text.substring(0, scheme >= 0 && scheme < end ? scheme + 3 : 0) + HIDDEN;
+    }
+    boolean separator = ":= ".indexOf(text.charAt(end)) >= 0;
+    return text.substring(0, separator ? end + 1 : end) + HIDDEN;
+  }
 
   /**
    * Returns a value without the login of a URL, a key, and all after a name such as "password=".

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SecretsTest {
@@ -26,6 +27,7 @@ class SecretsTest {
               "--user=ann:%s",
               "http://u:Z@a?token=%s")) {
         assertThat(Secrets.hide(form.formatted(password))).as(form, password).doesNotContain("Z");
+        assertThat(Secrets.plainPart(form.formatted(password))).as(password).doesNotContain("Z");
       }
       assertThat(
               Secrets.hideInCommand(
@@ -47,11 +49,29 @@ class SecretsTest {
         "a=http://a:1,b=http://b:1",
         "/work@2/data",
         "--auth-token=simple",
-        "/run/secret/a.key",
-        "--initial-cluster-token=one"
+        "/run/secret/a.key"
       })
   void otherValuesStay(String value) {
     assertThat(Secrets.hide(value)).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a=http://a:1, b=https://[::1]:2/ | a=http://a:1, b=https://[::1]:2/",
+        "/Users/Ann Lee/work@2 | /Users/Ann Lee/work@2",
+        "10.0.0.0/8,fd00::/8 | 10.0.0.0/8,fd00::/8",
+        "ann:Z | ann:...",
+        "db.pw: Z | db.pw:...",
+        "any=Z | any=...",
+        "/data --any Z | /data ...",
+        "http://Z:1,Z@a:1 | http://...",
+        "http://a:1/?Z | http://a:1/...",
+        "-----BEGIN KEY----- Z | -----BEGIN ..."
+      })
+  void onlyThePlainStartOfATextIsKept(String text, String kept) {
+    assertThat(Secrets.plainPart(text)).isEqualTo(kept);
   }
 
   @Test

@@ -63,6 +63,19 @@ public final class IoReason {
     }
   }
 
+  /** Returns the reason alone, for a path that may be a key pasted in place of its file name. */
+  public static String withoutPath(IOException fault) {
+    if (fault instanceof NoSuchFileException) {
+      return "no such file or directory";
+    }
+    if (fault instanceof AccessDeniedException denied) {
+      return "permission denied" + ownerHint(denied);
+    }
+    String reason =
+        fault instanceof FileSystemException named ? named.getReason() : fault.getMessage();
+    return reason == null ? fault.getClass().getSimpleName() : reason;
+  }
+
   /** Returns the reason in words; some exceptions of the JDK have only a class name and a path. */
   public static String of(IOException fault) {
     if (fault instanceof NoSuchFileException missing) {

@@ -3,8 +3,10 @@ package io.mooring.base;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import io.netty.channel.unix.Errors.NativeIoException;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http2.Http2Exception;
+import java.net.SocketException;
 import java.net.URISyntaxException;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
@@ -76,6 +78,16 @@ public final class ParseFailure {
       cause = cause.getCause();
     }
     return "malformed input (" + failure.getClass().getSimpleName() + ")";
+  }
+
+  /** Describes why a connection failed, which may be an I/O error or a malformed request. */
+  public static String ofConnection(Throwable failure) {
+    if (failure instanceof SocketException || failure instanceof NativeIoException) {
+      return failure.toString(); // from the operating system, which never sees the content
+    }
+    return failure instanceof Http2Exception || failure instanceof TooLongFrameException
+        ? describe(failure)
+        : failure.getClass().getSimpleName();
   }
 
   private static @Nullable String known(Throwable failure) {

@@ -3,6 +3,7 @@ package io.mooring.auth;
 import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.IoReason;
+import io.mooring.base.ParseFailure;
 import io.mooring.net.tls.CertifiedKey;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -120,18 +121,14 @@ public final class JwtKeys {
       return keys;
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
-      throw refuse(file, "cannot be used with " + algorithm + ": " + reason(unusable));
+      throw refuse(
+          file, "cannot be used with " + algorithm + ": " + ParseFailure.describe(unusable));
     }
   }
 
   private static @Nullable JsonObject claimsOf(String token, JWTAuth provider) {
     Future<User> user = provider.authenticate(new TokenCredentials(token));
     return user.failed() ? null : user.result().attributes().getJsonObject("accessToken");
-  }
-
-  private static String reason(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return cause == null ? String.valueOf(failure.getMessage()) : reason(cause);
   }
 
   private static Buffer secretIn(@Nullable Path file) {
@@ -148,7 +145,7 @@ public final class JwtKeys {
       // What is no file may be the secret itself.
       throw new IllegalArgumentException(
           "priv-key must name the file with the secret, which cannot be read: "
-              + IoReason.of(e).replace(file.toString(), Secrets.HIDDEN));
+              + IoReason.withoutPath(e));
     }
   }
 
@@ -201,7 +198,8 @@ public final class JwtKeys {
 
   /** Returns a {@link PrivateKeyInfo}, a {@link SubjectPublicKeyInfo}, or null. */
   private static @Nullable Object firstKeyIn(Path file) {
-    try (PEMParser parser = new PEMParser(new StringReader(textIn(file)))) {
+    String text = textIn(file);
+    try (PEMParser parser = new PEMParser(new StringReader(text))) {
       for (Object part = parser.readObject(); part != null; part = parser.readObject()) {
         if (part instanceof PEMKeyPair pair) {
           return pair.getPrivateKeyInfo();
@@ -213,13 +211,18 @@ public final class JwtKeys {
         // OpenSSL writes the parameters of an elliptic curve before the key.
       }
       return null;
-    } catch (IOException e) {
-      throw refuse(file, "cannot be read: " + IoReason.of(e));
+    } catch (IOException | RuntimeException e) {
+      throw refuse(file, "cannot be read: " + ParseFailure.describe(e));
     }
   }
 
-  private static String textIn(Path file) throws IOException {
-    return new String(ByteOrderMark.remove(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
+  private static String textIn(Path file) {
+    try {
+      return new String(
+          ByteOrderMark.remove(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
+    } catch (IOException e) {
+      throw refuse(file, "cannot be read: " + IoReason.withoutPath(e));
+    }
   }
 
   private static AsymmetricKeyParameter publicKeyOf(PrivateKeyInfo info, Path file) {
@@ -302,8 +305,6 @@ public final class JwtKeys {
   }
 
   private static IllegalArgumentException refuse(@Nullable Path file, String rule) {
-    // Parsers quote what they have found, which may be anything.
-    return new IllegalArgumentException(
-        Secrets.hideInMessage(file + ": " + rule.replaceAll("\\p{Cc}+", " ")));
+    return new IllegalArgumentException(Secrets.plainPart(String.valueOf(file)) + ": " + rule);
   }
 }

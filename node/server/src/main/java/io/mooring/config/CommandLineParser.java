@@ -66,8 +66,11 @@ public final class CommandLineParser {
     }
     if (!word.startsWith("-") || word.equals("-") || word.equals("--")) {
       throw ConfigException.of(
-          ConfigException.unexpectedArgument(word, Secrets.hasLogin(words))
-              + "; see mooring --help");
+          // It may be a password, or the rest of one that contains a space.
+          "unexpected argument at position "
+              + next
+              + PastedText.hint(word)
+              + "; flags start with --, and values that contain spaces need quotes");
     }
     String dashes = word.startsWith("--") ? "--" : "-";
     String body = word.substring(dashes.length());
@@ -124,11 +127,13 @@ public final class CommandLineParser {
       String hint = Nearest.flagHint(name, FlagGuess.flags(), "--");
       throw ConfigException.usage(
           "unknown flag "
-              + ConfigException.quote(Secrets.hideAfterName(dashes + name))
+              + ConfigException.quote(dashes + name)
+              + PastedText.hint(dashes + name)
               + hint
               + " (see mooring help start)");
     }
-    notes.add(name + " is accepted and has no effect: not applicable to Mooring");
+    notes.add(
+        Secrets.plainPart(name) + " is accepted but has no effect: not applicable to Mooring");
     if (mayTakeNext && nextIsValue()) {
       next++;
     }

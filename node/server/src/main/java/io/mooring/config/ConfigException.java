@@ -19,7 +19,12 @@ public final class ConfigException extends RuntimeException {
 
   /** Returns the exception for a value that breaks a rule. Exit code 1. */
   public static ConfigException rule(String key, String value, String rule) {
-    return new ConfigException(key + ": " + quote(value) + ": " + rule, 1);
+    return displayed(key, Secrets.plainPart(value), rule);
+  }
+
+  /** Like {@link #rule}, for a value from {@link Setting#printable}. */
+  static ConfigException displayed(String key, String printable, String rule) {
+    return new ConfigException(key + ": " + escape(printable) + ": " + rule, 1);
   }
 
   /** Returns the exception for any other error in the settings. Exit code 1. */
@@ -35,8 +40,8 @@ public final class ConfigException extends RuntimeException {
   /** Describes a stray word of a command line, and does not quote one beside a login. */
   public static String unexpectedArgument(String word, boolean besideLogin) {
     return besideLogin
-        ? "unexpected argument, which is not shown since it may be a password"
-        : "unexpected argument " + quote(Secrets.hideAfterName(word));
+        ? "unexpected argument (not shown because it may be a password)"
+        : "unexpected argument " + quote(word) + PastedText.hint(word);
   }
 
   /** The exit code of the process. */
@@ -44,12 +49,12 @@ public final class ConfigException extends RuntimeException {
     return exitCode;
   }
 
-  /**
-   * Quotes a text of the user for a message: secrets are hidden, control characters are escaped, so
-   * that the message stays on one line, and a very long text is cut.
-   */
+  /** Quotes user input for a one-line message, truncated before anything that may be a secret. */
   public static String quote(String typed) {
-    String text = Secrets.hide(typed);
+    return escape(Secrets.plainPart(typed));
+  }
+
+  private static String escape(String text) {
     StringBuilder out = new StringBuilder("\"");
     int length = Math.min(text.length(), MAX_QUOTED_LENGTH);
     for (int i = 0; i < length; i++) {

@@ -1,6 +1,9 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
+import io.mooring.base.IoReason;
+import io.mooring.base.ParseFailure;
 import io.mooring.config.YamlDocument.Entry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,15 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.SequenceNode;
-import org.yaml.snakeyaml.reader.ReaderException;
 
 /**
  * Reads the configuration file: YAML or JSON of up to 1 MiB, with the names of flags as keys. etcd
@@ -86,12 +86,6 @@ final class ConfigFile {
 
   /** What a decoder makes of bytes that are not of its encoding. */
   private static final char MALFORMED = '\ufffd';
-
-  /**
-   * Where the parser repeats a value, such as a password without quotes that begins with * or !.
-   */
-  private static final Pattern QUOTED_VALUE =
-      Pattern.compile("(?<=undefined alias|tag handle) .*|(?:, but found)?: .*");
 
   private final Path path;
   private final Settings settings;
@@ -163,7 +157,9 @@ final class ConfigFile {
     Node value = entry.value();
     Flag flag = FlagCatalogue.instance().find(name);
     if (name.startsWith(EXPERIMENTAL)) {
-      settings.note(name + " is accepted but has no effect: Mooring does not have this feature");
+      settings.note(
+          Secrets.plainPart(name)
+              + " is accepted but has no effect: Mooring does not have this feature");
     } else if (isObsolete(name) || (flag != null && flag.kind() == Flag.Kind.OPTIONAL)) {
       settings.note(name + " has no effect: etcd has removed the feature");
       misplacedSettings(key, value).forEach(settings::ignore); // as below a heading "config"
@@ -190,6 +186,13 @@ final class ConfigFile {
             : meantKey(block, entry.key());
     if (meant == null && entry.definesAnchor()) {
       settings.note("key " + ConfigException.quote(key) + " is no setting, and only has an anchor");
+      return;
+    }
+    if (meant == null && YamlDocument.isNull(entry.value())) {
+      // A key without a value may be the part of an unquoted password after a comma.
+      int line = entry.value().getStartMark().getLine() + 1;
+      String warning = "an unknown key on line " + line + " is ignored";
+      settings.ignore(new UnknownSetting(String.valueOf(refuse(warning).getMessage()), null));
       return;
     }
     List<UnknownSetting> inside = meant == null ? misplacedSettings(key, entry.value()) : List.of();
@@ -290,13 +293,8 @@ final class ConfigFile {
   private @Nullable Node parse(String text) {
     try {
       return YamlDocument.parse(text, this::reportFurtherDocument);
-    } catch (MarkedYAMLException e) {
-      String place = e.getProblemMark() == null ? "" : "line " + (e.getProblemMark().getLine() + 1);
-      throw refuse(place + ": " + QUOTED_VALUE.matcher(firstLine(e.getProblem())).replaceFirst(""));
-    } catch (ReaderException e) {
-      throw refuse("must be UTF-8 text without control characters");
     } catch (YAMLException e) {
-      throw refuse(firstLine(e.getMessage()));
+      throw refuse("invalid YAML: " + ParseFailure.describe(e));
     }
   }
 
@@ -313,20 +311,14 @@ final class ConfigFile {
     try (InputStream in = Files.newInputStream(path)) {
       bytes = in.readNBytes(MAX_BYTES + 1);
     } catch (NoSuchFileException e) {
-      throw refuse("no such file");
+      throw refuse("no such file" + PastedText.hint(path.toString()));
     } catch (IOException e) {
-      throw refuse("cannot be read: " + e.getMessage());
+      throw refuse("cannot be read: " + IoReason.withoutPath(e));
     }
     if (bytes.length > MAX_BYTES) {
       throw refuse("must not be larger than " + MAX_BYTES + " bytes");
     }
     return new String(ByteOrderMark.remove(bytes), StandardCharsets.UTF_8);
-  }
-
-  private static String firstLine(@Nullable String message) {
-    return message == null
-        ? "not valid YAML"
-        : message.lines().findFirst().orElse("").strip().replaceAll("\\p{Cc}", "?");
   }
 
   private ConfigException refuse(String rule) {

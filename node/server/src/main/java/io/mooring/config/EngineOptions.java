@@ -3,6 +3,7 @@ package io.mooring.config;
 import io.mooring.api.error.Secrets;
 import io.mooring.api.storage.EngineOption;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.base.ParseFailure;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -96,18 +97,24 @@ public record EngineOptions(List<Entry> entries, String origin) {
       try {
         find(engine, entry).parse(entry.value());
       } catch (IllegalArgumentException e) {
-        String rule = String.valueOf(e.getMessage());
-        boolean secret = !entry.text().endsWith(entry.value());
-        throw refuse(
-            entry,
-            (secret ? rule.replace(entry.value(), Secrets.HIDDEN) : rule)
-                .replaceAll("\\p{Cc}+", " "));
+        throw refuse(entry, rule(e, entry));
       }
       if (engine.name().equals(chosen.name())) {
         values.put(entry.name(), entry.value());
       }
     }
     return values;
+  }
+
+  /** An option's parser states its rule, but that of a plug-in may also quote the value. */
+  private static String rule(IllegalArgumentException failure, Entry entry) {
+    String rule = String.valueOf(failure.getMessage());
+    if (failure.getClass() != IllegalArgumentException.class || failure.getCause() != null) {
+      return ParseFailure.describe(failure);
+    }
+    boolean hidden = !entry.text().endsWith(entry.value());
+    return (hidden ? rule.replace(entry.value(), Secrets.HIDDEN) : rule)
+        .replaceAll("\\p{Cc}+", " ");
   }
 
   private EngineOption<?> find(EngineProvider engine, Entry entry) {
@@ -124,6 +131,6 @@ public record EngineOptions(List<Entry> entries, String origin) {
   }
 
   private ConfigException refuse(Entry entry, String rule) {
-    return ConfigException.rule(FLAG, entry.text(), rule + " (" + origin + ")");
+    return ConfigException.displayed(FLAG, entry.text(), rule + " (" + origin + ")");
   }
 }

@@ -150,7 +150,7 @@ public final class FlagCatalogue {
             + " auto to found, too");
     honoured(
         "initial-cluster-token",
-        Kind.TEXT,
+        Kind.SECRET,
         "etcd-cluster",
         "the ids of cluster and members are computed from it");
     honoured(
@@ -191,7 +191,7 @@ public final class FlagCatalogue {
     honoured("discovery-cert", Kind.FILE, "", "certificate for it");
     honoured("discovery-key", Kind.FILE, "", "its private key");
     honoured("discovery-insecure-skip-tls-verify", Kind.SWITCH, "false", "accept any certificate");
-    honoured("discovery-user", Kind.TEXT, "", "user there");
+    honoured("discovery-user", Kind.SECRET, "", "user there");
     honoured("discovery-password", Kind.SECRET, "", "the user's password");
     String connection = "one connection is made, and closed after the first start";
     noted("discovery-dial-timeout", Kind.DURATION, "2s", connection);

@@ -1,15 +1,12 @@
 package io.mooring.config;
 
-import io.mooring.api.error.Secrets;
 import io.mooring.base.Check;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,13 +37,18 @@ public record Setting(
 
   /** Returns an exception with the flag, its value, the rule, and the place of the setting. */
   ConfigException refuse(String rule) {
-    String place = source == Source.DEFAULT ? "" : " (" + origin + ")";
-    return ConfigException.rule(flag.name(), printable(), rule + place);
+    String mistake = PastedText.inValue(flag, value);
+    return describe(mistake == null ? rule : rule + "; " + mistake);
   }
 
   /** Reports that the member starts, but not quite as this value says. */
   void warn(String consequence) {
-    warnings.accept(String.valueOf(refuse(consequence).getMessage()));
+    warnings.accept(String.valueOf(describe(consequence).getMessage()));
+  }
+
+  private ConfigException describe(String text) {
+    String place = source == Source.DEFAULT ? "" : " (" + origin + ")";
+    return ConfigException.displayed(flag.name(), printable(), text + place);
   }
 
   /**
@@ -56,27 +58,19 @@ public record Setting(
    */
   UnknownSetting unknown(String noun, String name, Collection<String> known) {
     String meant = Nearest.of(name, known);
-    String consequence = UnknownSetting.of("unknown " + noun, name, meant).warning();
+    // A name that resembles none may be the part of a secret after a comma.
+    String consequence =
+        meant == null
+            ? "an unknown " + noun + " is ignored"
+            : UnknownSetting.of("unknown " + noun, name, meant).warning();
     return new UnknownSetting(
-        String.valueOf(refuse(consequence).getMessage()),
+        String.valueOf(describe(consequence).getMessage()),
         meant == null ? null : meant + " in " + flag.name());
   }
 
-  /** The value without secrets: those of some flags, and what {@link Secrets} finds. */
+  /** The value without anything that may be a secret. */
   public String printable() {
-    if (flag.isSecret()) {
-      return Secrets.HIDDEN;
-    }
-    if (flag.kind() == Flag.Kind.PAIRS) {
-      return value.lines().map(Secrets::hide).collect(Collectors.joining(","));
-    }
-    if (flag.name().equals("auth-token") && value.toUpperCase(Locale.ROOT).contains("=HS")) {
-      // The secret of an HMAC cannot be told from the name of its file.
-      return Secrets.hide(value.replaceAll("(?<=key=)[^,]+", Secrets.HIDDEN));
-    }
-    return flag.name().equals("discovery-endpoints") && value.contains("@")
-        ? Secrets.hideInAddress(value)
-        : Secrets.hide(value);
+    return DisplayedValue.of(flag, value);
   }
 
   /** The value without the white space around it; the default if nothing else is left. */

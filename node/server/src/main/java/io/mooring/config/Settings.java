@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.config.Flag.Treatment;
 import io.mooring.config.Setting.Source;
 import java.nio.file.Path;
@@ -33,8 +34,6 @@ public final class Settings {
 
   /** The address of a server, as Kubernetes sets ETCD_PORT when there is a service "etcd". */
   private static final String ADDRESS_VARIABLE = "(.*-)?(host|port(-.*)?)";
-
-  private static final Pattern UNEXPANDED = Pattern.compile("^~(/|$)|\\$\\{\\w+[}:]");
 
   private final Map<String, Setting> byName = new LinkedHashMap<>();
   private final List<String> notes = new ArrayList<>();
@@ -156,7 +155,7 @@ public final class Settings {
         if (meant != null) {
           ignore(UnknownSetting.of("unknown environment variable", variable, meant));
         } else if (variable.startsWith(prefix)) {
-          note("unknown environment variable " + variable + " is ignored");
+          note("unknown environment variable " + Secrets.plainPart(variable) + " is ignored");
         }
       }
     }
@@ -203,16 +202,39 @@ public final class Settings {
       throw new IllegalArgumentException("no flag " + name);
     }
     Setting setting = new Setting(flag, value, source, origin, this::warn);
+    rejectEmbeddedSecret(setting);
     @Nullable Setting winner = byName.putIfAbsent(name, setting);
     if (winner == null) {
       return;
     }
     if (winner.source() == source && !winner.value().equals(value)) {
       // An image or a unit file may set the MOORING_ variable without the user's knowledge.
-      setting.warn(
-          "is ignored: " + winner.origin() + " sets " + ConfigException.quote(winner.printable()));
+      setting.warn("is ignored: " + winner.origin() + " sets a different value");
     } else {
-      notes.add(origin + " is shadowed by " + winner.origin() + " for " + name);
+      notes.add(origin + " is overridden by " + winner.origin() + " for " + name);
+    }
+  }
+
+  /**
+   * Wrong indentation or quoting, or a missing value, makes one setting part of another's value. A
+   * secret must not get there, because names and paths appear in the log and in responses.
+   */
+  private static void rejectEmbeddedSecret(Setting setting) {
+    if (setting.flag().isSecret()) {
+      return;
+    }
+    String text = setting.value().toLowerCase(Locale.ROOT).replace('_', '-');
+    for (Flag secret : FlagCatalogue.instance().all()) {
+      if (secret.isSecret()
+          && text.contains(secret.name())
+          && Pattern.compile(secret.name() + "[\"']?[:=\\s]").matcher(text).find()) {
+        throw ConfigException.of(
+            "%s: the value contains the setting %s; check for a missing value, or wrong quotes or"
+                    .formatted(setting.flag().name(), secret.name())
+                + " indentation ("
+                + setting.origin()
+                + ")");
+      }
     }
   }
 
@@ -227,9 +249,12 @@ public final class Settings {
             new UnknownSetting(
                 setting.origin() + " is ignored, as in etcd" + Nearest.suggest(meant), meant));
       } else if (flag.treatment() == Treatment.NOTED) {
-        notes.add(flag.name() + " is accepted and has no effect: " + flag.help());
-      } else if (!flag.isSecret() && UNEXPANDED.matcher(setting.value()).find()) {
-        setting.warn("is taken literally: only a shell expands ~ and variables");
+        notes.add(flag.name() + " is accepted but has no effect: " + flag.help());
+      } else {
+        String mistake = PastedText.inValue(flag, setting.value());
+        if (mistake != null) {
+          setting.warn(mistake);
+        }
       }
     }
   }

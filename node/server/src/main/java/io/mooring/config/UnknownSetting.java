@@ -1,6 +1,5 @@
 package io.mooring.config;
 
-import io.mooring.api.error.Secrets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +21,8 @@ public record UnknownSetting(String warning, @Nullable String meant) {
     return new UnknownSetting(
         subject
             + " "
-            + ConfigException.quote(Secrets.hideAfterName(written))
+            + ConfigException.quote(written)
+            + PastedText.hint(written)
             + " is ignored"
             + hint,
         meant);

@@ -41,7 +41,7 @@ class BadConfigTest {
     assertRefused("--port 2379", "did you mean --listen-client-urls?");
     assertRefused("-f a.yml", "unknown flag \"-f\"", "did you mean --config-file?");
     assertRefused("--enable-v2", "unknown flag");
-    assertRefused("stray", "unexpected argument \"stray\"");
+    assertRefused("stray", "unexpected argument at position 1");
     assertRefused("--name", "name");
   }
 
@@ -186,7 +186,7 @@ class BadConfigTest {
   }
 
   @Test
-  void valuesAreShownEscaped() {
-    assertRefused("--name a\u001b[31m/b", "\\u001b");
+  void controlCharactersAreLocatedButNotShown() {
+    assertRefused("--name a\u001b[31m/b", "\"a...\"", "character 2 is a control character");
   }
 }

@@ -72,7 +72,9 @@ class EngineOptionsTest {
   private static void assertRefused(String entry, String rule) {
     assertThatThrownBy(() -> ofFlags(entry))
         .isInstanceOf(ConfigException.class)
-        .hasMessage("engine-option: \"%s\": %s (flag --engine-option)", entry, rule);
+        .hasMessage(
+            "engine-option: \"%s\": %s (flag --engine-option)",
+            entry.endsWith("GiB") ? entry : entry.replaceFirst("=.*", "=..."), rule);
   }
 
   private static Map<String, String> ofFlags(String... entries) {

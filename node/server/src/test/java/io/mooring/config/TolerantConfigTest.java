@@ -78,7 +78,7 @@ class TolerantConfigTest {
             + " | unknown option \"tll\" is ignored; did you mean ttl?",
         "--auth-token=jwt,sign-method=RS256,ttl=-5m | --auth-token=jwt,sign-method=RS256,ttl=1s"
             + " | minimum of 1s",
-        "--advertise-client-urls=http://$(POD):2379 | --advertise-client-urls=http://localhost:2379"
+        "--advertise-client-urls=http://a^b:2379 | --advertise-client-urls=http://localhost:2379"
             + " | is not advertised",
         "--cert-file=absent | --cert-file= | cert-file: \"absent\": has no effect: no client URL",
         "--client-cert-auth | --client-cert-auth=false | has no effect: no client URL has TLS",
@@ -106,7 +106,7 @@ class TolerantConfigTest {
       })
   void aPasswordInAUrlIsDroppedAndNotShown(String line) {
     NodeConfig config = read(line);
-    assertThat(config.warnings()).singleElement().asString().contains("://...@", "is ignored");
+    assertThat(config.warnings()).singleElement().asString().contains("://...\"", "is ignored");
     assertThat(config.toString()).doesNotContain("hunter2");
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.net.dial;
 
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ParseFailure;
 import io.mooring.net.tls.SubjectNames;
 import io.mooring.net.vertx.VertxContext;
 import io.vertx.core.Future;
@@ -127,7 +128,8 @@ public final class Connector {
         .onSuccess(
             connection -> {
               // The requests fail, too. Without a handler Vert.x would log an error of its own.
-              connection.exceptionHandler(e -> LOG.debug("connection to {} failed", url, e));
+              connection.exceptionHandler(
+                  e -> LOG.debug("connection to {} failed: {}", url, ParseFailure.ofConnection(e)));
               if (client.verifyHost && !isCertifiedFor(connection.sslSession(), url)) {
                 result.tryFail(
                     new SSLPeerUnverifiedException("its certificate is not for " + host));

@@ -11,6 +11,7 @@ import static io.netty.handler.codec.http2.Http2Error.STREAM_CLOSED;
 import static io.netty.handler.codec.http2.Http2Exception.connectionError;
 
 import io.mooring.base.Limits;
+import io.mooring.base.ParseFailure;
 import io.mooring.net.http2.ConnectionGuard.Event;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -165,8 +166,11 @@ public final class ServerConnection extends ByteToMessageDecoder {
         readFrames(in);
       }
     } catch (Http2Exception e) {
-      LOG.debug("a client has broken the rules of HTTP/2", e);
-      fail(e.error().code(), String.valueOf(e.getMessage()));
+      // Netty attaches a cause when it rejects a header, and then quotes the header.
+      String reason =
+          e.getCause() == null ? String.valueOf(e.getMessage()) : ParseFailure.describe(e);
+      LOG.debug("HTTP/2 protocol error from {}: {}", channel.remoteAddress(), reason);
+      fail(e.error().code(), reason);
     } catch (RuntimeException e) {
       failUnexpectedly(e);
     }
@@ -612,7 +616,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext unused, Throwable cause) {
-    LOG.debug("a client connection broke", cause);
+    LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause));
     context.close();
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.net.tls;
 
 import io.mooring.base.Limits;
+import io.mooring.base.ParseFailure;
 import io.mooring.base.Resources;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -104,7 +105,10 @@ public final class HandshakeLimit {
   /** Connections that only end, such as the checks of a load balancer, are not worth a warning. */
   private void report(Channel connection, Throwable cause) {
     if (!Tls.isFault(cause)) {
-      LOG.debug("no TLS connection from {}", connection.remoteAddress(), cause);
+      LOG.debug(
+          "TLS handshake with {} did not complete: {}",
+          connection.remoteAddress(),
+          ParseFailure.ofConnection(cause));
     } else {
       LOG.warn("no TLS connection from {}: {}", connection.remoteAddress(), Tls.reason(cause));
     }

@@ -70,7 +70,7 @@ public record PemFile(String flag, Path path) {
     } catch (AccessDeniedException e) {
       throw refuse("no permission to read it" + IoReason.ownerHint(e));
     } catch (IOException e) {
-      throw refuse("cannot be read: " + e.getMessage());
+      throw refuse("cannot be read: " + IoReason.withoutPath(e));
     }
   }
 
@@ -177,9 +177,8 @@ public record PemFile(String flag, Path path) {
     } catch (TlsException e) {
       throw e;
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      // Parsers quote what they have found, which may be anything.
-      String reason = String.valueOf(e.getMessage()).replaceAll("\\p{Cc}+", " ");
-      throw refuse("has a malformed " + what + ": " + reason);
+      throw refuse(
+          "has a malformed " + what + "; check that the file is complete and in PEM format");
     }
   }
 

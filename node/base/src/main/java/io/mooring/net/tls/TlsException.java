@@ -19,10 +19,10 @@ public final class TlsException extends RuntimeException {
    * @param rule the rule that the file breaks, on one line
    */
   TlsException(String setting, String value, String rule) {
-    super(Secrets.hideInMessage(setting + ": " + value + ": " + rule), null, false, false);
+    super(setting + ": " + Secrets.plainPart(value) + ": " + rule, null, false, false);
     this.setting = setting;
     this.value = value;
-    this.rule = Secrets.hideInMessage(rule);
+    this.rule = rule;
   }
 
   /** The flag that names the file. */

@@ -5,6 +5,7 @@ import static io.netty.handler.codec.http2.Http2CodecUtil.MAX_HEADER_LIST_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE;
 
+import io.mooring.base.ParseFailure;
 import io.mooring.net.http2.FrameWriter;
 import io.mooring.net.http2.HeaderBlock;
 import io.mooring.net.http2.ServerConnection;
@@ -181,7 +182,7 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
         new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(false, MAX_HEADER_LIST_SIZE))) {
       reader.readFrame(context, frames, new Responses());
     } catch (Http2Exception e) {
-      connection.fail(Http2Error.INTERNAL_ERROR.code(), String.valueOf(e.getMessage()));
+      connection.fail(Http2Error.INTERNAL_ERROR.code(), ParseFailure.describe(e));
     } finally {
       frames.release();
     }

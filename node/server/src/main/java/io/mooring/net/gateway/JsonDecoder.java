@@ -12,6 +12,7 @@ import com.google.protobuf.WireFormat;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
+import io.mooring.base.ParseFailure;
 import io.mooring.base.WireBuffer;
 import io.mooring.net.gateway.MessageType.Field;
 import java.io.IOException;
@@ -61,9 +62,6 @@ final class JsonDecoder {
 
   private static final int MAX_VARINT_BYTES = 10;
 
-  /** Where the parser quotes a word of the text. */
-  private static final Pattern QUOTED_TOKEN = Pattern.compile("(?<=^Unrecognized token) '[^']*'");
-
   private final JsonParser parser;
   private byte[] out;
   private int used;
@@ -88,7 +86,7 @@ final class JsonDecoder {
       decoder.message(type);
       return Arrays.copyOf(decoder.out, decoder.used);
     } catch (JsonProcessingException e) {
-      throw invalid(QUOTED_TOKEN.matcher(e.getOriginalMessage()).replaceFirst(""));
+      throw invalid("malformed JSON: " + ParseFailure.describe(e));
     } catch (IOException e) {
       throw invalid("must be UTF-8");
     }

@@ -4,6 +4,7 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.base.MemoryAccount;
+import io.mooring.base.ParseFailure;
 import io.mooring.eventloop.Holder;
 import io.mooring.net.gateway.GatewayRoutes.Route;
 import io.mooring.net.grpc.CallDispatcher;
@@ -121,7 +122,9 @@ public final class JsonGateway {
                           client,
                           holder)
                       .start())
-          .onFailure(cause -> LOG.debug("a WebSocket could not be opened", cause));
+          .onFailure(
+              cause ->
+                  LOG.debug("WebSocket handshake failed: {}", ParseFailure.ofConnection(cause)));
     } else if (route.method().kind() != GrpcMethod.Kind.BIDI_STREAM
         && bodyBytes(request) > maxTextBytes) {
       refuse(request, JsonTransport.TOO_LARGE, JsonSplitter.tooLong(maxTextBytes));

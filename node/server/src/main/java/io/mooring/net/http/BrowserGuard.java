@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.api.error.Secrets;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -166,7 +167,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   private void refuseHost(HttpServerRequest request, String host) {
-    LOG.warn("a request for host {} was refused; see --host-whitelist", host);
+    LOG.warn("a request for host {} was refused; see --host-whitelist", Secrets.plainPart(host));
     request
         .response()
         .setStatusCode(421)
@@ -179,11 +180,11 @@ public final class BrowserGuard implements Handler<RoutingContext> {
             Add the name to --host-whitelist, or use TLS. The check protects against web sites that
             point their own name to this server (DNS rebinding, CVE-2018-5702).
             """
-                .formatted(host));
+                .formatted(Secrets.plainPart(host)));
   }
 
   private void refuseOrigin(HttpServerRequest request, String origin) {
-    LOG.warn("a request from a page of {} was refused; see --cors", origin);
+    LOG.warn("a request from a page of {} was refused; see --cors", Secrets.plainPart(origin));
     request
         .response()
         .setStatusCode(403)
@@ -194,7 +195,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                 .put(
                     "message",
                     "mooring: pages of "
-                        + origin
+                        + Secrets.plainPart(origin)
                         + " may not call this server; see --cors. If that is the address of a"
                         + " proxy, it must pass on the header Host with its port, or its"
                         + " name must be in --host-whitelist")

@@ -1,6 +1,7 @@
 package io.mooring.net.http;
 
 import io.mooring.base.Check;
+import io.mooring.base.ParseFailure;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.grpc.GrpcHandler;
 import io.mooring.net.http.ClientListener.Traffic;
@@ -111,7 +112,8 @@ final class ClientVerticle extends VerticleBase {
 
   private void accept(ClientHandlers handlers, ClientListener listener, HttpConnection connection) {
     // Clients disconnect at any time. Without this handler Vert.x logs each of them as an error.
-    connection.exceptionHandler(cause -> LOG.debug("a client connection broke", cause));
+    connection.exceptionHandler(
+        cause -> LOG.debug("client connection failed: {}", ParseFailure.ofConnection(cause)));
     if (listener.tls() != null) {
       listener.tls().accepted(connection);
     }
