@@ -4,346 +4,346 @@
 
 # Member
 
-# name of this member
+# Name of this member. It must match this member's entry in initial-cluster.
 #name: default
 
-# data directory (default <name>.mooring)
+# Path to the data directory, which is created if it is missing. Defaults to <name>.mooring.
 #data-dir:
 
-# registry: defaults for history, expiry guard and control keys of a registry
+# Set of defaults to apply. The only preset, registry, configures compaction, the expiry guard and override retention for a service registry.
 #preset:
 
-# where clients are served; also unix:///path
+# URLs to listen on for client traffic. The host must be an IP address or localhost. Use unix:///path for a Unix socket.
 #listen-client-urls: http://localhost:2379
 
-# client URLs told to others; required with listen-client-urls
+# Client URLs to advertise to the cluster and to clients. Required if a flag or variable sets listen-client-urls.
 #advertise-client-urls: http://localhost:2379
 
-# where members are served
+# URLs to listen on for traffic from other members. The host must be an IP address or localhost.
 #listen-peer-urls: http://localhost:2380
 
-# where HTTP is served; listen-client-urls then serve gRPC alone
+# URLs to listen on for HTTP client traffic. If set, listen-client-urls serve only gRPC.
 #listen-client-http-urls:
 
-# milliseconds between heartbeats
+# Time between the leader's heartbeats, in milliseconds (1 to 10000).
 #heartbeat-interval: 100
 
-# milliseconds without a leader before an election; at least 5 heartbeats
+# Time without a leader before a member starts an election, in milliseconds. Must be at least 5 times heartbeat-interval, and at most 50000.
 #election-timeout: 1000
 
 # Storage
 
-# lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is converted
+# Storage engine: lmdb, rocksdb, memory or a plug-in. If set, data from another engine is converted at startup. If unset, an existing data directory keeps its engine.
 #storage-engine: lmdb
 
-# a setting of the engine, such as cache-bytes=1GiB; may be repeated
+# Storage engine option as NAME=VALUE or ENGINE.NAME=VALUE, such as cache-bytes=1GiB. Can be repeated. Run mooring config show to list the options.
 #engine-option:
 
-# bytes of data at which writes are refused; 0: none (engine memory: by its heap)
+# Size of keys, values and history above which writes are rejected. 0 or less means no quota. The memory engine is also limited by its heap.
 #quota-backend-bytes: 0
 
-# directory for the log, on a disk of its own
+# Directory for the Raft log, typically on a dedicated disk. An existing log is moved there at startup.
 #wal-dir:
 
-# for tests only: a power failure may lose answered writes and end the member for good
+# Disable fsync. For tests only: a power failure can lose acknowledged writes and leave the member unable to start.
 #unsafe-no-fsync: false
 
 # Cluster
 
-# peer URLs of this member; its id is computed from them
+# Peer URLs to advertise to the other members. At bootstrap, the member ID is derived from them.
 #initial-advertise-peer-urls: http://localhost:2380
 
-# name=url[,...] (default: this member alone)
+# Initial members as NAME=URL pairs separated by commas. Must include this member with its advertised peer URLs. Defaults to a single-member cluster.
 #initial-cluster:
 
-# new; existing after member add; join to join or replace as needed, after mooring init; auto to found, too
+# What a member without data does. new: bootstrap a cluster. existing: join after member add. join: join a cluster or replace a lost member automatically; only mooring init bootstraps. auto: like join, but also bootstrap automatically.
 #initial-cluster-state: new
 
-# the ids of cluster and members are computed from it
+# Token from which the cluster and member IDs are derived. With initial-cluster-state join or auto it also admits new members, so keep it secret.
 #initial-cluster-token: etcd-cluster
 
-# refuse changes of members that may cost the quorum
+# Reject membership changes that could cause a loss of quorum.
 #strict-reconfig-check: true
 
-# ask before an election whether it can be won
+# Check that an election can be won before starting it, so that a partitioned member does not disrupt the cluster.
 #pre-vote: true
 
-# learners that a cluster may have at once
+# Maximum number of learners in the cluster.
 #max-learners: 1
 
-# as mooring recover, at a start; ignored if the previous start had it, too
+# Make this member a single-member cluster at startup and keep its data, like mooring recover. Ignored if the previous startup also had this flag.
 #force-new-cluster: false
 
-# former name of a member whose data directory has moved to a new name and address
+# Previous name of this member. Set it for one startup after moving a data directory to both a new name and a new peer URL.
 #moved-from:
 
-# DNS domain whose records _etcd-server-ssl._tcp and _etcd-server._tcp name the members
+# DNS domain whose _etcd-server-ssl._tcp (https) and _etcd-server._tcp (http) SRV records list the initial members. Cannot be combined with initial-cluster.
 #discovery-srv:
 
-# x to use the records _etcd-server-x instead
+# Suffix for the SRV records of discovery-srv: x selects _etcd-server-ssl-x and _etcd-server-x.
 #discovery-srv-name:
 
-# a running cluster in which new members register
+# Endpoints of a running Mooring or etcd cluster to use as the discovery service. Requires discovery-token, and cannot be combined with initial-cluster or discovery-srv.
 #discovery-endpoints:
 
-# name of the new cluster there
+# Token that identifies the new cluster in the discovery service.
 #discovery-token:
 
-# time for a request there
+# Timeout for requests to the discovery service.
 #discovery-request-timeout: 5s
 
-# CA of its certificate
+# CA certificate for verifying the discovery service.
 #discovery-cacert:
 
-# certificate for it
+# Client certificate to present to the discovery service.
 #discovery-cert:
 
-# its private key
+# Private key for discovery-cert.
 #discovery-key:
 
-# accept any certificate
+# Skip verification of the discovery service's certificate. This is insecure.
 #discovery-insecure-skip-tls-verify: false
 
-# user there
+# User name for the discovery service, or NAME:PASSWORD if discovery-password is not set.
 #discovery-user:
 
-# the user's password
+# Password of discovery-user.
 #discovery-password:
 
 # Limits
 
-# largest request of a client, up to 64 MiB
+# Maximum size of a client request. Values above 64 MiB are lowered to 64 MiB.
 #max-request-bytes: 1572864
 
-# operations in one transaction
+# Maximum number of operations in a transaction.
 #max-txn-ops: 128
 
-# streams of one client connection; 0: any number
+# Maximum number of concurrent streams per client connection. 0 means no limit.
 #max-concurrent-streams: 10000
 
-# client connections of this member
+# Maximum number of client connections to this member. The open file limit may lower it.
 #max-connections: 20000
 
-# log kept for lagging members; 0: they get a snapshot
+# Maximum size of the Raft log retained for lagging members. A member that falls further behind receives a Raft snapshot. 0 retains none.
 #max-held-log-bytes: 1073741824
 
-# bytes a second at which a leader sends its whole state to other members
+# Maximum rate at which the leader sends Raft snapshots to all members, in bytes per second (at least 1 MiB). Keep it well above the write rate.
 #snapshot-send-rate-bytes: 67108864
 
-# percentage of leases (above 1000) that run out together before expiry is held; 0: never
+# Defer lease expiry when more than this percentage of regularly renewed leases, and more than 1,000, stop being renewed together. 0 disables this guard. Use the same value on all members.
 #lease-expiry-guard: 0
 
-# the same for the keys under a prefix: /pay/=30, or /services/*=50 for each directory
+# Defer lease expiry under a key prefix when more than a percentage (1 to 99) of its leases stop being renewed together. /pay/=30 guards one prefix, and /services/*=50 guards each directory separately. Use the same value on all members.
 #lease-expiry-guard-prefixes:
 
-# pause between progress notices on idle watches; at least 100ms
+# Time between progress notifications on idle watches (at least 100ms).
 #watch-progress-notify-interval: 10m
 
-# clients that ping more often are disconnected
+# Minimum time between a client's pings. Clients that ping more often are disconnected.
 #grpc-keepalive-min-time: 5s
 
-# ping a client from which nothing has come for this time; 0: never
+# Idle time after which the server pings a client. 0 disables pings.
 #grpc-keepalive-interval: 2h0m0s
 
-# disconnect a client that has not answered a ping in this time; 0: never
+# Time to wait for a ping response before disconnecting the client. 0 disables pings.
 #grpc-keepalive-timeout: 20s
 
 # Compaction
 
-# periodic or revision
+# Unit of auto-compaction-retention: periodic for time, or revision for a number of revisions.
 #auto-compaction-mode: periodic
 
-# history kept: hours or a duration (periodic), revisions (revision); 0: all
+# History to keep: hours or a duration such as 30m in periodic mode, or a number of revisions in revision mode. 0 keeps all history.
 #auto-compaction-retention: 0
 
-# drop the oldest history before a member's quota, heap or disk is full
+# Compact the oldest history before any member's quota, heap or disk fills up.
 #auto-compaction-by-space: false
 
-# Catalogue of services
+# Service catalog
 
-# decode registered services, see /catalogue/v1/
+# Maintain the service catalog and serve it at /catalogue/v1/. DNS, health checks, and the Consul and Eureka APIs require it.
 #catalogue: true
 
-# further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc
+# Additional key prefixes to read into the service catalog, as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc.
 #catalogue-prefixes:
 
-# heap for the catalogue; 0: 1/8 of the heap
+# Maximum heap for the service catalog (at least 64 KiB). 0 means one eighth of the heap.
 #catalogue-max-bytes: 0
 
-# remove a drain or weight whose instance has been gone for so long; 0: never
+# Time after which a drain or weight override is removed once its instance is gone. 0 keeps overrides indefinitely.
 #orphaned-control-retention: 0s
 
-# networks in which instances may be probed, such as 10.0.0.0/8
+# Networks that health checks may connect to, such as 10.0.0.0/8. If empty, HTTP, TCP and gRPC checks are disabled. Set it on every member.
 #health-check-networks:
 
 # Logging and metrics
 
-# debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds
+# Log level: debug, info, warn, error, dpanic, panic or fatal. A change in the configuration file takes effect within seconds, without a restart.
 #log-level: info
 
-# json, console, or auto: console on a terminal, and json elsewhere
+# Log format: json, console or auto. auto selects console on a terminal and json otherwise.
 #log-format: auto
 
-# default, stderr, stdout or file paths
+# Log destinations: default (stderr), stderr, stdout or file paths. Startup fails if a file is not writable.
 #log-outputs: default
 
-# only zap, as a name
+# Accepted for compatibility with etcd. The only valid value is zap.
 #logger: zap
 
-# begin new log files as the old ones grow
+# Rotate the files in log-outputs according to log-rotation-config-json.
 #enable-log-rotation: false
 
-# megabytes of a file, days and number of old files to keep (0: all)
+# Log rotation settings as JSON. maxsize is the file size in megabytes. maxage (days) and maxbackups limit the old files; 0 keeps all. localtime uses local time in file names, and compress enables gzip.
 #log-rotation-config-json: '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}'
 
-# file that gets a line for each change: who, what, when
+# Path to the audit log, which records who changed what and when. If empty, auditing is disabled.
 #audit-log:
 
-# also record leases and their keys, such as instances and locks
+# Also record leases and leased keys, such as instances and locks, in the audit log.
 #audit-log-leased-keys: false
 
-# log writes that take longer to apply, and reads that take longer to read
+# Log a warning if applying a write or executing a read takes longer than this.
 #warning-apply-duration: 100ms
 
-# log requests that take longer, and what made them slow
+# Log a warning, with the cause, if a unary request takes longer than this.
 #warning-unary-request-duration: 300ms
 
-# basic or extensive
+# Level of detail for metrics: basic, or extensive to add gRPC latency histograms.
 #metrics: basic
 
-# more URLs for /metrics and /health alone
+# Additional URLs that serve only metrics and health endpoints.
 #listen-metrics-urls:
 
 # Security
 
-# a member's directory of mooring cert; sets the flags of TLS
+# This member's certificate directory, as created by mooring cert. It sets the client and peer TLS flags; flags that you set explicitly take precedence.
 #certs-dir:
 
-# certificate of client URLs with https
+# Server certificate for https client URLs. Requires key-file. Changed files are reloaded automatically.
 #cert-file:
 
-# its private key
+# Private key for cert-file, as unencrypted PEM.
 #key-file:
 
-# CAs of client certificates, which are then required
+# CA certificates for verifying clients. If set, every TLS client must present a certificate.
 #trusted-ca-file:
 
-# clients log in as their certificate's name
+# Require client certificates, and use the common name as the user name. Without trusted-ca-file, every CA that the system trusts is accepted.
 #client-cert-auth: false
 
-# only checked: nothing connects to client URLs
+# Accepted for compatibility with etcd. The certificate is validated but not used, because members do not connect to client URLs.
 #client-cert-file:
 
-# its private key
+# Private key for client-cert-file.
 #client-key-file:
 
-# revoked client certificates
+# Certificate revocation list for client certificates.
 #client-crl-file:
 
-# common names that clients may have
+# Common names allowed in client certificates. Cannot be combined with client-cert-allowed-hostname.
 #client-cert-allowed-cn:
 
-# host names that clients may have
+# Host names allowed in client certificates. Cannot be combined with client-cert-allowed-cn.
 #client-cert-allowed-hostname:
 
-# make a certificate for client URLs
+# Generate a self-signed certificate for client URLs if cert-file is not set.
 #auto-tls: false
 
-# certificate of peer URLs with https
+# Certificate for https peer URLs. Requires peer-key-file. Changed files are reloaded automatically.
 #peer-cert-file:
 
-# its private key
+# Private key for peer-cert-file, as unencrypted PEM.
 #peer-key-file:
 
-# CAs of peer certificates, which are then required
+# CA certificates for verifying other members. If set, every member must present a certificate.
 #peer-trusted-ca-file:
 
-# same effect as peer-trusted-ca-file
+# Require certificates from other members. peer-trusted-ca-file implies this; without that file, every CA that the system trusts is accepted.
 #peer-client-cert-auth: false
 
-# certificate for connections to members, if not peer-cert-file
+# Certificate to present when connecting to other members. Defaults to peer-cert-file.
 #peer-client-cert-file:
 
-# its private key
+# Private key for peer-client-cert-file.
 #peer-client-key-file:
 
-# revoked peer certificates
+# Certificate revocation list for peer certificates.
 #peer-crl-file:
 
-# make a certificate for peer URLs
+# Generate a self-signed certificate for peer URLs if peer-cert-file is not set.
 #peer-auto-tls: false
 
-# common names that peers may have
+# Common names allowed in peer certificates. Cannot be combined with peer-cert-allowed-hostname.
 #peer-cert-allowed-cn:
 
-# host names that peers may have
+# Host names allowed in peer certificates. Cannot be combined with peer-cert-allowed-cn.
 #peer-cert-allowed-hostname:
 
-# years, for auto-tls and peer-auto-tls
+# Validity of the certificates generated by auto-tls and peer-auto-tls, in years (at most 100).
 #self-signed-cert-validity: 1
 
-# cipher suites of TLS 1.2, by their names in Go
+# TLS 1.2 cipher suites to allow, by their Go names. Cannot be set if tls-min-version is TLS1.3.
 #cipher-suites:
 
-# TLS1.2 or TLS1.3
+# Minimum TLS version: TLS1.2 or TLS1.3.
 #tls-min-version: TLS1.2
 
-# TLS1.2 or TLS1.3
+# Maximum TLS version: TLS1.2 or TLS1.3. If empty, both are allowed.
 #tls-max-version:
 
-# TLS of the listeners: auto, jdk or boringssl
+# TLS provider for listeners: auto, jdk or boringssl. A listener that cannot use BoringSSL falls back to the JDK and logs the reason.
 #tls-provider: auto
 
-# web sites whose pages may call this server; *: all
+# Origins whose web pages may call this member, such as https://console.example. * allows all origins. By default, none are allowed.
 #cors:
 
-# host names in HTTP requests without TLS; *: all
+# Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. * allows all names.
 #host-whitelist: '*'
 
-# simple, or jwt,sign-method=RS256,pub-key=F,priv-key=F,ttl=5m
+# Authentication token type: simple, or jwt with options, such as jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m. For HS256, HS384 and HS512, the secret is every byte of the priv-key file.
 #auth-token: simple
 
-# seconds without use that end a simple token
+# Idle time after which a simple token expires, in seconds.
 #auth-token-ttl: 300
 
-# work to hash a password, as a power of 2: 4 to 31
+# Cost factor for hashing passwords with bcrypt (4 to 31). Each step doubles the work.
 #bcrypt-cost: 10
 
 # DNS
 
-# HOST:PORT where services are answered over UDP and TCP
+# IP address and port on which to serve DNS over UDP and TCP, such as 127.0.0.1:8600. If empty, DNS is disabled.
 #listen-dns:
 
-# services are <name>.service.<domain>
+# DNS domain. Services resolve as <name>.service.<domain>.
 #dns-domain: mooring
 
-# also answers <name>.service.<datacenter>.<domain>
+# Datacenter label. Services also resolve as <name>.service.<datacenter>.<domain>.
 #dns-datacenter: dc1
 
-# how long answers may be cached, also negative ones
+# TTL of DNS responses, including negative ones, in whole seconds from 0s to 24h.
 #dns-ttl: 1s
 
-# key prefixes of the instances to serve (default all; with users, none)
+# Key prefixes of the instances to serve over DNS. If empty, all instances are served, or none when authentication is enabled.
 #dns-prefixes:
 
-# UDP answers a second to one address; 0: no limit
+# Maximum number of UDP responses per second to one address. 0 means no limit.
 #dns-rate-limit: 1000
 
-# largest UDP answer with EDNS: 512 to 16384
+# Maximum size of a UDP response with EDNS (512 to 16384).
 #dns-max-udp-bytes: 1232
 
-# records in an answer (BIND takes 100); 0: all that fit
+# Maximum number of records in a DNS response. 0 returns all that fit. BIND accepts at most 100.
 #dns-max-records: 0
 
-# services that get their DNS label, whichever others map to it
+# Services that keep their DNS label when other service names map to the same label. Use the same value on all members.
 #dns-label-owners:
 
-# Protocols of other registries
+# Consul and Eureka APIs
 
-# HOST:PORT, or an https URL, where consul clients are served
+# IP address and port, or an https URL, on which to serve the Consul API. If empty, the API is disabled.
 #listen-consul:
 
-# the namespace that they see
+# Namespace for Consul API requests that do not specify one.
 #consul-namespace: default
 
 # the name of the only datacenter
@@ -352,10 +352,10 @@
 # a client's node, which is the scope of its ids. caller: its address; host: its host name; shared: one for all
 #consul-nodes: caller
 
-# HOST:PORT, or an https URL, where eureka clients are served
+# IP address and port, or an https URL, on which to serve the Eureka API. If empty, the API is disabled.
 #listen-eureka:
 
-# the namespace that they see
+# Namespace for Eureka API requests that do not specify one.
 #eureka-namespace: default
 
 # URLs of all Eureka servers that exchange instances with Mooring, with commas
@@ -363,11 +363,11 @@
 
 # Other
 
-# Name=true,...; known names only, all noted
+# etcd feature gates as Name=true or Name=false. The names are validated but have no effect.
 #feature-gates:
 
-# serve the API as JSON below /v3/
+# Serve the etcd API as JSON under /v3/.
 #enable-grpc-gateway: true
 
-# serve the console at /console/; needs the gateway
+# Serve the web console at /console/. Requires enable-grpc-gateway.
 #console: true

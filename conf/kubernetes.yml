@@ -1,7 +1,7 @@
-# The settings that kubeadm gives an etcd of one member, with the certificates that it makes. The API
-# server compacts by itself, so automatic compaction stays off.
+# The settings and certificates that kubeadm uses for a single-member etcd. Automatic compaction is
+# disabled because the API server compacts the store.
 name: control-plane
-# The user that runs it must own it: install -d -m 0700 -o mooring /var/lib/mooring
+# Must be owned by the user that runs Mooring: install -d -m 0700 -o mooring /var/lib/mooring
 data-dir: /var/lib/mooring
 listen-client-urls: https://127.0.0.1:2379
 advertise-client-urls: https://127.0.0.1:2379
@@ -21,6 +21,6 @@ peer-transport-security:
   client-cert-auth: true
 watch-progress-notify-interval: 5000000000 # nanoseconds: five seconds
 quota-backend-bytes: 8589934592
-# kubeadm sets these two, too. They are accepted, and the log notes that they have no effect here.
+# kubeadm also sets these two. Mooring accepts them and logs that they have no effect.
 snapshot-count: 10000
 feature-gates: InitialCorruptCheck=true

@@ -1,10 +1,10 @@
-# A service registry: many small keys under leases, many watchers, little history.
+# A service registry: many small leased keys, many watchers and little history.
 name: registry
-# The user that runs it must own it: install -d -m 0700 -o mooring /var/lib/mooring
+# Must be owned by the user that runs Mooring: install -d -m 0700 -o mooring /var/lib/mooring
 data-dir: /var/lib/mooring
 listen-client-urls: http://0.0.0.0:2379
 advertise-client-urls: http://localhost:2379
-# Keeps instances listed through an outage (docs/reference/outages.md), and removes old drains.
+# Keeps instances registered during an outage (docs/reference/outages.md) and removes stale overrides.
 preset: registry
 # Instances change often, so keep less history than the preset does.
 auto-compaction-mode: revision

@@ -1,6 +1,6 @@
-# One member on this machine. Start with: ./mooring --config-file conf/single.yml
+# A single-member cluster on this machine. Start it with: ./mooring --config-file conf/single.yml
 name: default
-# Below the directory that it is started in; give --data-dir for another.
+# Relative to the working directory. Use --data-dir to override it.
 data-dir: data
 listen-client-urls: http://localhost:2379
 advertise-client-urls: http://localhost:2379

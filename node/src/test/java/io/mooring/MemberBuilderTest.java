@@ -30,7 +30,7 @@ class MemberBuilderTest {
     assertRefused(b -> b.flags("--nmae=a"), "unknown flag");
     assertRefused(b -> b.flags("--help"), "not member settings");
     assertRefused(b -> b.engine("bolt"), "lmdb, memory, rocksdb");
-    assertRefused(b -> b.set("data-dir", ""), "leave it out for a temporary directory");
+    assertRefused(b -> b.set("data-dir", ""), "omit it to use a temporary directory");
     assertRefused(
         b -> b.engineOption("colour", "red").engineOption("cache-bytes", "1GiB"), "colour");
     assertRefused(b -> b.clientUrls(), "at least one URL");
@@ -47,7 +47,7 @@ class MemberBuilderTest {
         b ->
             b.name("a")
                 .initialCluster(Map.of("a", "http://127.0.0.1:0", "b", "http://127.0.0.1:2")),
-        "needs a fixed peer port");
+        "requires a fixed peer port");
   }
 
   @Test

@@ -108,13 +108,13 @@ class CommandTlsTest {
       textBlock =
           """
           http://127.0.0.1  | ''                                 | this port requires TLS
-          https://127.0.0.1 | ''                                 | give its CA with --cacert
-          https://127.0.0.1 | cacert=other.crt                   | give its CA with --cacert
+          https://127.0.0.1 | ''                                 | specify its CA with --cacert
+          https://127.0.0.1 | cacert=other.crt                   | specify its CA with --cacert
           https://localhost | cacert=ca.crt                      | for 127.0.0.1, not for localhost
           https://127.0.0.1 | cacert=ca.crt                      | requires a client certificate
-          https://127.0.0.1 | cacert=ca.crt cert=stranger.crt key=stranger.key | refuses the client
-          https://127.0.0.1 | cacert=ca.crt cert=old.crt key=old.key | --cert has expired at
-          https://127.0.0.1 | cacert=ca.crt cert=ann.crt key=old.key | is not the key of
+          https://127.0.0.1 | cacert=ca.crt cert=stranger.crt key=stranger.key | rejected the client
+          https://127.0.0.1 | cacert=ca.crt cert=old.crt key=old.key | --cert expired at
+          https://127.0.0.1 | cacert=ca.crt cert=ann.crt key=old.key | does not match the
           https://127.0.0.1 | cacert=ca.crt cert=ann.crt         | must be given together with key
           https://127.0.0.1 | cacert=missing                     | no such file
           """)
@@ -132,8 +132,8 @@ class CommandTlsTest {
     assertThat(terminal.run("status", "--endpoints=" + untrusted + "," + withoutTls)).isOne();
     assertThat(terminal.err().lines())
         .satisfiesExactlyInAnyOrder(
-            line -> assertThat(line).contains(untrusted, "give its CA with --cacert"),
-            line -> assertThat(line).contains(withoutTls, "has no TLS"));
+            line -> assertThat(line).contains(untrusted, "specify its CA with --cacert"),
+            line -> assertThat(line).contains(withoutTls, "does not use TLS"));
   }
 
   @ParameterizedTest
@@ -190,8 +190,8 @@ class CommandTlsTest {
   @Test
   void aPortWithoutTlsIsNamedAsSuch() {
     String url = "https://127.0.0.1:" + plain.clientPort();
-    assertThatThrownBy(() -> health(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
-    assertThatThrownBy(() -> save(url, "cacert=ca.crt")).hasMessageContaining("has no TLS");
+    assertThatThrownBy(() -> health(url, "cacert=ca.crt")).hasMessageContaining("does not use TLS");
+    assertThatThrownBy(() -> save(url, "cacert=ca.crt")).hasMessageContaining("does not use TLS");
   }
 
   @ParameterizedTest

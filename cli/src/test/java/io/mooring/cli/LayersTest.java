@@ -94,8 +94,8 @@ class LayersTest {
     assertThat(settings.get("name").value()).isEqualTo("m");
     assertThat(settings.notes())
         .containsExactly(
-            "environment ETCD_NAME is shadowed by environment MOORING_NAME for name",
-            file + " is shadowed by environment MOORING_NAME for name");
+            "environment ETCD_NAME is overridden by environment MOORING_NAME for name",
+            file + " is overridden by environment MOORING_NAME for name");
   }
 
   @Test

@@ -37,7 +37,7 @@ class SlowRequestsTest {
       "\\d+ ms: \\d+ ms waiting, \\d+ ms in consensus \\(local log: \\d+ ms\\),"
           + " \\d+ ms until applied; \\d+ bytes";
   private static final String READING =
-      "\\d+ ms: \\d+ ms waiting for a current view, \\d+ ms reading; \\d+ bytes";
+      "\\d+ ms: \\d+ ms waiting for the read index, \\d+ ms reading; \\d+ bytes";
 
   @TempDir private Path directory;
 
@@ -62,12 +62,12 @@ class SlowRequestsTest {
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow PUT took " + STAGES + ", key \"/a \\\\\"b\\\\\"\\\\n\", answered");
+          .matches("WARN slow PUT took " + STAGES + ", key \"/a \\\\\"b\\\\\"\\\\n\", succeeded");
       call(client, "Range", GET, RangeResponse.getDefaultInstance());
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow RANGE took " + READING + ", key .*, answered");
+          .matches("WARN slow RANGE took " + READING + ", key .*, succeeded");
       TxnRequest reads =
           TxnRequest.newBuilder()
               .addCompare(Compare.newBuilder().setKey(KEY))
@@ -77,7 +77,7 @@ class SlowRequestsTest {
       assertThat(log.take())
           .singleElement()
           .asString()
-          .matches("WARN slow read-only TXN took " + READING + ", 1 operations, key .*, answered");
+          .matches("WARN slow read-only TXN took " + READING + ", 1 operations, key .*, succeeded");
       CompactionRequest future = CompactionRequest.newBuilder().setRevision(99).build();
       call(client, "Compact", future, CompactionResponse.getDefaultInstance());
       assertThat(log.take())

@@ -37,7 +37,7 @@ class InitCommandTest {
     assertThatThrownBy(
             () -> terminal.run("init -command-timeout 1ms --experimental-x", absentFounder))
         .hasMessageContaining("timed out: waiting for initial member a");
-    assertThat(terminal.err()).contains("experimental-x is accepted and has no effect");
+    assertThat(terminal.err()).contains("experimental-x is accepted but has no effect");
   }
 
   @Test

@@ -25,25 +25,25 @@ public final class BackPressure {
 
   /** Why a request is refused. docs/reference/limits.md has a row for each. */
   public enum Reason {
-    DEADLINE("a write would miss its deadline behind those that wait"),
-    APPLY_LAG("too many committed writes are not applied yet"),
-    WAITING_WRITES("too many writes wait for consensus"),
-    WRITE_MEMORY("the writes that wait for consensus have used up their memory"),
-    UNCOMMITTED("too many bytes of writes wait for a majority"),
-    TRANSACTIONS("the open transactions and other decoded requests have used up their memory"),
-    LARGE_LEASE("too many puts wait to be attached to large leases"),
-    READERS("too many reads wait for the disk"),
-    READ_INDEX("too many reads wait for the leader"),
-    RENEWALS("too many requests for leases wait for the leader"),
-    LOGINS("too many logins wait"),
-    STORE_SCANS("too many backups, hashes and defragmentations run"),
-    HTTP_MEMORY("the requests and replies of HTTP have used up their memory"),
-    REPLIES("the client has its share of the memory for replies, or that is used up"),
-    CONNECTIONS("the client has its share of connections, or they are used up"),
-    CALLS("the client has its share of open calls, or they are used up"),
-    WATCHERS("the client has its share of watchers, or they are used up"),
-    WAITING_QUERIES("the client has its share of blocking queries, or they are used up"),
-    CATALOGUE_STREAMS("the client has its share of the catalogue's streams, or they are used up");
+    DEADLINE("the write queue is too long to meet the request's deadline"),
+    APPLY_LAG("too many committed writes are waiting to be applied"),
+    WAITING_WRITES("too many writes are waiting for consensus"),
+    WRITE_MEMORY("pending writes have reached their memory limit"),
+    UNCOMMITTED("too much uncommitted data is waiting for a quorum"),
+    TRANSACTIONS("open transactions and other decoded requests have reached their memory limit"),
+    LARGE_LEASE("too many puts are waiting to be attached to large leases"),
+    READERS("too many reads are waiting for the disk"),
+    READ_INDEX("too many reads are waiting for the leader"),
+    RENEWALS("too many lease requests are waiting for the leader"),
+    LOGINS("too many authentication requests are waiting"),
+    STORE_SCANS("too many backups, hash checks and defragmentations are running"),
+    HTTP_MEMORY("HTTP requests and responses have reached their memory limit"),
+    REPLIES("the per-client or total limit on response memory was reached"),
+    CONNECTIONS("the per-client or total limit on connections was reached"),
+    CALLS("the per-client or total limit on open requests was reached"),
+    WATCHERS("the per-client or total limit on watchers was reached"),
+    WAITING_QUERIES("the per-client or total limit on blocking queries was reached"),
+    CATALOGUE_STREAMS("the per-client or total limit on catalog streams was reached");
 
     private final String text;
     private final EtcdException exception = new EtcdException(EtcdError.TOO_MANY_REQUESTS);
@@ -118,7 +118,7 @@ public final class BackPressure {
       Client client = tally.lastClient;
       if (client != null && refusals > tally.loggedRefusals && tally.throttle.tryAcquire(nowNs)) {
         LOG.warn(
-            "refused {} requests ({}): {}; the last came from {}",
+            "rejected {} requests ({}): {}; the last came from {}",
             refusals - tally.loggedRefusals,
             reason.label(),
             reason.text,

@@ -49,14 +49,14 @@ public final class Dangers {
      */
     public void raise(String newAdvice) {
       if (!newAdvice.equals(advice.getAndSet(newAdvice))) {
-        LOG.warn("danger {}: {}. {}", id, title, newAdvice);
+        LOG.warn("health warning {}: {}. {}", id, title, newAdvice);
       }
     }
 
     /** Clears it, and logs that if it was raised. */
     public void clear() {
       if (advice.getAndSet(null) != null) {
-        LOG.info("danger {} is over", id);
+        LOG.info("health warning {} has cleared", id);
       }
     }
   }

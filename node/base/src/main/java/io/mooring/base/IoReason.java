@@ -56,7 +56,7 @@ public final class IoReason {
     try {
       return seen == null || FileModes.ownerId(seen) == CurrentProcess.userId()
           ? ""
-          : "; %s belongs to %s. Run this as that user, or grant access to the user %s"
+          : "; %s belongs to %s. Run this as that user, or grant access to user %s"
               .formatted(seen, Files.getOwner(seen), System.getProperty("user.name"));
     } catch (IOException unknown) {
       return "";

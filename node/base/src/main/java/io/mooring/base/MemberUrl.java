@@ -93,7 +93,7 @@ public final class MemberUrl {
       return "port must be at most " + MAX_PORT;
     }
     return hasQuery || !url.getPath().isEmpty() || url.getRawAuthority().contains("@")
-        ? "must be scheme, host and port alone, without a path"
+        ? "must consist of only a scheme, host and port, without a path"
         : null;
   }
 

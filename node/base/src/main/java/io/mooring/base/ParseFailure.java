@@ -27,14 +27,19 @@ public final class ParseFailure {
 
   private static final int MAX_CAUSES = 8;
 
-  /** A phrase for the parser messages that start with a prefix. */
-  private record Kind(String prefix, String phrase) {}
+  /** A phrase for the parser messages that contain a marker. */
+  private record Kind(String marker, String phrase) {}
 
   private static final List<Kind> JSON =
       List.of(
           new Kind("Unexpected end-of-input", "unexpected end of input"),
           new Kind("Unrecognized token", "unquoted text; enclose strings in double quotes"),
           new Kind("Unexpected close marker", "mismatched closing bracket"),
+          new Kind("expecting a colon", "missing colon after a key"),
+          new Kind("expecting comma", "missing comma"),
+          new Kind("to start field name", "expected a key in double quotes"),
+          new Kind("(non-standard) comment", "comments are not allowed"),
+          new Kind("Non-standard token", "invalid number"),
           new Kind("Unexpected character", "unexpected character"),
           new Kind("Illegal unquoted character", "unescaped control character in a string"),
           new Kind("Unrecognized character escape", "invalid escape sequence"),
@@ -139,7 +144,7 @@ public final class ParseFailure {
 
   private static String phrase(List<Kind> kinds, @Nullable String message) {
     for (Kind kind : kinds) {
-      if (message != null && message.startsWith(kind.prefix())) {
+      if (message != null && message.contains(kind.marker())) {
         return kind.phrase();
       }
     }

@@ -58,7 +58,7 @@ public final class ClientShares {
     MEMORY("bytes"),
     CONNECTIONS("connections"),
     WAITING_QUERIES("blocking queries"),
-    CATALOGUE_STREAMS("streams of the catalogue");
+    CATALOGUE_STREAMS("catalog streams");
 
     private final String unit;
 
@@ -229,7 +229,7 @@ public final class ClientShares {
           if (held > WARNING_FRACTION * capacity && throttle.tryAcquire(nowNs)) {
             Holding largest = largest(resource);
             LOG.warn(
-                "clients hold {} of {} {}; the largest holder, with {}, is {}",
+                "clients are using {} of {} {}; the largest consumer, with {}, is {}",
                 held,
                 capacity,
                 resource.unit,

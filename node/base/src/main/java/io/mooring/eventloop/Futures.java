@@ -39,7 +39,7 @@ public final class Futures {
       }
       throw new StartException(action + ": " + e.getCause());
     } catch (TimeoutException e) {
-      throw new StartException(action + ": not done within " + LIMIT_SECONDS + " s");
+      throw new StartException(action + ": timed out after " + LIMIT_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException(action + ": interrupted");

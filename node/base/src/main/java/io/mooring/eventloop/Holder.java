@@ -139,10 +139,10 @@ public final class Holder implements BackPressure.Client {
       known.add(new ShareKey(Scope.CLIENT, toString(), namespace.isEmpty() ? connection : 0));
       known.add(new ShareKey(Scope.ADDRESS, userAtAddress(), 0));
       if (!user.isEmpty()) {
-        known.add(new ShareKey(Scope.USER, "the user " + user, 0));
+        known.add(new ShareKey(Scope.USER, "user " + user, 0));
       }
       if (!namespace.isEmpty()) {
-        known.add(new ShareKey(Scope.NAMESPACE, "the namespace " + namespace, 0));
+        known.add(new ShareKey(Scope.NAMESPACE, "namespace " + namespace, 0));
       }
       keys = known;
     }
@@ -151,13 +151,13 @@ public final class Holder implements BackPressure.Client {
 
   private String userAtAddress() {
     String from = address.isEmpty() ? "a Unix socket" : address;
-    return user.isEmpty() ? from : "the user " + user + " at " + from;
+    return user.isEmpty() ? from : "user " + user + " at " + from;
   }
 
   @Override
   public String toString() {
     if (!namespace.isEmpty()) {
-      return userAtAddress() + " in the namespace " + namespace;
+      return userAtAddress() + " in namespace " + namespace;
     }
     return address.isEmpty() ? userAtAddress() : userAtAddress() + " (port " + port + ")";
   }

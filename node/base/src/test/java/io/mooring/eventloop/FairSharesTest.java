@@ -76,7 +76,7 @@ class FairSharesTest {
     long capacity = shares.capacity(Resource.MEMORY);
     fill(from("a").as("shop"));
     assertThat(watchers.usedBytes()).isCloseTo(capacity * 7 / 8, aStep());
-    assertThat(shares.largestHolder(Resource.MEMORY)).isEqualTo("the user shop at a (port 7)");
+    assertThat(shares.largestHolder(Resource.MEMORY)).isEqualTo("user shop at a (port 7)");
     fill(from("a").as("shop"));
     assertThat(watchers.usedBytes()).isCloseTo(capacity * 11 / 12, aStep());
     fill(from("b").as("shop"));

@@ -149,7 +149,7 @@ public final class AuditFile implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     if (writer.isAlive()) {
-      LOG.warn("the audit log {} does not take its last lines", path);
+      LOG.warn("timed out writing the last entries to audit log {}", path);
     }
   }
 
@@ -195,7 +195,7 @@ public final class AuditFile implements AutoCloseable {
     } catch (IOException e) {
       dropped.addAndGet(lineCount);
       if (!failing) {
-        LOG.error("the audit log {} cannot be written; lines are dropped: {}", path, e.toString());
+        LOG.error("cannot write to audit log {}; dropping entries: {}", path, e.toString());
       }
       failing = true;
       return;
@@ -203,7 +203,7 @@ public final class AuditFile implements AutoCloseable {
     written.addAndGet(lineCount);
     droppedAndReported += missing;
     if (failing) {
-      LOG.info("the audit log {} is written again; it lacks {} lines", path, missing);
+      LOG.info("resumed writing to audit log {}; {} entries were dropped", path, missing);
     }
     failing = false;
   }

@@ -133,7 +133,8 @@ public final class JwtKeys {
 
   private static Buffer secretIn(@Nullable Path file) {
     if (file == null) {
-      throw new IllegalArgumentException("priv-key is missing: it names the file with the secret");
+      throw new IllegalArgumentException(
+          "priv-key is required: set it to the file that contains the secret");
     }
     try {
       byte[] secret = Files.readAllBytes(file);
@@ -144,8 +145,7 @@ public final class JwtKeys {
     } catch (IOException e) {
       // What is no file may be the secret itself.
       throw new IllegalArgumentException(
-          "priv-key must name the file with the secret, which cannot be read: "
-              + IoReason.withoutPath(e));
+          "cannot read the secret from the priv-key file: " + IoReason.withoutPath(e));
     }
   }
 
@@ -169,7 +169,7 @@ public final class JwtKeys {
           key(algorithm, CertifiedKey.pem("PRIVATE KEY", encode(signing, privateFile))));
     }
     if (verifying == null) {
-      throw new IllegalArgumentException("priv-key or pub-key must name the file of a key");
+      throw new IllegalArgumentException("priv-key or pub-key must be set to a key file");
     }
     options.addPubSecKey(key(algorithm, CertifiedKey.pem("PUBLIC KEY", encode(verifying))));
     return verifying;
@@ -179,18 +179,18 @@ public final class JwtKeys {
     if (firstKeyIn(file) instanceof PrivateKeyInfo key) {
       return key;
     }
-    throw refuse(file, "must have a private key in PEM form, without a password");
+    throw refuse(file, "must contain an unencrypted private key in PEM format");
   }
 
   private static AsymmetricKeyParameter publicKeyIn(Path file, String algorithm) {
     if (!(firstKeyIn(file) instanceof SubjectPublicKeyInfo info)) {
-      throw refuse(file, "must have a public key or a certificate in PEM form");
+      throw refuse(file, "must contain a public key or a certificate in PEM format");
     }
     AsymmetricKeyParameter key;
     try {
       key = PublicKeyFactory.createKey(info);
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "has a public key that is malformed or of an unknown kind");
+      throw refuse(file, "contains a malformed or unsupported public key");
     }
     checkFits(key, algorithm, file);
     return key;
@@ -238,9 +238,9 @@ public final class JwtKeys {
         return ed.generatePublicKey();
       }
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "has a private key that is malformed or of an unknown kind");
+      throw refuse(file, "contains a malformed or unsupported private key");
     }
-    throw refuse(file, "must have an RSA, EC or Ed25519 key");
+    throw refuse(file, "must contain an RSA, EC or Ed25519 key");
   }
 
   private static void checkFits(AsymmetricKeyParameter key, String algorithm, Path file) {
@@ -269,7 +269,7 @@ public final class JwtKeys {
       }
     }
     if (!fits) {
-      throw refuse(file, "must have " + needed + " for " + algorithm);
+      throw refuse(file, "must contain " + needed + " for " + algorithm);
     }
   }
 
@@ -292,7 +292,7 @@ public final class JwtKeys {
     try {
       return new PrivateKeyInfo(key.getPrivateKeyAlgorithm(), key.parsePrivateKey()).getEncoded();
     } catch (IOException e) {
-      throw refuse(file, "has a private key of an unknown kind");
+      throw refuse(file, "contains an unsupported private key");
     }
   }
 

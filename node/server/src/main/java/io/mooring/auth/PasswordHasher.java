@@ -56,7 +56,7 @@ public final class PasswordHasher {
     this.pool = pool;
     if (cost < BCrypt.MIN_COST || cost > BCrypt.MAX_COST) {
       LOG.warn(
-          "bcrypt-cost: {} must be from {} to {}; {} is used",
+          "bcrypt-cost: {} must be from {} to {}; using {}",
           cost,
           BCrypt.MIN_COST,
           BCrypt.MAX_COST,

@@ -211,8 +211,8 @@ public final class SimpleTokens implements Tokens {
     if (oldest != null && !memory.requestCapacity(SESSION_BYTES)) {
       forget(oldest.getKey());
       LOG.warn(
-          "{} tokens are in use, as many as fit into this heap: clients that were idle for the"
-              + " longest time must log in again",
+          "reached the limit of {} auth tokens for this heap size; evicting the least recently"
+              + " used, whose clients must authenticate again",
           sessions.size() + 1);
     }
   }

@@ -76,7 +76,8 @@ final class AuthSettings {
         throw setting.refuse("options must be name=value, comma separated");
       }
       if (options.put(pair[0].strip(), pair[1].strip()) != null) {
-        throw setting.refuse("option " + ConfigException.quote(pair[0]) + " is given twice");
+        throw setting.refuse(
+            "option " + ConfigException.quote(pair[0]) + " is specified more than once");
       }
     }
     return options;

@@ -57,7 +57,7 @@ public record CatalogueSettings(
       networks.add(network);
     }
     if (!networks.isEmpty() && !settings.get("catalogue").isTrue()) {
-      throw setting.refuse("needs the catalogue, which is turned off");
+      throw setting.refuse("requires the service catalog; remove --catalogue=false");
     }
     return List.copyOf(networks);
   }

@@ -74,7 +74,8 @@ final class ClusterSettings {
         State.valueOf(
             state.oneOf(List.of("new", "existing", "auto", "join")).toUpperCase(Locale.ROOT));
     if ((chosen == State.AUTO || chosen == State.JOIN) && discovers()) {
-      throw state.refuse("needs the founders in initial-cluster, and no discovery");
+      throw state.refuse(
+          "requires the initial members in initial-cluster, and cannot be combined with discovery");
     }
     String token = settings.get("initial-cluster-token").value();
     try {
@@ -85,7 +86,7 @@ final class ClusterSettings {
       if (!Files.isDirectory(dataDir.resolve("member"))) {
         throw e;
       }
-      settings.warn(e.getMessage() + "; ignored, since only a first start needs it");
+      settings.warn(e.getMessage() + "; ignored because it is only used at bootstrap");
       // Without members no cluster can be founded, should the directory turn out to have no data.
       return new Cluster(Map.of(), token, chosen, null, null);
     }
@@ -118,7 +119,7 @@ final class ClusterSettings {
       }
       URI url = UrlSettings.url(initialCluster, part.substring(equals + 1).strip());
       if (!seen.add(url)) {
-        throw initialCluster.refuse("has duplicate url " + url);
+        throw initialCluster.refuse("contains the duplicate URL " + url);
       }
       String member = part.substring(0, equals).strip();
       // A member with several URLs has its name several times.
@@ -151,10 +152,10 @@ final class ClusterSettings {
       return null;
     }
     if (endpoints.list().isEmpty()) {
-      throw token.refuse("needs discovery-endpoints, too");
+      throw token.refuse("requires discovery-endpoints");
     }
     if (token.value().isEmpty()) {
-      throw endpoints.refuse("needs discovery-token, too");
+      throw endpoints.refuse("requires discovery-token");
     }
     if (listsMembers()) {
       throw endpoints.refuse("cannot be set together with initial-cluster");
@@ -163,7 +164,7 @@ final class ClusterSettings {
       throw endpoints.refuse("cannot be set together with discovery-srv");
     }
     if (endpoints.value().contains("@")) {
-      throw endpoints.refuse("must not contain a user: set discovery-user");
+      throw endpoints.refuse("must not contain credentials; use discovery-user");
     }
     Map<String, String> options = new HashMap<>();
     for (String option :

@@ -117,7 +117,7 @@ public final class CommandLineParser {
       return nextIsValue() ? words.get(next++) : "";
     }
     if (next == words.size()) {
-      throw ConfigException.usage("flag --" + flag.name() + " needs a value");
+      throw ConfigException.usage("flag --" + flag.name() + " requires a value");
     }
     return words.get(next++);
   }

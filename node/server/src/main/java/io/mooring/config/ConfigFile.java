@@ -149,7 +149,7 @@ final class ConfigFile {
             warn(
                 "key "
                     + ConfigException.quote(within(block, name))
-                    + " is repeated; the last wins"));
+                    + " is repeated; using the last value"));
   }
 
   private void readKey(String block, Entry entry, String name) {
@@ -185,7 +185,8 @@ final class ConfigFile {
             ? Nearest.of(key, keysWithMappings())
             : meantKey(block, entry.key());
     if (meant == null && entry.definesAnchor()) {
-      settings.note("key " + ConfigException.quote(key) + " is no setting, and only has an anchor");
+      settings.note(
+          "key " + ConfigException.quote(key) + " is not a setting; it only defines a YAML anchor");
       return;
     }
     if (meant == null && YamlDocument.isNull(entry.value())) {
@@ -299,7 +300,7 @@ final class ConfigFile {
   }
 
   private void reportFurtherDocument() {
-    String text = "all after the first YAML document is ignored; remove the line --- between them";
+    String text = "everything after the first YAML document is ignored; remove the --- separator";
     settings.ignore(
         new UnknownSetting(
             String.valueOf(refuse(text).getMessage()), "one YAML document in config-file"));

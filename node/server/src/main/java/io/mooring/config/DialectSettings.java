@@ -26,7 +26,9 @@ public record DialectSettings(
       Setting listen = settings.get("listen-" + dialect.name());
       Setting namespace = settings.get(dialect.name() + "-namespace");
       if (!NamespaceKeys.isName(namespace.text())) {
-        throw namespace.refuse("must be up to 63 small letters, digits and inner hyphens");
+        throw namespace.refuse(
+            "must be at most 63 lowercase letters, digits and hyphens, and must not start or end"
+                + " with a hyphen");
       }
       Map<String, String> options = new HashMap<>();
       for (DialectFlags.Option option : dialect.options()) {
@@ -44,7 +46,7 @@ public record DialectSettings(
         continue;
       }
       if (!settings.get("catalogue").isTrue()) {
-        throw listen.refuse("needs the catalogue, which is turned off");
+        throw listen.refuse("requires the service catalog; remove --catalogue=false");
       }
       all.add(
           new DialectSettings(dialect.name(), url(listen), namespace.text(), Map.copyOf(options)));

@@ -43,7 +43,9 @@ public record DnsSettings(
   static DnsSettings read(Settings settings) {
     InetSocketAddress listen = listen(settings.get("listen-dns"));
     if (listen != null && !settings.get("catalogue").isTrue()) {
-      throw settings.get("listen-dns").refuse("needs the catalogue, which is turned off");
+      throw settings
+          .get("listen-dns")
+          .refuse("requires the service catalog; remove --catalogue=false");
     }
     int maxRecords = (int) settings.get("dns-max-records").number(0, 65_535);
     return new DnsSettings(

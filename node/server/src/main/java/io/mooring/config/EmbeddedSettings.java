@@ -63,7 +63,7 @@ public final class EmbeddedSettings {
     Path dataDir = own.get("data-dir").path(own.get("data-dir").value());
     if (dataDir == null && own.isSet("data-dir")) {
       // More likely a variable that is not set than a wish to lose the data at the next stop.
-      throw own.get("data-dir").refuse("must not be empty; leave it out for a temporary directory");
+      throw own.get("data-dir").refuse("must not be empty; omit it to use a temporary directory");
     }
     if (dataDir == null && !own.isSet("unsafe-no-fsync")) {
       flags.put("unsafe-no-fsync", "true");
@@ -73,8 +73,9 @@ public final class EmbeddedSettings {
     }
     if (engines.isEmpty()) {
       throw ConfigException.of(
-          "storage-engine: there is none on the class path; add io.mooring:mooring-storage-memory,"
-              + " mooring-storage-lmdb or mooring-storage-rocksdb");
+          "storage-engine: no storage engine found on the class path; add"
+              + " io.mooring:mooring-storage-memory, mooring-storage-lmdb or"
+              + " mooring-storage-rocksdb");
     }
     if (!isGiven(own, "storage-engine")) {
       String stored = dataDir == null ? null : storedEngine.apply(dataDir);
@@ -165,8 +166,8 @@ public final class EmbeddedSettings {
     List<URI> own = config.cluster().members().getOrDefault(config.name(), List.of());
     if (listed && own.stream().anyMatch(url -> MemberUrl.port(url) == 0)) {
       throw ConfigException.of(
-          "initial-cluster: a member of a cluster needs a fixed peer port, since the others must"
-              + " know it before it starts; only a member that starts alone may have port 0");
+          "initial-cluster: a cluster member requires a fixed peer port, because the other members"
+              + " must know it in advance; only a single-member cluster can use port 0");
     }
   }
 
@@ -201,7 +202,9 @@ public final class EmbeddedSettings {
     List<String> notes = new ArrayList<>(settings.notes());
     LOG_FLAGS.stream()
         .filter(settings::isSet)
-        .forEach(flag -> notes.add(flag + " has no effect: the program configures its own log"));
+        .forEach(
+            flag ->
+                notes.add(flag + " has no effect: the embedding application configures logging"));
     return notes;
   }
 }

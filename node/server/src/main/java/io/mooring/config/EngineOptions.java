@@ -126,7 +126,9 @@ public record EngineOptions(List<Entry> entries, String origin) {
       names.add(option.name());
     }
     String known =
-        names.isEmpty() ? " has no options" : " has only the options " + String.join(", ", names);
+        names.isEmpty()
+            ? " has no options"
+            : " supports only the options " + String.join(", ", names);
     throw refuse(entry, engine.name() + known + Nearest.hint(entry.name(), names, ""));
   }
 

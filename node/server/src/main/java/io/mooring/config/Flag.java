@@ -10,7 +10,7 @@ import java.util.Locale;
  * @param defaultValue value when nothing sets the flag; empty for "not set"
  * @param group heading in the help
  * @param treatment what this version does with the flag
- * @param help one line in lower case
+ * @param help complete sentences that make sense on their own, with the rules for the value
  */
 public record Flag(
     String name, Kind kind, String defaultValue, Group group, Treatment treatment, String help) {
@@ -55,11 +55,11 @@ public record Flag(
     CLUSTER("Cluster"),
     LIMITS("Limits"),
     COMPACTION("Compaction"),
-    CATALOGUE("Catalogue of services"),
+    CATALOGUE("Service catalog"),
     LOGGING("Logging and metrics"),
     SECURITY("Security"),
     DNS("DNS"),
-    DIALECTS("Protocols of other registries"),
+    DIALECTS("Consul and Eureka APIs"),
     OTHER("Other");
 
     private final String title;

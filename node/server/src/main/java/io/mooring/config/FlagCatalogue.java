@@ -66,37 +66,67 @@ public final class FlagCatalogue {
 
   private void member() {
     group = Group.MEMBER;
-    honoured("name", Kind.TEXT, "default", "name of this member");
-    honoured("data-dir", Kind.FILE, "", "data directory (default <name>.mooring)");
-    honoured("config-file", Kind.FILE, "", "YAML or JSON file of settings; flags win over it");
+    honoured(
+        "name",
+        Kind.TEXT,
+        "default",
+        "Name of this member. It must match this member's entry in initial-cluster.");
+    honoured(
+        "data-dir",
+        Kind.FILE,
+        "",
+        "Path to the data directory, which is created if it is missing. Defaults to"
+            + " <name>.mooring.");
+    honoured(
+        "config-file",
+        Kind.FILE,
+        "",
+        "Path to a YAML or JSON configuration file. Flags and environment variables override it.");
     honoured(
         "preset",
         Kind.TEXT,
         "",
-        "registry: defaults for history, expiry guard and control keys of a registry");
+        "Set of defaults to apply. The only preset, registry, configures compaction, the expiry"
+            + " guard and override retention for a service registry.");
     honoured(
         "listen-client-urls",
         Kind.URLS,
         "http://localhost:2379",
-        "where clients are served; also unix:///path");
+        "URLs to listen on for client traffic. The host must be an IP address or localhost. Use"
+            + " unix:///path for a Unix socket.");
     honoured(
         "advertise-client-urls",
         Kind.URLS,
         "http://localhost:2379",
-        "client URLs told to others; required with listen-client-urls");
-    honoured("listen-peer-urls", Kind.URLS, "http://localhost:2380", "where members are served");
+        "Client URLs to advertise to the cluster and to clients. Required if a flag or variable"
+            + " sets listen-client-urls.");
+    honoured(
+        "listen-peer-urls",
+        Kind.URLS,
+        "http://localhost:2380",
+        "URLs to listen on for traffic from other members. The host must be an IP address or"
+            + " localhost.");
     honoured(
         "listen-client-http-urls",
         Kind.URLS,
         "",
-        "where HTTP is served; listen-client-urls then serve gRPC alone");
-    honoured("heartbeat-interval", Kind.MILLISECONDS, "100", "milliseconds between heartbeats");
+        "URLs to listen on for HTTP client traffic. If set, listen-client-urls serve only gRPC.");
+    honoured(
+        "heartbeat-interval",
+        Kind.MILLISECONDS,
+        "100",
+        "Time between the leader's heartbeats, in milliseconds (1 to 10000).");
     honoured(
         "election-timeout",
         Kind.MILLISECONDS,
         "1000",
-        "milliseconds without a leader before an election; at least 5 heartbeats");
-    noted("initial-election-tick-advance", Kind.SWITCH, "true", "no member waits longer for it");
+        "Time without a leader before a member starts an election, in milliseconds. Must be at"
+            + " least 5 times heartbeat-interval, and at most 50000.");
+    noted(
+        "initial-election-tick-advance",
+        Kind.SWITCH,
+        "true",
+        "Mooring does not delay the first election.");
   }
 
   private void storage() {
@@ -105,33 +135,57 @@ public final class FlagCatalogue {
         "storage-engine",
         Kind.TEXT,
         "lmdb",
-        "lmdb, rocksdb, memory or a plug-in; if it is set, the store of another engine is"
-            + " converted");
+        "Storage engine: lmdb, rocksdb, memory or a plug-in. If set, data from another engine is"
+            + " converted at startup. If unset, an existing data directory keeps its engine.");
     honoured(
         "engine-option",
         Kind.PAIRS,
         "",
-        "a setting of the engine, such as cache-bytes=1GiB; may be repeated");
+        "Storage engine option as NAME=VALUE or ENGINE.NAME=VALUE, such as cache-bytes=1GiB. Can be"
+            + " repeated. Run mooring config show to list the options.");
     honoured(
         "quota-backend-bytes",
         Kind.BYTES,
         "0",
-        "bytes of data at which writes are refused; 0: none (engine memory: by its heap)");
-    noted("snapshot-count", Kind.NUMBER, "10000", "the log is cut as engines sync, by bytes");
-    honoured("wal-dir", Kind.FILE, "", "directory for the log, on a disk of its own");
+        "Size of keys, values and history above which writes are rejected. 0 or less means no"
+            + " quota. The memory engine is also limited by its heap.");
+    noted(
+        "snapshot-count",
+        Kind.NUMBER,
+        "10000",
+        "The Raft log is truncated by size as the storage engine syncs.");
+    honoured(
+        "wal-dir",
+        Kind.FILE,
+        "",
+        "Directory for the Raft log, typically on a dedicated disk. An existing log is moved there"
+            + " at startup.");
     honoured(
         "unsafe-no-fsync",
         Kind.SWITCH,
         "false",
-        "for tests only: a power failure may lose answered writes and end the member for good");
-    noted("snapshot-catchup-entries", Kind.NUMBER, "5000", "the log is bounded in bytes");
-    noted("max-snapshots", Kind.NUMBER, "5", "old snapshots are removed when not needed");
-    noted("max-wals", Kind.NUMBER, "5", "old segments are removed when not needed");
-    noted("backend-bbolt-freelist-type", Kind.TEXT, "map", "no bbolt here");
-    noted("backend-batch-interval", Kind.DURATION, "0s", "engines batch by themselves");
-    noted("backend-batch-limit", Kind.NUMBER, "0", "engines batch by themselves");
-    noted("bootstrap-defrag-threshold-megabytes", Kind.NUMBER, "0", "never needed");
-    noted("memory-mlock", Kind.SWITCH, "false", "not applicable to Mooring");
+        "Disable fsync. For tests only: a power failure can lose acknowledged writes and leave the"
+            + " member unable to start.");
+    noted(
+        "snapshot-catchup-entries",
+        Kind.NUMBER,
+        "5000",
+        "The Raft log is limited by size; see max-held-log-bytes.");
+    noted("max-snapshots", Kind.NUMBER, "5", "Old Raft snapshots are removed automatically.");
+    noted("max-wals", Kind.NUMBER, "5", "Old Raft log segments are removed automatically.");
+    noted("backend-bbolt-freelist-type", Kind.TEXT, "map", "Mooring does not use bbolt.");
+    noted(
+        "backend-batch-interval",
+        Kind.DURATION,
+        "0s",
+        "Storage engines batch writes automatically.");
+    noted("backend-batch-limit", Kind.NUMBER, "0", "Storage engines batch writes automatically.");
+    noted(
+        "bootstrap-defrag-threshold-megabytes",
+        Kind.NUMBER,
+        "0",
+        "Mooring does not defragment at startup.");
+    noted("memory-mlock", Kind.SWITCH, "false", "Mooring does not lock memory.");
   }
 
   private void cluster() {
@@ -140,40 +194,59 @@ public final class FlagCatalogue {
         "initial-advertise-peer-urls",
         Kind.URLS,
         "http://localhost:2380",
-        "peer URLs of this member; its id is computed from them");
-    honoured("initial-cluster", Kind.TEXT, "", "name=url[,...] (default: this member alone)");
+        "Peer URLs to advertise to the other members. At bootstrap, the member ID is derived from"
+            + " them.");
+    honoured(
+        "initial-cluster",
+        Kind.TEXT,
+        "",
+        "Initial members as NAME=URL pairs separated by commas. Must include this member with its"
+            + " advertised peer URLs. Defaults to a single-member cluster.");
     honoured(
         "initial-cluster-state",
         Kind.TEXT,
         "new",
-        "new; existing after member add; join to join or replace as needed, after mooring init;"
-            + " auto to found, too");
+        "What a member without data does. new: bootstrap a cluster. existing: join after member"
+            + " add. join: join a cluster or replace a lost member automatically; only mooring init"
+            + " bootstraps. auto: like join, but also bootstrap automatically.");
     honoured(
         "initial-cluster-token",
         Kind.SECRET,
         "etcd-cluster",
-        "the ids of cluster and members are computed from it");
+        "Token from which the cluster and member IDs are derived. With initial-cluster-state join"
+            + " or auto it also admits new members, so keep it secret.");
     honoured(
         "strict-reconfig-check",
         Kind.SWITCH,
         "true",
-        "refuse changes of members that may cost the quorum");
-    honoured("pre-vote", Kind.SWITCH, "true", "ask before an election whether it can be won");
-    honoured("max-learners", Kind.NUMBER, "1", "learners that a cluster may have at once");
+        "Reject membership changes that could cause a loss of quorum.");
+    honoured(
+        "pre-vote",
+        Kind.SWITCH,
+        "true",
+        "Check that an election can be won before starting it, so that a partitioned member does"
+            + " not disrupt the cluster.");
+    honoured("max-learners", Kind.NUMBER, "1", "Maximum number of learners in the cluster.");
     honoured(
         "force-new-cluster",
         Kind.SWITCH,
         "false",
-        "as mooring recover, at a start; ignored if the previous start had it, too");
+        "Make this member a single-member cluster at startup and keep its data, like mooring"
+            + " recover. Ignored if the previous startup also had this flag.");
     honoured(
         "moved-from",
         Kind.TEXT,
         "",
-        "former name of a member whose data directory has moved to a new name and address");
-    noted("raft-read-timeout", Kind.DURATION, "5s", "links have timeouts of their own");
-    noted("raft-write-timeout", Kind.DURATION, "5s", "links have timeouts of their own");
-    noted("v2-deprecation", Kind.TEXT, "write-only", "there is no v2 store");
-    noted("downgrade-check-time", Kind.DURATION, "5s", "there is nothing to downgrade to");
+        "Previous name of this member. Set it for one startup after moving a data directory to both"
+            + " a new name and a new peer URL.");
+    noted("raft-read-timeout", Kind.DURATION, "5s", "Peer connections use built-in timeouts.");
+    noted("raft-write-timeout", Kind.DURATION, "5s", "Peer connections use built-in timeouts.");
+    noted("v2-deprecation", Kind.TEXT, "write-only", "Mooring has no v2 store.");
+    noted(
+        "downgrade-check-time",
+        Kind.DURATION,
+        "5s",
+        "Mooring does not use etcd's downgrade protocol.");
   }
 
   private void discovery() {
@@ -181,119 +254,190 @@ public final class FlagCatalogue {
         "discovery-srv",
         Kind.TEXT,
         "",
-        "DNS domain whose records _etcd-server-ssl._tcp and _etcd-server._tcp name the members");
-    honoured("discovery-srv-name", Kind.TEXT, "", "x to use the records _etcd-server-x instead");
+        "DNS domain whose _etcd-server-ssl._tcp (https) and _etcd-server._tcp (http) SRV records"
+            + " list the initial members. Cannot be combined with initial-cluster.");
     honoured(
-        "discovery-endpoints", Kind.LIST, "", "a running cluster in which new members register");
-    honoured("discovery-token", Kind.SECRET, "", "name of the new cluster there");
-    honoured("discovery-request-timeout", Kind.DURATION, "5s", "time for a request there");
-    honoured("discovery-cacert", Kind.FILE, "", "CA of its certificate");
-    honoured("discovery-cert", Kind.FILE, "", "certificate for it");
-    honoured("discovery-key", Kind.FILE, "", "its private key");
-    honoured("discovery-insecure-skip-tls-verify", Kind.SWITCH, "false", "accept any certificate");
-    honoured("discovery-user", Kind.SECRET, "", "user there");
-    honoured("discovery-password", Kind.SECRET, "", "the user's password");
-    String connection = "one connection is made, and closed after the first start";
+        "discovery-srv-name",
+        Kind.TEXT,
+        "",
+        "Suffix for the SRV records of discovery-srv: x selects _etcd-server-ssl-x and"
+            + " _etcd-server-x.");
+    honoured(
+        "discovery-endpoints",
+        Kind.LIST,
+        "",
+        "Endpoints of a running Mooring or etcd cluster to use as the discovery service. Requires"
+            + " discovery-token, and cannot be combined with initial-cluster or discovery-srv.");
+    honoured(
+        "discovery-token",
+        Kind.SECRET,
+        "",
+        "Token that identifies the new cluster in the discovery service.");
+    honoured(
+        "discovery-request-timeout",
+        Kind.DURATION,
+        "5s",
+        "Timeout for requests to the discovery service.");
+    honoured(
+        "discovery-cacert", Kind.FILE, "", "CA certificate for verifying the discovery service.");
+    honoured(
+        "discovery-cert", Kind.FILE, "", "Client certificate to present to the discovery service.");
+    honoured("discovery-key", Kind.FILE, "", "Private key for discovery-cert.");
+    honoured(
+        "discovery-insecure-skip-tls-verify",
+        Kind.SWITCH,
+        "false",
+        "Skip verification of the discovery service's certificate. This is insecure.");
+    honoured(
+        "discovery-user",
+        Kind.SECRET,
+        "",
+        "User name for the discovery service, or NAME:PASSWORD if discovery-password is not set.");
+    honoured("discovery-password", Kind.SECRET, "", "Password of discovery-user.");
+    String connection = "Discovery uses a single connection, which is closed after bootstrap.";
     noted("discovery-dial-timeout", Kind.DURATION, "2s", connection);
     noted("discovery-keepalive-time", Kind.DURATION, "2s", connection);
     noted("discovery-keepalive-timeout", Kind.DURATION, "6s", connection);
-    noted("discovery-insecure-transport", Kind.SWITCH, "true", "endpoints with https use TLS");
-    noted("discovery-fallback", Kind.TEXT, "exit", "without discovery a new member never starts");
+    noted(
+        "discovery-insecure-transport",
+        Kind.SWITCH,
+        "true",
+        "Discovery uses TLS for https endpoints.");
+    noted("discovery-fallback", Kind.TEXT, "exit", "A new member never starts if discovery fails.");
   }
 
   private void limits() {
     group = Group.LIMITS;
     honoured(
-        "max-request-bytes", Kind.BYTES, "1572864", "largest request of a client, up to 64 MiB");
-    honoured("max-txn-ops", Kind.NUMBER, "128", "operations in one transaction");
+        "max-request-bytes",
+        Kind.BYTES,
+        "1572864",
+        "Maximum size of a client request. Values above 64 MiB are lowered to 64 MiB.");
+    honoured("max-txn-ops", Kind.NUMBER, "128", "Maximum number of operations in a transaction.");
     honoured(
         "max-concurrent-streams",
         Kind.NUMBER,
         "10000",
-        "streams of one client connection; 0: any number");
-    honoured("max-connections", Kind.NUMBER, "20000", "client connections of this member");
+        "Maximum number of concurrent streams per client connection. 0 means no limit.");
+    honoured(
+        "max-connections",
+        Kind.NUMBER,
+        "20000",
+        "Maximum number of client connections to this member. The open file limit may lower it.");
     honoured(
         "max-held-log-bytes",
         Kind.BYTES,
         "1073741824",
-        "log kept for lagging members; 0: they get a snapshot");
+        "Maximum size of the Raft log retained for lagging members. A member that falls further"
+            + " behind receives a Raft snapshot. 0 retains none.");
     honoured(
         "snapshot-send-rate-bytes",
         Kind.BYTES,
         "67108864",
-        "bytes a second at which a leader sends its whole state to other members");
+        "Maximum rate at which the leader sends Raft snapshots to all members, in bytes per second"
+            + " (at least 1 MiB). Keep it well above the write rate.");
     honoured(
         "lease-expiry-guard",
         Kind.NUMBER,
         "0",
-        "percentage of leases (above 1000) that run out together before expiry is held; 0: never");
+        "Defer lease expiry when more than this percentage of regularly renewed leases, and more"
+            + " than 1,000, stop being renewed together. 0 disables this guard. Use the same value"
+            + " on all members.");
     honoured(
         "lease-expiry-guard-prefixes",
         Kind.LIST,
         "",
-        "the same for the keys under a prefix: /pay/=30, or /services/*=50 for each directory");
+        "Defer lease expiry under a key prefix when more than a percentage (1 to 99) of its leases"
+            + " stop being renewed together. /pay/=30 guards one prefix, and /services/*=50 guards"
+            + " each directory separately. Use the same value on all members.");
     honoured(
         "watch-progress-notify-interval",
         Kind.DURATION,
         "10m",
-        "pause between progress notices on idle watches; at least 100ms");
+        "Time between progress notifications on idle watches (at least 100ms).");
     honoured(
         "grpc-keepalive-min-time",
         Kind.DURATION,
         "5s",
-        "clients that ping more often are disconnected");
+        "Minimum time between a client's pings. Clients that ping more often are disconnected.");
     honoured(
         "grpc-keepalive-interval",
         Kind.DURATION,
         "2h0m0s",
-        "ping a client from which nothing has come for this time; 0: never");
+        "Idle time after which the server pings a client. 0 disables pings.");
     honoured(
         "grpc-keepalive-timeout",
         Kind.DURATION,
         "20s",
-        "disconnect a client that has not answered a ping in this time; 0: never");
-    noted("socket-reuse-port", Kind.SWITCH, "false", "decided by the server");
-    noted("socket-reuse-address", Kind.SWITCH, "false", "decided by the server");
+        "Time to wait for a ping response before disconnecting the client. 0 disables pings.");
+    noted("socket-reuse-port", Kind.SWITCH, "false", "Socket options are set automatically.");
+    noted("socket-reuse-address", Kind.SWITCH, "false", "Socket options are set automatically.");
   }
 
   private void compaction() {
     group = Group.COMPACTION;
-    honoured("auto-compaction-mode", Kind.TEXT, "periodic", "periodic or revision");
+    honoured(
+        "auto-compaction-mode",
+        Kind.TEXT,
+        "periodic",
+        "Unit of auto-compaction-retention: periodic for time, or revision for a number of"
+            + " revisions.");
     honoured(
         "auto-compaction-retention",
         Kind.TEXT,
         "0",
-        "history kept: hours or a duration (periodic), revisions (revision); 0: all");
+        "History to keep: hours or a duration such as 30m in periodic mode, or a number of"
+            + " revisions in revision mode. 0 keeps all history.");
     honoured(
         "auto-compaction-by-space",
         Kind.SWITCH,
         "false",
-        "drop the oldest history before a member's quota, heap or disk is full");
-    noted("compaction-batch-limit", Kind.NUMBER, "0", "slices are bounded by time");
-    noted("compaction-sleep-interval", Kind.DURATION, "0s", "slices are bounded by time");
-    noted("corrupt-check-time", Kind.DURATION, "0s", "members always check each other");
-    noted("compact-hash-check-time", Kind.DURATION, "1m0s", "members always check each other");
+        "Compact the oldest history before any member's quota, heap or disk fills up.");
+    noted("compaction-batch-limit", Kind.NUMBER, "0", "Compaction runs in time-limited batches.");
+    noted(
+        "compaction-sleep-interval",
+        Kind.DURATION,
+        "0s",
+        "Compaction runs in time-limited batches.");
+    noted("corrupt-check-time", Kind.DURATION, "0s", "Members compare state hashes continuously.");
+    noted(
+        "compact-hash-check-time",
+        Kind.DURATION,
+        "1m0s",
+        "Members compare state hashes continuously.");
   }
 
   private void catalogue() {
     group = Group.CATALOGUE;
-    honoured("catalogue", Kind.SWITCH, "true", "decode registered services, see /catalogue/v1/");
+    honoured(
+        "catalogue",
+        Kind.SWITCH,
+        "true",
+        "Maintain the service catalog and serve it at /catalogue/v1/. DNS, health checks, and the"
+            + " Consul and Eureka APIs require it.");
     honoured(
         "catalogue-prefixes",
         Kind.LIST,
         "",
-        "further prefixes as LAYOUT=PREFIX, such as go-zero=user.rpc or grpc=/rpc");
-    honoured("catalogue-max-bytes", Kind.BYTES, "0", "heap for the catalogue; 0: 1/8 of the heap");
+        "Additional key prefixes to read into the service catalog, as LAYOUT=PREFIX, such as"
+            + " go-zero=user.rpc or grpc=/rpc.");
+    honoured(
+        "catalogue-max-bytes",
+        Kind.BYTES,
+        "0",
+        "Maximum heap for the service catalog (at least 64 KiB). 0 means one eighth of the heap.");
     honoured(
         "orphaned-control-retention",
         Kind.DURATION,
         "0s",
-        "remove a drain or weight whose instance has been gone for so long; 0: never");
+        "Time after which a drain or weight override is removed once its instance is gone. 0 keeps"
+            + " overrides indefinitely.");
     honoured(
         "health-check-networks",
         Kind.LIST,
         "",
-        "networks in which instances may be probed, such as 10.0.0.0/8");
+        "Networks that health checks may connect to, such as 10.0.0.0/8. If empty, HTTP, TCP and"
+            + " gRPC checks are disabled. Set it on every member.");
   }
 
   private void logging() {
@@ -302,98 +446,229 @@ public final class FlagCatalogue {
         "log-level",
         Kind.TEXT,
         "info",
-        "debug, info, warn, error, dpanic, panic or fatal; changes take effect within seconds");
+        "Log level: debug, info, warn, error, dpanic, panic or fatal. A change in the configuration"
+            + " file takes effect within seconds, without a restart.");
     honoured(
         "log-format",
         Kind.TEXT,
         "auto",
-        "json, console, or auto: console on a terminal, and json elsewhere");
-    honoured("log-outputs", Kind.LIST, "default", "default, stderr, stdout or file paths");
-    honoured("logger", Kind.TEXT, "zap", "only zap, as a name");
+        "Log format: json, console or auto. auto selects console on a terminal and json"
+            + " otherwise.");
     honoured(
-        "enable-log-rotation", Kind.SWITCH, "false", "begin new log files as the old ones grow");
+        "log-outputs",
+        Kind.LIST,
+        "default",
+        "Log destinations: default (stderr), stderr, stdout or file paths. Startup fails if a file"
+            + " is not writable.");
+    honoured(
+        "logger",
+        Kind.TEXT,
+        "zap",
+        "Accepted for compatibility with etcd. The only valid value is zap.");
+    honoured(
+        "enable-log-rotation",
+        Kind.SWITCH,
+        "false",
+        "Rotate the files in log-outputs according to log-rotation-config-json.");
     honoured(
         "log-rotation-config-json",
         Kind.TEXT,
         LogRotation.DEFAULT,
-        "megabytes of a file, days and number of old files to keep (0: all)");
-    honoured("audit-log", Kind.TEXT, "", "file that gets a line for each change: who, what, when");
+        "Log rotation settings as JSON. maxsize is the file size in megabytes. maxage (days) and"
+            + " maxbackups limit the old files; 0 keeps all. localtime uses local time in file"
+            + " names, and compress enables gzip.");
+    honoured(
+        "audit-log",
+        Kind.TEXT,
+        "",
+        "Path to the audit log, which records who changed what and when. If empty, auditing is"
+            + " disabled.");
     honoured(
         "audit-log-leased-keys",
         Kind.SWITCH,
         "false",
-        "also record leases and their keys, such as instances and locks");
+        "Also record leases and leased keys, such as instances and locks, in the audit log.");
     honoured(
         "warning-apply-duration",
         Kind.DURATION,
         "100ms",
-        "log writes that take longer to apply, and reads that take longer to read");
+        "Log a warning if applying a write or executing a read takes longer than this.");
     honoured(
         "warning-unary-request-duration",
         Kind.DURATION,
         "300ms",
-        "log requests that take longer, and what made them slow");
-    honoured("metrics", Kind.TEXT, "basic", "basic or extensive");
-    honoured("listen-metrics-urls", Kind.URLS, "", "more URLs for /metrics and /health alone");
-    noted("enable-pprof", Kind.SWITCH, "false", "use the JVM's flight recorder");
-    noted("enable-distributed-tracing", Kind.SWITCH, "false", "there is no tracing");
-    noted("distributed-tracing-address", Kind.TEXT, "localhost:4317", "there is no tracing");
-    noted("distributed-tracing-service-name", Kind.TEXT, "etcd", "there is no tracing");
-    noted("distributed-tracing-instance-id", Kind.TEXT, "", "there is no tracing");
-    noted("distributed-tracing-sampling-rate", Kind.NUMBER, "0", "there is no tracing");
+        "Log a warning, with the cause, if a unary request takes longer than this.");
+    honoured(
+        "metrics",
+        Kind.TEXT,
+        "basic",
+        "Level of detail for metrics: basic, or extensive to add gRPC latency histograms.");
+    honoured(
+        "listen-metrics-urls",
+        Kind.URLS,
+        "",
+        "Additional URLs that serve only metrics and health endpoints.");
+    noted("enable-pprof", Kind.SWITCH, "false", "Use JDK Flight Recorder for profiling.");
+    noted("enable-distributed-tracing", Kind.SWITCH, "false", "Tracing is not supported.");
+    noted("distributed-tracing-address", Kind.TEXT, "localhost:4317", "Tracing is not supported.");
+    noted("distributed-tracing-service-name", Kind.TEXT, "etcd", "Tracing is not supported.");
+    noted("distributed-tracing-instance-id", Kind.TEXT, "", "Tracing is not supported.");
+    noted("distributed-tracing-sampling-rate", Kind.NUMBER, "0", "Tracing is not supported.");
   }
 
   private void security() {
     group = Group.SECURITY;
     honoured(
-        "certs-dir", Kind.FILE, "", "a member's directory of mooring cert; sets the flags of TLS");
-    honoured("cert-file", Kind.FILE, "", "certificate of client URLs with https");
-    honoured("key-file", Kind.FILE, "", "its private key");
+        "certs-dir",
+        Kind.FILE,
+        "",
+        "This member's certificate directory, as created by mooring cert. It sets the client and"
+            + " peer TLS flags; flags that you set explicitly take precedence.");
     honoured(
-        "trusted-ca-file", Kind.FILE, "", "CAs of client certificates, which are then required");
+        "cert-file",
+        Kind.FILE,
+        "",
+        "Server certificate for https client URLs. Requires key-file. Changed files are reloaded"
+            + " automatically.");
+    honoured("key-file", Kind.FILE, "", "Private key for cert-file, as unencrypted PEM.");
     honoured(
-        "client-cert-auth", Kind.SWITCH, "false", "clients log in as their certificate's name");
-    honoured("client-cert-file", Kind.FILE, "", "only checked: nothing connects to client URLs");
-    honoured("client-key-file", Kind.FILE, "", "its private key");
-    honoured("client-crl-file", Kind.FILE, "", "revoked client certificates");
-    honoured("client-cert-allowed-cn", Kind.LIST, "", "common names that clients may have");
-    honoured("client-cert-allowed-hostname", Kind.LIST, "", "host names that clients may have");
-    honoured("auto-tls", Kind.SWITCH, "false", "make a certificate for client URLs");
-    honoured("peer-cert-file", Kind.FILE, "", "certificate of peer URLs with https");
-    honoured("peer-key-file", Kind.FILE, "", "its private key");
+        "trusted-ca-file",
+        Kind.FILE,
+        "",
+        "CA certificates for verifying clients. If set, every TLS client must present a"
+            + " certificate.");
     honoured(
-        "peer-trusted-ca-file", Kind.FILE, "", "CAs of peer certificates, which are then required");
-    honoured("peer-client-cert-auth", Kind.SWITCH, "false", "same effect as peer-trusted-ca-file");
+        "client-cert-auth",
+        Kind.SWITCH,
+        "false",
+        "Require client certificates, and use the common name as the user name. Without"
+            + " trusted-ca-file, every CA that the system trusts is accepted.");
+    honoured(
+        "client-cert-file",
+        Kind.FILE,
+        "",
+        "Accepted for compatibility with etcd. The certificate is validated but not used, because"
+            + " members do not connect to client URLs.");
+    honoured("client-key-file", Kind.FILE, "", "Private key for client-cert-file.");
+    honoured(
+        "client-crl-file", Kind.FILE, "", "Certificate revocation list for client certificates.");
+    honoured(
+        "client-cert-allowed-cn",
+        Kind.LIST,
+        "",
+        "Common names allowed in client certificates. Cannot be combined with"
+            + " client-cert-allowed-hostname.");
+    honoured(
+        "client-cert-allowed-hostname",
+        Kind.LIST,
+        "",
+        "Host names allowed in client certificates. Cannot be combined with"
+            + " client-cert-allowed-cn.");
+    honoured(
+        "auto-tls",
+        Kind.SWITCH,
+        "false",
+        "Generate a self-signed certificate for client URLs if cert-file is not set.");
+    honoured(
+        "peer-cert-file",
+        Kind.FILE,
+        "",
+        "Certificate for https peer URLs. Requires peer-key-file. Changed files are reloaded"
+            + " automatically.");
+    honoured("peer-key-file", Kind.FILE, "", "Private key for peer-cert-file, as unencrypted PEM.");
+    honoured(
+        "peer-trusted-ca-file",
+        Kind.FILE,
+        "",
+        "CA certificates for verifying other members. If set, every member must present a"
+            + " certificate.");
+    honoured(
+        "peer-client-cert-auth",
+        Kind.SWITCH,
+        "false",
+        "Require certificates from other members. peer-trusted-ca-file implies this; without that"
+            + " file, every CA that the system trusts is accepted.");
     honoured(
         "peer-client-cert-file",
         Kind.FILE,
         "",
-        "certificate for connections to members, if not peer-cert-file");
-    honoured("peer-client-key-file", Kind.FILE, "", "its private key");
-    honoured("peer-crl-file", Kind.FILE, "", "revoked peer certificates");
-    honoured("peer-auto-tls", Kind.SWITCH, "false", "make a certificate for peer URLs");
-    honoured("peer-cert-allowed-cn", Kind.LIST, "", "common names that peers may have");
-    honoured("peer-cert-allowed-hostname", Kind.LIST, "", "host names that peers may have");
+        "Certificate to present when connecting to other members. Defaults to peer-cert-file.");
+    honoured("peer-client-key-file", Kind.FILE, "", "Private key for peer-client-cert-file.");
+    honoured("peer-crl-file", Kind.FILE, "", "Certificate revocation list for peer certificates.");
+    honoured(
+        "peer-auto-tls",
+        Kind.SWITCH,
+        "false",
+        "Generate a self-signed certificate for peer URLs if peer-cert-file is not set.");
+    honoured(
+        "peer-cert-allowed-cn",
+        Kind.LIST,
+        "",
+        "Common names allowed in peer certificates. Cannot be combined with"
+            + " peer-cert-allowed-hostname.");
+    honoured(
+        "peer-cert-allowed-hostname",
+        Kind.LIST,
+        "",
+        "Host names allowed in peer certificates. Cannot be combined with peer-cert-allowed-cn.");
     noted(
         "peer-skip-client-san-verification",
         Kind.SWITCH,
         "false",
-        "addresses of peers are not compared with their certificates");
+        "A connecting member's address is never compared with its certificate.");
     honoured(
-        "self-signed-cert-validity", Kind.NUMBER, "1", "years, for auto-tls and peer-auto-tls");
-    honoured("cipher-suites", Kind.LIST, "", "cipher suites of TLS 1.2, by their names in Go");
-    honoured("tls-min-version", Kind.TEXT, "TLS1.2", "TLS1.2 or TLS1.3");
-    honoured("tls-max-version", Kind.TEXT, "", "TLS1.2 or TLS1.3");
-    honoured("tls-provider", Kind.TEXT, "auto", "TLS of the listeners: auto, jdk or boringssl");
-    honoured("cors", Kind.LIST, "", "web sites whose pages may call this server; *: all");
-    honoured("host-whitelist", Kind.LIST, "*", "host names in HTTP requests without TLS; *: all");
+        "self-signed-cert-validity",
+        Kind.NUMBER,
+        "1",
+        "Validity of the certificates generated by auto-tls and peer-auto-tls, in years (at most"
+            + " 100).");
+    honoured(
+        "cipher-suites",
+        Kind.LIST,
+        "",
+        "TLS 1.2 cipher suites to allow, by their Go names. Cannot be set if tls-min-version is"
+            + " TLS1.3.");
+    honoured("tls-min-version", Kind.TEXT, "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3.");
+    honoured(
+        "tls-max-version",
+        Kind.TEXT,
+        "",
+        "Maximum TLS version: TLS1.2 or TLS1.3. If empty, both are allowed.");
+    honoured(
+        "tls-provider",
+        Kind.TEXT,
+        "auto",
+        "TLS provider for listeners: auto, jdk or boringssl. A listener that cannot use BoringSSL"
+            + " falls back to the JDK and logs the reason.");
+    honoured(
+        "cors",
+        Kind.LIST,
+        "",
+        "Origins whose web pages may call this member, such as https://console.example. * allows"
+            + " all origins. By default, none are allowed.");
+    honoured(
+        "host-whitelist",
+        Kind.LIST,
+        "*",
+        "Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. *"
+            + " allows all names.");
     honoured(
         "auth-token",
         Kind.TEXT,
         "simple",
-        "simple, or jwt,sign-method=RS256,pub-key=F,priv-key=F,ttl=5m");
-    honoured("auth-token-ttl", Kind.NUMBER, "300", "seconds without use that end a simple token");
-    honoured("bcrypt-cost", Kind.NUMBER, "10", "work to hash a password, as a power of 2: 4 to 31");
+        "Authentication token type: simple, or jwt followed by the options sign-method, pub-key,"
+            + " priv-key and ttl, as in jwt,sign-method=RS256,priv-key=FILE. For HS256, HS384 and"
+            + " HS512, the secret is every byte of the priv-key file.");
+    honoured(
+        "auth-token-ttl",
+        Kind.NUMBER,
+        "300",
+        "Idle time after which a simple token expires, in seconds.");
+    honoured(
+        "bcrypt-cost",
+        Kind.NUMBER,
+        "10",
+        "Cost factor for hashing passwords with bcrypt (4 to 31). Each step doubles the work.");
   }
 
   List<DialectFlags> dialects() {
@@ -403,12 +678,19 @@ public final class FlagCatalogue {
   private void dialect(DialectFlags dialect) {
     group = Group.DIALECTS;
     String name = dialect.name();
+    String api = Character.toUpperCase(name.charAt(0)) + name.substring(1) + " API";
     honoured(
         "listen-" + name,
         Kind.TEXT,
         "",
-        "HOST:PORT, or an https URL, where " + name + " clients are served");
-    honoured(name + "-namespace", Kind.TEXT, "default", "the namespace that they see");
+        "IP address and port, or an https URL, on which to serve the "
+            + api
+            + ". If empty, the API is disabled.");
+    honoured(
+        name + "-namespace",
+        Kind.TEXT,
+        "default",
+        "Namespace for " + api + " requests that do not specify one.");
     for (DialectFlags.Option option : dialect.options()) {
       honoured(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
     }
@@ -416,36 +698,71 @@ public final class FlagCatalogue {
 
   private void dns() {
     group = Group.DNS;
-    honoured("listen-dns", Kind.TEXT, "", "HOST:PORT where services are answered over UDP and TCP");
-    honoured("dns-domain", Kind.TEXT, "mooring", "services are <name>.service.<domain>");
     honoured(
-        "dns-datacenter", Kind.TEXT, "dc1", "also answers <name>.service.<datacenter>.<domain>");
-    honoured("dns-ttl", Kind.DURATION, "1s", "how long answers may be cached, also negative ones");
+        "listen-dns",
+        Kind.TEXT,
+        "",
+        "IP address and port on which to serve DNS over UDP and TCP, such as 127.0.0.1:8600. If"
+            + " empty, DNS is disabled.");
+    honoured(
+        "dns-domain",
+        Kind.TEXT,
+        "mooring",
+        "DNS domain. Services resolve as <name>.service.<domain>.");
+    honoured(
+        "dns-datacenter",
+        Kind.TEXT,
+        "dc1",
+        "Datacenter label. Services also resolve as <name>.service.<datacenter>.<domain>.");
+    honoured(
+        "dns-ttl",
+        Kind.DURATION,
+        "1s",
+        "TTL of DNS responses, including negative ones, in whole seconds from 0s to 24h.");
     honoured(
         "dns-prefixes",
         Kind.LIST,
         "",
-        "key prefixes of the instances to serve (default all; with users, none)");
+        "Key prefixes of the instances to serve over DNS. If empty, all instances are served, or"
+            + " none when authentication is enabled.");
     honoured(
-        "dns-rate-limit", Kind.NUMBER, "1000", "UDP answers a second to one address; 0: no limit");
-    honoured("dns-max-udp-bytes", Kind.BYTES, "1232", "largest UDP answer with EDNS: 512 to 16384");
+        "dns-rate-limit",
+        Kind.NUMBER,
+        "1000",
+        "Maximum number of UDP responses per second to one address. 0 means no limit.");
+    honoured(
+        "dns-max-udp-bytes",
+        Kind.BYTES,
+        "1232",
+        "Maximum size of a UDP response with EDNS (512 to 16384).");
     honoured(
         "dns-max-records",
         Kind.NUMBER,
         "0",
-        "records in an answer (BIND takes 100); 0: all that fit");
+        "Maximum number of records in a DNS response. 0 returns all that fit. BIND accepts at most"
+            + " 100.");
     honoured(
         "dns-label-owners",
         Kind.LIST,
         "",
-        "services that get their DNS label, whichever others map to it");
+        "Services that keep their DNS label when other service names map to the same label. Use the"
+            + " same value on all members.");
   }
 
   private void other() {
     group = Group.OTHER;
-    honoured("feature-gates", Kind.LIST, "", "Name=true,...; known names only, all noted");
-    honoured("enable-grpc-gateway", Kind.SWITCH, "true", "serve the API as JSON below /v3/");
-    honoured("console", Kind.SWITCH, "true", "serve the console at /console/; needs the gateway");
+    honoured(
+        "feature-gates",
+        Kind.LIST,
+        "",
+        "etcd feature gates as Name=true or Name=false. The names are validated but have no"
+            + " effect.");
+    honoured("enable-grpc-gateway", Kind.SWITCH, "true", "Serve the etcd API as JSON under /v3/.");
+    honoured(
+        "console",
+        Kind.SWITCH,
+        "true",
+        "Serve the web console at /console/. Requires enable-grpc-gateway.");
   }
 
   /** Adds the flags that etcd itself accepts and ignores. */
@@ -465,7 +782,7 @@ public final class FlagCatalogue {
             "snapshot",
             "v",
             "vv")) {
-      noted(name, Kind.OPTIONAL, "", "ignored, as etcd does");
+      noted(name, Kind.OPTIONAL, "", "etcd also ignores this flag.");
     }
   }
 

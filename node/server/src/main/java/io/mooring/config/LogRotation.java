@@ -61,7 +61,7 @@ public record LogRotation(
     try {
       if (YamlDocument.parse(setting.text(), () -> {}) instanceof MappingNode mapping) {
         return YamlDocument.entries(
-            mapping, key -> setting.warn("a key is repeated; the last wins"));
+            mapping, key -> setting.warn("a key is repeated; using the last value"));
       }
     } catch (YAMLException e) {
       // The message below says what is expected.

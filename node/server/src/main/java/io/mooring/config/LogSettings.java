@@ -79,6 +79,6 @@ final class LogSettings {
     } catch (URISyntaxException e) {
       // The message below says what is expected.
     }
-    throw setting.refuse("the URL of a file must be like file:///var/log/mooring.log");
+    throw setting.refuse("a file URL must have the form file:///var/log/mooring.log");
   }
 }

@@ -344,7 +344,7 @@ public record NodeConfig(
         GuardedPrefix prefix = GuardedPrefix.parse(text);
         if (prefix == null) {
           throw setting.refuse(
-              "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with 1 to 99 per cent,"
+              "each entry must be PREFIX=PERCENT or PREFIX*=PERCENT with a percentage from 1 to 99,"
                   + " such as /services/*=50");
         }
         prefixes.add(prefix);
@@ -430,10 +430,10 @@ public record NodeConfig(
       Long ns =
           hours == null ? GoDuration.parse(setting.text()) : (Long) TimeUnit.HOURS.toNanos(hours);
       if (ns == null) {
-        throw setting.refuse("must be hours or a duration such as 10m, not negative");
+        throw setting.refuse("must be a non-negative number of hours, or a duration such as 10m");
       }
       if (ns < 0) {
-        setting.warn("is negative; nothing is compacted");
+        setting.warn("is negative; compaction is disabled");
       } else if (ns > 0 && ns < MIN_PERIOD_NS) {
         setting.warn("raised to the minimum of 10ms");
       }
@@ -447,10 +447,11 @@ public record NodeConfig(
       }
       // etcd keeps as many revisions as the duration has nanoseconds: all of them.
       if (GoDuration.parse(setting.text()) == null) {
-        throw setting.refuse("must be a number of revisions, not negative");
+        throw setting.refuse("must be a non-negative number of revisions");
       }
       setting.warn(
-          "is no number of revisions, as auto-compaction-mode needs; nothing is compacted");
+          "is not a number of revisions, which auto-compaction-mode requires; compaction is"
+              + " disabled");
       return 0;
     }
 
@@ -499,9 +500,10 @@ public record NodeConfig(
         if (origin.matches("\\*|https?://[^/?#@\\s]+")) {
           origins.add(origin);
         } else if (origin.matches("unixs?:.*")) {
-          setting.warn("a Unix socket is no web site, and is ignored");
+          setting.warn("a Unix socket is not an origin and is ignored");
         } else {
-          throw setting.refuse("must be * or web sites such as https://console.example:8443");
+          throw setting.refuse(
+              "must be * or a list of origins such as https://console.example:8443");
         }
       }
       return Set.copyOf(origins);

@@ -175,7 +175,8 @@ public record Setting(
     try {
       return text.isEmpty() ? null : Path.of(text);
     } catch (InvalidPathException e) {
-      throw refuse("must be a path; letters beyond ASCII need a locale such as LANG=C.UTF-8");
+      throw refuse(
+          "must be a valid path; non-ASCII characters require a locale such as LANG=C.UTF-8");
     }
   }
 

@@ -136,7 +136,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
             "client-crl-file",
             "client-cert-allowed-cn",
             "client-cert-allowed-hostname")) {
-      ignore(settings.get(name), "no client URL has TLS");
+      ignore(settings.get(name), "no client URL uses TLS");
     }
     return TlsConfig.NONE;
   }
@@ -202,10 +202,11 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       if (Protocols.SUITES_OF_TLS12.contains(suite)) {
         strong.add(suite);
       } else if (OLDER_SUITES.contains(suite)) {
-        setting.warn(suite + " is weak; it is the last choice, if the JVM permits it");
+        setting.warn(
+            suite + " is weak; it is used only as a last resort, and only if the JVM allows it");
         older.add(suite);
       } else if (BROKEN_SUITES.contains(suite)) {
-        setting.warn(suite + " is broken, and is left out");
+        setting.warn(suite + " is insecure and is ignored");
       } else if (!Protocols.SUITES_OF_TLS13.contains(suite)) {
         throw setting.refuse(
             ConfigException.quote(part)
@@ -244,8 +245,8 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       Setting certificate = settings.get(prefix + "client-cert-file");
       Setting key = settings.get(prefix + "client-key-file");
       if (!hasCertificate && certificate.value().isEmpty() != key.value().isEmpty()) {
-        ignore(certificate, "it needs " + key.flag().name());
-        ignore(key, "it needs " + certificate.flag().name());
+        ignore(certificate, "it requires " + key.flag().name());
+        ignore(key, "it requires " + certificate.flag().name());
         return null;
       }
       return pair(certificate.flag().name(), key.flag().name());
@@ -263,13 +264,15 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
       }
       if (authorities == null) {
         for (Setting idle : List.of(clientAuth, names, hosts, revoked)) {
-          ignore(idle, "without " + caFile.flag().name() + " no certificate is demanded");
+          ignore(idle, "without " + caFile.flag().name() + ", certificates are not required");
         }
         return TlsConfig.NONE.trust();
       }
       if (selfSigned) {
         caFile.warn(
-            "unlike in etcd, certificates of this CA are demanded despite " + prefix + "auto-tls");
+            "unlike in etcd, certificates signed by this CA are required even with "
+                + prefix
+                + "auto-tls");
       }
       if (hasKeyFiles && !names.list().isEmpty() && !hosts.list().isEmpty()) {
         throw names.refuse("cannot be combined with " + hosts.flag().name());
@@ -290,9 +293,9 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
               .map(Path::of)
               .filter(Files::isRegularFile)
               .findFirst()
-              .orElseThrow(() -> clientAuth.refuse("needs " + flag));
+              .orElseThrow(() -> clientAuth.refuse("requires " + flag));
       clientAuth.warn(
-          "without " + flag + ", certificates of every CA in " + bundle + " are accepted");
+          "without " + flag + ", certificates signed by any CA in " + bundle + " are accepted");
       return new PemFile(flag, bundle);
     }
 
@@ -318,7 +321,7 @@ public record TlsSettings(TlsConfig clients, TlsConfig peers) {
         throw settings
             .get(flag)
             .refuse(
-                "https needs %scert-file and %skey-file, or %sauto-tls"
+                "https requires %scert-file and %skey-file, or %sauto-tls"
                     .formatted(prefix, prefix, prefix));
       }
     }

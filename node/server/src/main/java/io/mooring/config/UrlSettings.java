@@ -54,7 +54,7 @@ final class UrlSettings {
         if (!text.matches("https?://[^/]+:[0-9]*|unixs?:.*")) {
           throw e;
         }
-        advertise.warn("a URL to which no client can connect is not advertised");
+        advertise.warn("a URL that clients cannot connect to is not advertised");
       }
     }
     return urls.isEmpty() ? reachable(listening) : List.copyOf(urls);
@@ -113,7 +113,7 @@ final class UrlSettings {
       return text;
     }
     if (parts.group(2) != null || parts.group(4) != null) {
-      setting.warn("all but the scheme, host and port of a URL is ignored");
+      setting.warn("everything except a URL's scheme, host and port is ignored");
     }
     return parts.group(1).toLowerCase(Locale.ROOT) + "://" + parts.group(3);
   }

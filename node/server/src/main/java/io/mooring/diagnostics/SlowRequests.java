@@ -102,7 +102,7 @@ public final class SlowRequests {
             reply.succeeded() ? reply.result().size() : 0,
             tookNs,
             waitingNs > readingNs ? SlowRequest.Cause.READ_INDEX : SlowRequest.Cause.READING,
-            ms(waitingNs) + " ms waiting for a current view, " + ms(readingNs) + " ms reading",
+            ms(waitingNs) + " ms waiting for the read index, " + ms(readingNs) + " ms reading",
             ending(reply)));
   }
 
@@ -119,7 +119,7 @@ public final class SlowRequests {
   }
 
   private static String ending(AsyncResult<?> result) {
-    return result.succeeded() ? "answered" : "failed: " + result.cause().getMessage();
+    return result.succeeded() ? "succeeded" : "failed: " + result.cause().getMessage();
   }
 
   private static String keyOf(Command command) {

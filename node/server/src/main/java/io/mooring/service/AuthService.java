@@ -38,7 +38,7 @@ public final class AuthService {
   private static final WireError NAME_TOO_LONG =
       new TransportError(
           Code.INVALID_ARGUMENT,
-          "mooring: the name of a user or role is too long (max %s bytes)"
+          "mooring: user or role name is too long (max %s bytes)"
               .formatted(Limits.USER_NAME_BYTES));
 
   private final Consensus consensus;

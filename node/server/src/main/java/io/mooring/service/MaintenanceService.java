@@ -122,7 +122,7 @@ public final class MaintenanceService {
       response.addErrors(goText(alarm));
     }
     if (disputed.getAsBoolean()) {
-      response.addErrors("the state of this member is disputed; see docs/reference/damage.md");
+      response.addErrors("this member has an unresolved state hash mismatch; see docs/reference/damage.md");
     }
     return proposer.reply(response.build(), view.revision());
   }

@@ -234,8 +234,7 @@ final class WatchQueues {
 
     private void reset() {
       LOG.warn(
-          "reset a watch stream: its client does not read {} bytes, and others need the memory",
-          bytes.get());
+          "reset a slow watch stream to free memory: its client had {} unread bytes", bytes.get());
       replies.reset();
     }
 

@@ -360,8 +360,8 @@ class JwtTokensTest {
     Path text = Files.writeString(directory.resolve("text"), "no key\n");
     Path empty = Files.createFile(directory.resolve("empty"));
     Path absent = directory.resolve("absent");
-    assertRefused("RS256", null, null, "priv-key or pub-key must name");
-    assertRefused("HS256", null, null, "priv-key is missing");
+    assertRefused("RS256", null, null, "priv-key or pub-key must be set");
+    assertRefused("HS256", null, null, "priv-key is required");
     assertRefused("HS256", null, empty, "must not be empty");
     assertRefused("HS256", null, absent, "no such file");
     assertThatThrownBy(() -> JwtKeys.read("HS256", null, Path.of("Sesame")))
@@ -369,16 +369,16 @@ class JwtTokensTest {
     assertThatThrownBy(() -> JwtKeys.read("RS256", null, Path.of("-----BEGIN Sesame")))
         .hasMessageNotContaining("Sesame");
     assertRefused("RS256", null, absent, "no such file");
-    assertRefused("RS256", null, text, "must have a private key in PEM form");
-    assertRefused("RS256", text, null, "must have a public key or a certificate");
-    assertRefused("RS256", rsa, null, "must have a public key or a certificate");
-    assertRefused("ES256", null, rsa, "must have an EC key on the curve P-256 for ES256");
+    assertRefused("RS256", null, text, "private key in PEM format");
+    assertRefused("RS256", text, null, "must contain a public key or a certificate");
+    assertRefused("RS256", rsa, null, "must contain a public key or a certificate");
+    assertRefused("ES256", null, rsa, "must contain an EC key on the curve P-256 for ES256");
     assertRefused("ES256", null, files.privateKey("ES384"), "on the curve P-256");
-    assertRefused("EdDSA", null, rsa, "must have an Ed25519 key");
-    assertRefused("PS256", files.publicKey("ES256"), null, "must have an RSA key");
+    assertRefused("EdDSA", null, rsa, "must contain an Ed25519 key");
+    assertRefused("PS256", files.publicKey("ES256"), null, "must contain an RSA key");
     assertRefused("ES256", files.otherPublicKey("ES256"), files.privateKey("ES256"), "is not the");
-    assertRefused("RS256", null, files.encrypted(), "without a password");
-    assertRefused("RS256", null, files.unknownKind(), "of an unknown kind");
+    assertRefused("RS256", null, files.encrypted(), "unencrypted");
+    assertRefused("RS256", null, files.unknownKind(), "unsupported");
   }
 
   private static void assertRefused(

@@ -40,7 +40,8 @@ class AuthSettingsTest {
         "jwt,sign-method=none | sign-method must be one of",
         "jwt,sign-method=ES256K | sign-method must be one of",
         "jwt,sign-method=RS256,ttl=5 | ttl must be a duration such as 5m",
-        "jwt,sign-method=RS256,sign-method=RS256 | option \"sign-method\" is given twice",
+        "jwt,sign-method=RS256,sign-method=RS256 | option \"sign-method\" is specified more than"
+            + " once",
         "jwt,RS256 | must be name=value",
         "signed | must be simple, or jwt",
       })

@@ -59,7 +59,7 @@ class EngineOptionsTest {
 
   @Test
   void anErrorNamesTheEntryAndTheRule() {
-    assertRefused("cahce=1", "lmdb has only the options cache, hosts; did you mean cache?");
+    assertRefused("cahce=1", "lmdb supports only the options cache, hosts; did you mean cache?");
     assertRefused("cache=1GiB", "must be from 1 to 1MiB");
     assertRefused("cache", "must be NAME=VALUE or ENGINE.NAME=VALUE");
   }

@@ -69,7 +69,7 @@ class TolerantConfigTest {
         "--max-request-bytes=1GiB | --max-request-bytes=64MiB | lowered to the maximum of 67108864",
         "--quota-backend-bytes=1e30 | --quota-backend-bytes=1024TiB | lowered to the maximum",
         "--auto-compaction-mode=revision --auto-compaction-retention=1h"
-            + " | --auto-compaction-retention=0 | nothing is compacted",
+            + " | --auto-compaction-retention=0 | compaction is disabled",
         "--auto-compaction-retention=1ns | --auto-compaction-retention=10ms | raised to",
         "--metrics=all | --metrics=basic | using basic",
         "--name= | --name=default | using default",
@@ -81,11 +81,11 @@ class TolerantConfigTest {
         "--advertise-client-urls=http://a^b:2379 | --advertise-client-urls=http://localhost:2379"
             + " | is not advertised",
         "--cert-file=absent | --cert-file= | cert-file: \"absent\": has no effect: no client URL",
-        "--client-cert-auth | --client-cert-auth=false | has no effect: no client URL has TLS",
-        "--peer-auto-tls --peer-client-cert-auth | --peer-auto-tls | no certificate is demanded",
+        "--client-cert-auth | --client-cert-auth=false | has no effect: no client URL uses TLS",
+        "--peer-auto-tls --peer-client-cert-auth | --peer-auto-tls | are not required",
         "--peer-cert-allowed-cn=a | --peer-cert-allowed-cn= | without peer-trusted-ca-file",
         "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
-            + " | --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 | is broken",
+            + " | --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 | is insecure",
       })
   void aValueThatCannotBeUsedIsReplacedWithAWarning(String given, String used, String warning) {
     NodeConfig config = of(given);
@@ -119,7 +119,7 @@ class TolerantConfigTest {
     assertThat(String.join("\n", config.warnings()))
         .hasLineCount(3)
         .contains(
-            "key \"name\" is repeated; the last wins",
+            "key \"name\" is repeated; using the last value",
             "unknown key \"data-dirr\" is ignored; did you mean data-dir?",
             ".cert-fil\" is ignored; did you mean client-transport-security.cert-file?");
   }
@@ -156,7 +156,10 @@ class TolerantConfigTest {
     String[] flags = {"--data-dir=" + directory, "--initial-cluster=a=http://:2380"};
     assertThatThrownBy(() -> read(flags)).hasMessageContaining("must have a host");
     Files.createDirectory(directory.resolve("member"));
-    assertThat(read(flags).warnings()).singleElement().asString().contains("only a first start");
+    assertThat(read(flags).warnings())
+        .singleElement()
+        .asString()
+        .contains("only used at bootstrap");
     assertThat(read(flags).cluster().members()).isEmpty();
   }
 
@@ -194,7 +197,7 @@ class TolerantConfigTest {
     TlsConfig.Trust trust = config.tls().clients().trust();
     assertThat(trust.authorities().path()).isEqualTo(Path.of(bundle));
     assertThat(trust.userNames()).isTrue();
-    assertThat(config.warnings()).singleElement().asString().contains("every CA in " + bundle);
+    assertThat(config.warnings()).singleElement().asString().contains("any CA in " + bundle);
   }
 
   @Test

@@ -29,9 +29,9 @@ class AuthServiceTest {
       addUser(member, longest);
       addRole(member, longest);
       assertThatThrownBy(() -> addUser(member, longest + "n"))
-          .hasMessageContaining("the name of a user or role is too long (max 32768 bytes)");
+          .hasMessageContaining("user or role name is too long (max 32768 bytes)");
       assertThatThrownBy(() -> addRole(member, longest + "n"))
-          .hasMessageContaining("the name of a user or role is too long (max 32768 bytes)");
+          .hasMessageContaining("user or role name is too long (max 32768 bytes)");
       SnapshotRequest request = SnapshotRequest.getDefaultInstance();
       assertThat(
               ClientCalls.blockingServerStreamingCall(

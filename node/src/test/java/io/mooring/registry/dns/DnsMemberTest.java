@@ -159,7 +159,7 @@ class DnsMemberTest {
     "dns-rate-limit, -1, must be from 0",
     "dns-max-udp-bytes, 511, must be from 512",
     "dns-max-records, -1, must be from 0",
-    "catalogue, false, needs the catalogue",
+    "catalogue, false, requires the service catalog",
   })
   void namesABadSetting(String flag, String value, String rule) {
     assertThatIllegalArgumentException()

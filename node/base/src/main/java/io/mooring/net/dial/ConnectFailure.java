@@ -45,7 +45,7 @@ public final class ConnectFailure {
       return "connection timed out";
     }
     if (cause instanceof TimeoutException) {
-      return "no answer in time";
+      return "timed out waiting for a response";
     }
     if (isRefused(cause)) {
       return "connection refused";

@@ -121,7 +121,7 @@ public final class Connector {
                 .setPort(address.isDomainSocket() ? SOCKET_PORT : address.port()));
     Promise<HttpClientConnection> result = VertxContext.promiseOfCaller(vertx);
     long timer =
-        vertx.setTimer(client.timeoutMs, id -> result.tryFail(new TimeoutException("no answer")));
+        vertx.setTimer(client.timeoutMs, id -> result.tryFail(new TimeoutException("no response")));
     connecting
         .onComplete(done -> vertx.cancelTimer(timer))
         .onFailure(result::tryFail)

@@ -42,7 +42,7 @@ public final class HostResolver {
     private static final long serialVersionUID = 1;
 
     BusyException(String host) {
-      super(host + ": " + MAX_LOOKUPS + " other lookups are running");
+      super(host + ": " + MAX_LOOKUPS + " other DNS lookups are in progress");
     }
   }
 

@@ -64,7 +64,7 @@ public final class SrvResolver {
           resolver.resolveAll(question(service)).awaitUninterruptibly();
       return answer.isSuccess() ? targets(answer.getNow()) : noneOrFailure(answer.cause());
     } catch (IllegalArgumentException | IndexOutOfBoundsException | CorruptedFrameException e) {
-      throw new IOException("a malformed name or record: " + e.getMessage(), e);
+      throw new IOException("malformed DNS name or record: " + e.getMessage(), e);
     } finally {
       loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }

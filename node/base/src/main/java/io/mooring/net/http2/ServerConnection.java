@@ -194,7 +194,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       resetMalformed(id, e.error());
     }
     if (unreadControlFrames > MAX_UNREAD_CONTROL_FRAMES) {
-      throw connectionError(ENHANCE_YOUR_CALM, "the client does not read");
+      throw connectionError(ENHANCE_YOUR_CALM, "the client is not reading responses");
     }
   }
 
@@ -296,7 +296,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         throws Http2Exception {
       int bytes = data.readableBytes() + padding;
       if (receiveWindow.take(bytes) < 0) {
-        throw connectionError(FLOW_CONTROL_ERROR, "data beyond the window of the connection");
+        throw connectionError(FLOW_CONTROL_ERROR, "connection flow-control window exceeded");
       }
       if (!last && !data.isReadable()) {
         guard.count(Event.CONTROL_FRAME);
@@ -353,7 +353,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       if (id == 0) {
         sendWindow += bytes;
         if (sendWindow > Integer.MAX_VALUE) {
-          throw connectionError(FLOW_CONTROL_ERROR, "the window of the connection overflows");
+          throw connectionError(FLOW_CONTROL_ERROR, "connection flow-control window overflow");
         }
         scheduleSend();
         return;
@@ -374,7 +374,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
         initialSendWindow = windowBytes;
         for (ServerStream stream : streams.values()) {
           if (stream.extendSendWindow(0) > Integer.MAX_VALUE) {
-            throw connectionError(FLOW_CONTROL_ERROR, "the window of a stream overflows");
+            throw connectionError(FLOW_CONTROL_ERROR, "stream flow-control window overflow");
           }
         }
       }
@@ -595,7 +595,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
   }
 
   private void failUnexpectedly(RuntimeException defect) {
-    LOG.error("the connection of {} failed unexpectedly", channel.remoteAddress(), defect);
+    LOG.error("connection from {} failed unexpectedly", channel.remoteAddress(), defect);
     fail(INTERNAL_ERROR.code(), "internal error");
   }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** The keys and signatures that Go accepts in certificates. */
 final class Algorithms {
 
-  static final String KEYS = "RSA from 1024 bits, P-256, P-384, P-521 or Ed25519";
+  static final String KEYS = "RSA (1024 bits or more), P-256, P-384, P-521 or Ed25519";
 
   private static final int MIN_RSA_BITS = 1024;
   private static final int ED25519_KEY_BYTES = 32;

@@ -32,14 +32,14 @@ final class BoringSsl {
       return TlsProvider.FLAG + " is jdk";
     }
     if (config.provider() == TlsProvider.JDK) {
-      return "certificates are demanded, and BoringSSL accepts fewer kinds of them";
+      return "client certificates are required, and BoringSSL supports fewer certificate types";
     }
     if (!Protocols.CIPHER_SUITES.containsAll(protocols.cipherSuites())
         || Protocols.SUITES_OF_TLS12.stream().noneMatch(protocols.cipherSuites()::contains)) {
-      return "cipher-suites has a weak suite, or none for TLS 1.2";
+      return "cipher-suites includes a weak suite, or no TLS 1.2 suite";
     }
     if (OperatingSystem.hasMusl()) {
-      return "BoringSSL is built for glibc"; // with a shim such as gcompat, loading it may crash
+      return "BoringSSL requires glibc"; // with a shim such as gcompat, loading it may crash
     }
     if (!OpenSsl.isAvailable()) {
       return "BoringSSL failed to load: " + rootCause(OpenSsl.unavailabilityCause());

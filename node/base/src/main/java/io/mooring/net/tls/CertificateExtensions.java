@@ -61,13 +61,15 @@ final class CertificateExtensions {
       case "2.5.29.17" -> {
         encodedNames = value.content();
         names = AlternativeNames.parse(value);
-        unchecked = names.isEmpty() ? "alternative names of no supported kind" : null;
+        unchecked = names.isEmpty() ? "subject alternative names of an unsupported type" : null;
       }
       case "2.5.29.19" -> readBasicConstraints(value.next(Der.SEQUENCE));
       case "2.5.29.30" -> {
         constraints = new NameConstraints(value);
         if (constraints.hasOtherKinds()) {
-          unchecked = "name constraints on other than DNS names, IP addresses, URIs and e-mail";
+          unchecked =
+              "name constraints on types other than DNS names, IP addresses, URIs and email"
+                  + " addresses";
         }
       }
       case "2.5.29.31" -> checkDistributionPoints(value.next(Der.SEQUENCE));

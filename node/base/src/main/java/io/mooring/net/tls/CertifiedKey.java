@@ -51,7 +51,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
       throw certificateFile.refuse("has an unsupported key type; use " + Algorithms.KEYS);
     }
     if (!pair.fits()) {
-      throw files.key().refuse("is not the key of " + certificateFile.path());
+      throw files.key().refuse("does not match the certificate " + certificateFile.path());
     }
     return pair;
   }
@@ -61,7 +61,7 @@ public record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     Instant begin = certificate.getNotBefore().toInstant();
     Instant end = certificate.getNotAfter().toInstant();
     if (now.isAfter(end)) {
-      return "has expired at " + end;
+      return "expired at " + end;
     }
     return now.isBefore(begin) ? "is not valid before " + begin : null;
   }

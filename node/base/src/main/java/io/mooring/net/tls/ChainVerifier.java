@@ -38,8 +38,7 @@ final class ChainVerifier {
     }
   }
 
-  static final String UNKNOWN_CA =
-      "none of the trusted CAs has signed the certificate of the other side";
+  static final String UNKNOWN_CA = "the remote certificate is not signed by a trusted CA";
 
   /** Bounds the work for a crafted chain, as in Go. */
   private static final int MAX_CANDIDATES = 100;
@@ -106,7 +105,7 @@ final class ChainVerifier {
   private static ParsedCertificate parse(X509Certificate certificate) throws CertificateException {
     ParsedCertificate parsed = ParsedCertificate.of(certificate);
     if (!parsed.key.isAccepted) {
-      throw parsed.refuse("has another key than " + Algorithms.KEYS);
+      throw parsed.refuse("has an unsupported key type; use " + Algorithms.KEYS);
     }
     return parsed;
   }
@@ -193,10 +192,10 @@ final class ChainVerifier {
     CertificateExtensions limits = issuer.extensions;
     boolean isOldRoot = below.size() == path.size() - 1 && issuer.predatesExtensions();
     if (!(limits.isCa || isOldRoot) || !limits.maySignCertificates) {
-      throw issuer.refuse("is not that of a CA");
+      throw issuer.refuse("is not a CA certificate");
     }
     if (below.size() - 1 > limits.maxIntermediates) {
-      throw issuer.refuse("allows fewer intermediate CAs");
+      throw issuer.refuse("has a path length constraint that the chain exceeds");
     }
     NameConstraints constraints = limits.constraints;
     if (constraints == null) {
@@ -206,7 +205,7 @@ final class ChainVerifier {
       try {
         String name = constraints.violation(certificate.extensions.names);
         if (name != null) {
-          throw issuer.refuse("must not issue for " + name);
+          throw issuer.refuse("is not permitted to issue certificates for " + name);
         }
       } catch (IllegalArgumentException e) {
         throw certificate.refuse("cannot meet name constraints: " + e.getMessage());

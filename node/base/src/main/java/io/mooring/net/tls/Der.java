@@ -82,7 +82,7 @@ final class Der {
       }
       require(length >= LONG_LENGTH && length >> (8 * (size - 1)) != 0, "a length is not in DER");
     }
-    require(length <= end - position, "an element is cut off");
+    require(length <= end - position, "an element is truncated");
     position += length;
     return new Der(bytes, nextTag, position - length, position);
   }
@@ -153,13 +153,13 @@ final class Der {
     int unused = nextByte();
     require(
         unused < Byte.SIZE && (hasNext() ? bytes[end - 1] & ((1 << unused) - 1) : unused) == 0,
-        "a string of bits is not in DER");
+        "a bit string is not in DER");
     return Arrays.copyOfRange(bytes, position, end);
   }
 
   /** Returns a string of bits that fills whole bytes. */
   byte[] asBytes() {
-    require(end > start && bytes[start] == 0, "a string of bits ends within a byte");
+    require(end > start && bytes[start] == 0, "a bit string is not byte-aligned");
     return asBits();
   }
 
@@ -175,7 +175,7 @@ final class Der {
   }
 
   private int nextByte() {
-    require(hasNext(), "an element is cut off");
+    require(hasNext(), "an element is truncated");
     return bytes[position++] & 0xff;
   }
 }

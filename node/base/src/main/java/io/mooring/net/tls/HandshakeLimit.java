@@ -64,7 +64,7 @@ public final class HandshakeLimit {
   public void started(Channel connection, SslHandler tls) {
     long nowNs = System.nanoTime();
     if (count.get() >= limit && !closeStalled(nowNs)) {
-      close(connection, "too many clients are in their TLS handshake: closed the one from {}");
+      close(connection, "too many concurrent TLS handshakes; closed the connection from {}");
       return;
     }
     long number = sequence.incrementAndGet();
@@ -93,7 +93,7 @@ public final class HandshakeLimit {
     count.decrementAndGet();
     close(
         oldest.getValue().connection,
-        "many clients do not finish their TLS handshake: closed the one from {}");
+        "too many stalled TLS handshakes; closed the connection from {}");
     return true;
   }
 
@@ -110,7 +110,7 @@ public final class HandshakeLimit {
           connection.remoteAddress(),
           ParseFailure.ofConnection(cause));
     } else {
-      LOG.warn("no TLS connection from {}: {}", connection.remoteAddress(), Tls.reason(cause));
+      LOG.warn("TLS handshake with {} failed: {}", connection.remoteAddress(), Tls.reason(cause));
     }
   }
 }

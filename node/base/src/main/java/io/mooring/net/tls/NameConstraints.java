@@ -41,7 +41,7 @@ final class NameConstraints {
       for (String domain : bases.uris) {
         require(
             NetUtil.createByteArrayFromIpAddressString(domain) == null,
-            "a constraint on URIs is an IP address");
+            "a URI constraint is an IP address");
       }
       domains = bases.domains.stream().map(Subtrees::domain).toList();
       uriDomains = bases.uris.stream().map(Subtrees::domain).toList();
@@ -88,7 +88,7 @@ final class NameConstraints {
     Der lists = extension.next(Der.SEQUENCE);
     Der permits = lists.optional(Der.CONSTRUCTED);
     Der excludes = lists.optional(Der.CONSTRUCTED + 1);
-    require(!lists.hasNext() && !extension.hasNext(), "something follows the constraints");
+    require(!lists.hasNext() && !extension.hasNext(), "trailing data after the constraints");
     require(
         (permits != null && permits.hasNext()) || (excludes != null && excludes.hasNext()),
         "it has no constraint");

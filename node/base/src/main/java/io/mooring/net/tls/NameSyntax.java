@@ -45,12 +45,13 @@ final class NameSyntax {
 
   /** Returns a domain in lower case. It may be empty, but none of its labels. */
   static String domain(String name) {
-    require(name.isEmpty() || DOMAIN.matcher(name).matches(), "\"" + name + "\" is no domain");
+    require(
+        name.isEmpty() || DOMAIN.matcher(name).matches(), "\"" + name + "\" is not a valid domain");
     return name.toLowerCase(Locale.ROOT);
   }
 
   static Mailbox mailbox(String address) {
-    String malformed = "\"" + address + "\" is no address of e-mail";
+    String malformed = "\"" + address + "\" is not a valid email address";
     Matcher parts = MAILBOX.matcher(address);
     require(parts.matches(), malformed);
     boolean quoted = parts.group("quoted") != null;
@@ -61,7 +62,7 @@ final class NameSyntax {
 
   /** Returns the host of a URI with its port; empty if it has none. */
   static String hostAndPort(String uri) {
-    String malformed = "\"" + uri + "\" is no URI";
+    String malformed = "\"" + uri + "\" is not a valid URI";
     Matcher parts = URI.matcher(uri);
     require(parts.matches(), malformed);
     String scheme = parts.group("scheme");

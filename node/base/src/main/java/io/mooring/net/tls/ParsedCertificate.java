@@ -53,12 +53,12 @@ final class ParsedCertificate {
 
     Der number = fields.optional(Der.CONSTRUCTED);
     version = number == null ? 0 : number.next(Der.INTEGER).asLong();
-    require(number == null || !number.hasNext(), "something follows its version");
+    require(number == null || !number.hasNext(), "trailing data after its version");
     require(version >= 0 && version <= VERSION_3, "its version is unknown");
     require(fields.next(Der.INTEGER).asInteger().signum() >= 0, "its serial number is negative");
     require(
         Arrays.equals(fields.next(Der.SEQUENCE).content(), signatureAlgorithm),
-        "it names two algorithms for its signature");
+        "its signature algorithms do not match");
     issuer = name(fields.next(Der.SEQUENCE));
     Der validity = fields.next(Der.SEQUENCE);
     checkTime(validity.next());
@@ -100,7 +100,7 @@ final class ParsedCertificate {
     for (Der part : name.all(Der.SET)) {
       for (Der attribute : part.all(Der.SEQUENCE)) {
         attribute.nextId();
-        require(isText(attribute.next()), "its subject or issuer has a value that is no text");
+        require(isText(attribute.next()), "its subject or issuer has a value that is not a string");
       }
     }
     return name.content();

@@ -68,7 +68,7 @@ public record PemFile(String flag, Path path) {
     } catch (NoSuchFileException e) {
       throw refuse("no such file");
     } catch (AccessDeniedException e) {
-      throw refuse("no permission to read it" + IoReason.ownerHint(e));
+      throw refuse("permission denied" + IoReason.ownerHint(e));
     } catch (IOException e) {
       throw refuse("cannot be read: " + IoReason.withoutPath(e));
     }
@@ -104,7 +104,7 @@ public record PemFile(String flag, Path path) {
       }
     }
     if (certificates.isEmpty()) {
-      throw refuse("has no certificate (a block BEGIN CERTIFICATE)");
+      throw refuse("contains no certificate (BEGIN CERTIFICATE block)");
     }
     return certificates;
   }
@@ -123,7 +123,7 @@ public record PemFile(String flag, Path path) {
         return parse("private key", () -> new JcaPEMKeyConverter().getPrivateKey(pkcs8(block)));
       }
     }
-    throw refuse("has no private key (a block BEGIN PRIVATE KEY)");
+    throw refuse("contains no private key (BEGIN PRIVATE KEY block)");
   }
 
   /** As in Go, the content tells the form: programs often write the wrong type above it. */
@@ -152,7 +152,7 @@ public record PemFile(String flag, Path path) {
   List<X509CRL> revocations(Map<PemFile, String> contents) {
     List<X509CRL> lists =
         parse(
-            "list of revoked certificates",
+            "certificate revocation list",
             () ->
                 CertificateParser.get()
                     .generateCRLs(
@@ -162,7 +162,7 @@ public record PemFile(String flag, Path path) {
                     .map(X509CRL.class::cast)
                     .toList());
     if (lists.isEmpty()) {
-      throw refuse("has no list of revoked certificates (a block BEGIN X509 CRL)");
+      throw refuse("contains no certificate revocation list (BEGIN X509 CRL block)");
     }
     return lists;
   }

@@ -99,7 +99,7 @@ final class ReloadableTrustManager extends X509ExtendedTrustManager
     if (!trust.hosts().isEmpty()
         && trust.hosts().stream().noneMatch(host -> SubjectNames.isFor(certificate, host))) {
       throw new CertificateException(
-          "client certificate authentication failed: it is for none of the allowed hosts");
+          "client certificate authentication failed: it matches none of the allowed host names");
     }
   }
 

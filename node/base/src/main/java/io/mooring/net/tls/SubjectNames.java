@@ -66,7 +66,7 @@ public final class SubjectNames {
     List<String> hosts = new ArrayList<>(names.domains);
     names.addresses.forEach(address -> hosts.add(NetUtil.bytesToIpAddress(address)));
     return hosts.isEmpty()
-        ? "no host (only alternative names count, not the common name)"
+        ? "no host (only subject alternative names are checked, not the common name)"
         : String.join(", ", hosts);
   }
 

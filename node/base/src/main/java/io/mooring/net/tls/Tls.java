@@ -280,7 +280,7 @@ public final class Tls implements AutoCloseable {
     String text = String.valueOf(failure.getMessage());
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof NotSslRecordException) {
-        return "the other side does not speak TLS";
+        return "the remote side is not using TLS";
       }
       if (cause instanceof CertPathBuilderException) {
         return ChainVerifier.UNKNOWN_CA;
@@ -294,7 +294,7 @@ public final class Tls implements AutoCloseable {
     }
     text = BoringSsl.translate(text);
     return CERTIFICATE_ALERTS.stream().anyMatch(text::endsWith)
-        ? "remote error: tls: bad certificate; the other side does not accept that of this member"
+        ? "remote error: tls: bad certificate; the remote side rejected this member's certificate"
         : text;
   }
 
@@ -336,7 +336,7 @@ public final class Tls implements AutoCloseable {
       Map<PemFile, String> now = read();
       if (!now.equals(contents)) {
         set(parse(now));
-        LOG.info("reloaded changed files for TLS: {}", changed(now));
+        LOG.info("reloaded TLS files: {}", changed(now));
         contents = now;
       }
       refusal = "";
@@ -345,7 +345,7 @@ public final class Tls implements AutoCloseable {
       refusedChecks = reason.equals(refusal) ? refusedChecks + 1 : 1;
       refusal = reason;
       if (refusedChecks == 2) {
-        LOG.warn("changed files for TLS are not reloaded: {}", reason);
+        LOG.warn("failed to reload TLS files; keeping the previous ones: {}", reason);
       }
     }
     warnOfValidity();
@@ -403,7 +403,7 @@ public final class Tls implements AutoCloseable {
     if (now.isAfter(nextExpiryWarning)) {
       List<String> warnings = validityWarnings();
       for (String warning : warnings) {
-        LOG.warn("{}; replace the file, a restart is not needed", warning);
+        LOG.warn("{}; replace the file (no restart is needed)", warning);
       }
       nextExpiryWarning = warnings.isEmpty() ? now : now.plus(WARNING_INTERVAL);
     }
@@ -462,7 +462,7 @@ public final class Tls implements AutoCloseable {
     for (X509CRL list : lists) {
       if (list.getNextUpdate() != null && now.isAfter(list.getNextUpdate().toInstant())) {
         LOG.warn(
-            "{}: {}: is out of date since {}; what it revokes stays revoked",
+            "{}: {}: has been out of date since {}; its revocations still apply",
             file.flag(),
             file.path(),
             list.getNextUpdate().toInstant());

@@ -72,27 +72,27 @@ public final class TlsDiagnosis {
       if (isAboutCertificate(e)) {
         String reason = Tls.reason(e);
         return reason.equals(ChainVerifier.UNKNOWN_CA)
-            ? "no trusted CA has signed the server's certificate; give its CA with --cacert"
-            : "the server's certificate is refused: " + reason;
+            ? "the server's certificate is not signed by a trusted CA; specify its CA with --cacert"
+            : "the server's certificate was rejected: " + reason;
       }
       if (certificateRequested) {
         return refusal();
       }
       if (isAlert(e)) {
-        return "the TLS handshake has failed: " + Tls.reason(e);
+        return "TLS handshake failed: " + Tls.reason(e);
       }
-      return speaksPlaintext() ? "this port has no TLS; use http:// without --cacert" : null;
+      return speaksPlaintext() ? "this port does not use TLS; use http:// without --cacert" : null;
     }
   }
 
   private String refusal() {
     if (tls.key() == null) {
-      return "the server requires a client certificate; give --cert and --key";
+      return "the server requires a client certificate; specify --cert and --key";
     }
     String invalid = tls.invalidity();
     return invalid == null
-        ? "the server refuses the client certificate of --cert; its log says why"
-        : "the client certificate of --cert " + invalid;
+        ? "the server rejected the client certificate in --cert; see the server log for the reason"
+        : "the client certificate in --cert " + invalid;
   }
 
   private Socket connect() throws IOException {

@@ -330,7 +330,7 @@ class ServerConnectionTest {
     for (int i = 0; i < 20_000 && channel.isOpen(); i++) {
       send(PING, 0, 0, new byte[8]);
     }
-    assertThat(RawHttp2.reason(only(GOAWAY))).isEqualTo("11 the client does not read");
+    assertThat(RawHttp2.reason(only(GOAWAY))).isEqualTo("11 the client is not reading responses");
   }
 
   @Test

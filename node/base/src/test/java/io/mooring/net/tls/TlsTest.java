@@ -189,7 +189,7 @@ class TlsTest {
             provider == TlsProvider.JDK ? "the JDK, since tls-provider is jdk" : "BoringSSL");
     assertThat(tls(ANYBODY, protocols(TlsProvider.AUTO)).provider()).isEqualTo("BoringSSL");
     assertThat(tls(certified, protocols(TlsProvider.AUTO)).provider())
-        .startsWith("the JDK, since certificates are demanded");
+        .startsWith("the JDK, since client certificates are required");
     List<String> weak =
         Protocols.join(Protocols.CIPHER_SUITES, List.of("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"));
     assertThat(tls(ANYBODY, new Protocols(Protocols.VERSIONS, weak, TlsProvider.AUTO)).provider())
@@ -583,7 +583,7 @@ class TlsTest {
       assertRefused(file, "cannot be read");
       Files.delete(directory.resolve(file));
       TestAuthority.write(directory.resolve(file), "nothing");
-      assertRefused(file, file.equals("crl.pem") ? "list of revoked" : "has no ");
+      assertRefused(file, file.equals("crl.pem") ? "revocation list" : "contains no ");
       Files.move(away, directory.resolve(file), StandardCopyOption.REPLACE_EXISTING);
     }
     String text = Files.readString(certificate);
@@ -592,7 +592,7 @@ class TlsTest {
 
     authority.write("a", authority.issue("server", Use.SERVER));
     TestAuthority.write(certificate, text);
-    assertRefused("a.key", "is not the key of " + certificate);
+    assertRefused("a.key", "does not match the certificate " + certificate);
     JceOpenSSLPKCS8EncryptorBuilder password =
         new JceOpenSSLPKCS8EncryptorBuilder(PKCS8Generator.AES_256_CBC)
             .setProvider(new BouncyCastleProvider())
@@ -611,10 +611,10 @@ class TlsTest {
     assertThat(tls.validityWarnings())
         .singleElement()
         .asString()
-        .startsWith("cert-file: " + directory.resolve("a.crt") + " has expired at ");
+        .startsWith("cert-file: " + directory.resolve("a.crt") + " expired at ");
     int port = listen(tls);
     SSLContext client = authority.client(authority.issue("root", Use.CLIENT));
-    assertThatThrownBy(() -> ask(client, port)).hasMessageContaining("has expired at ");
+    assertThatThrownBy(() -> ask(client, port)).hasMessageContaining("expired at ");
 
     authority.write("a", authority.issue("valid", Use.SERVER));
     tls.refresh();

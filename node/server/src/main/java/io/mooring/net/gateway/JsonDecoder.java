@@ -123,7 +123,7 @@ final class JsonDecoder {
       FieldDescriptor descriptor = field.descriptor();
       long bit = 1L << descriptor.getIndex();
       if ((seen & bit) != 0) {
-        throw invalidField("is given twice");
+        throw invalidField("is specified more than once");
       }
       seen |= bit;
       if (value == JsonToken.VALUE_NULL) {
@@ -235,7 +235,7 @@ final class JsonDecoder {
         // Refused below.
       }
     }
-    throw invalidField("must be a string in base64");
+    throw invalidField("must be a base64 string");
   }
 
   /** Returns nothing for a name that this version does not know. */

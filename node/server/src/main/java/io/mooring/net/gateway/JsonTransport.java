@@ -237,7 +237,7 @@ final class JsonTransport implements CallTransport {
   /** Called when the client has sent all its text. */
   void requestEnded() {
     if (input.incomplete() && !requestTaken) {
-      refuse(JsonDecoder.invalid("the text ends within an object").error());
+      refuse(JsonDecoder.invalid("unexpected end of JSON input").error());
     } else if (!severalRequests && !requestTaken) {
       deliver(new byte[0]);
     }
@@ -248,7 +248,7 @@ final class JsonTransport implements CallTransport {
   void clientLeft() {
     ended = true;
     while (!replies.isEmpty()) {
-      replies.remove().written().tryFail("the client has left");
+      replies.remove().written().tryFail("the client disconnected");
     }
     call.clientLeft();
   }

@@ -326,7 +326,7 @@ public abstract class Call<Q extends Message> implements Origin {
     close(error == null ? GrpcStatus.OK : GrpcStatus.valueOf(error.code().number()));
     Future<Void> ended = send(() -> transport.end(error));
     if (ended.failed()) {
-      LOG.debug("could not send the status of a call, its client has left", ended.cause());
+      LOG.debug("could not send the response status: the client disconnected", ended.cause());
     }
   }
 
@@ -359,7 +359,7 @@ public abstract class Call<Q extends Message> implements Origin {
 
   /** Ends the call at once, because its client does not take what was written. */
   final void resetUnread() {
-    LOG.debug("a client does not take its reply");
+    LOG.debug("a client is not reading its response");
     transport.reset();
     clientLeft();
   }

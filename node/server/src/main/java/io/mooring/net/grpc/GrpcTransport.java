@@ -216,7 +216,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
       if (written) {
         promise.complete();
       } else {
-        promise.fail("the client has left");
+        promise.fail("the client disconnected");
       }
     }
   }

@@ -26,7 +26,8 @@ public final class StatusMapper {
   /** A snapshot from the leader has replaced the engine during a read, or the member stops. */
   private static final WireError ENGINE_CLOSED =
       new TransportError(
-          Code.UNAVAILABLE, "mooring: this member has closed the store that was read; try again");
+          Code.UNAVAILABLE,
+          "mooring: the storage engine was closed during the read; retry the request");
 
   private StatusMapper() {}
 
@@ -62,13 +63,12 @@ public final class StatusMapper {
     if (cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED) {
       return ENGINE_CLOSED;
     }
-    LOG.error("a call of {} failed unexpectedly", path, cause);
+    LOG.error("request to {} failed unexpectedly", path, cause);
     return new TransportError(
         Code.UNKNOWN,
         Objects.requireNonNullElse(
             cause.getMessage(),
-            "mooring: an internal error, which the member has logged: "
-                + cause.getClass().getSimpleName()));
+            "mooring: internal error (see the server log): " + cause.getClass().getSimpleName()));
   }
 
   /**

@@ -167,7 +167,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   private void refuseHost(HttpServerRequest request, String host) {
-    LOG.warn("a request for host {} was refused; see --host-whitelist", Secrets.plainPart(host));
+    LOG.warn("rejected a request for host {}; see --host-whitelist", Secrets.plainPart(host));
     request
         .response()
         .setStatusCode(421)
@@ -175,7 +175,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
         .putHeader("X-Content-Type-Options", "nosniff")
         .end(
             """
-            This server does not know the host name "%s" of your request.
+            The host name "%s" is not allowed.
 
             Add the name to --host-whitelist, or use TLS. The check protects against web sites that
             point their own name to this server (DNS rebinding, CVE-2018-5702).
@@ -184,7 +184,7 @@ public final class BrowserGuard implements Handler<RoutingContext> {
   }
 
   private void refuseOrigin(HttpServerRequest request, String origin) {
-    LOG.warn("a request from a page of {} was refused; see --cors", Secrets.plainPart(origin));
+    LOG.warn("rejected a cross-origin request from {}; see --cors", Secrets.plainPart(origin));
     request
         .response()
         .setStatusCode(403)
@@ -194,11 +194,11 @@ public final class BrowserGuard implements Handler<RoutingContext> {
                 .put("code", 7)
                 .put(
                     "message",
-                    "mooring: pages of "
+                    "mooring: cross-origin requests from "
                         + Secrets.plainPart(origin)
-                        + " may not call this server; see --cors. If that is the address of a"
-                        + " proxy, it must pass on the header Host with its port, or its"
-                        + " name must be in --host-whitelist")
+                        + " are not allowed; see --cors. If this is a proxy's address, make the"
+                        + " proxy forward the Host header with its port, or add its name to"
+                        + " --host-whitelist")
                 .toBuffer());
   }
 }

@@ -105,16 +105,16 @@ public final class ClientConnections {
 
   /** Why the server has ended or refused a connection. */
   public enum Reason {
-    TOO_MANY("there are too many connections", true),
+    TOO_MANY("too many connections", true),
     /** Never occurs, but is a released label of the metric. */
-    EVICTED("its client holds more than its share", false),
-    NO_REQUEST("no request has come", false),
-    IDLE("it was idle", false),
-    VANISHED("the client does not answer pings", false),
-    PINGS("the client sends too many pings", true),
-    CANCELS("the client cancels too many calls before their answer", true),
-    MALFORMED("the client sends too many malformed frames", true),
-    CONTROL_FRAMES("the client sends too many control frames", true);
+    EVICTED("the client exceeded its share of resources", false),
+    NO_REQUEST("no request received", false),
+    IDLE("idle timeout", false),
+    VANISHED("the client did not respond to pings", false),
+    PINGS("the client sent too many pings", true),
+    CANCELS("the client canceled too many pending requests", true),
+    MALFORMED("the client sent too many malformed frames", true),
+    CONTROL_FRAMES("the client sent too many control frames", true);
 
     private final String text;
     private final boolean abuse;
@@ -157,8 +157,8 @@ public final class ClientConnections {
     if (leftFiles < maxConnections) {
       maxConnections = (int) leftFiles;
       LOG.info(
-          "at most {} client connections, because of the limit on open files (ulimit -n),"
-              + " of which the member needs {}",
+          "limiting client connections to {} because of the open file limit (ulimit -n); the member"
+              + " reserves {} files for itself",
           maxConnections,
           ownFiles);
     }
@@ -309,7 +309,7 @@ public final class ClientConnections {
   void ended(Reason reason, Channel channel) {
     Check.present(ended.get(reason), "a reason without a count").increment();
     LOG.atLevel(reason.abuse ? Level.WARN : Level.DEBUG)
-        .log("the connection of {} ends: {}", channel.remoteAddress(), reason.text);
+        .log("closing connection from {}: {}", channel.remoteAddress(), reason.text);
   }
 
   /**

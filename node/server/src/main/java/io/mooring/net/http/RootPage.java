@@ -21,12 +21,12 @@ final class RootPage {
    */
   RootPage(MemberInfo member, boolean console) {
     String product =
-        "Mooring %s, a strongly consistent key-value store that speaks etcd's v3 API (%s)."
+        "Mooring %s, a strongly consistent key-value store that implements the etcd v3 API (%s)."
             .formatted(member.ownVersion(), member.etcdVersion());
     String identity =
         String.format(
             Locale.ROOT,
-            "This is member %x of cluster %x, on the storage engine %s.",
+            "This is member %x of cluster %x, using the %s storage engine.",
             member.memberId(),
             member.clusterId(),
             member.engine());
@@ -35,21 +35,18 @@ final class RootPage {
         %s
         %s
 
-        Data is read and written by gRPC, with any client of etcd:
+        Read and write data over gRPC with any etcd client:
           etcdctl put greeting hello
         or as JSON (greeting in base64):
           curl localhost:2379/v3/kv/range -d '{"key": "Z3JlZXRpbmc="}'
 
-        Over HTTP:
-          /version            versions of server and cluster
-          /health             whether this member can serve
-          /livez, /readyz     the same as probes; ?verbose shows each check
-          /metrics            figures for Prometheus
+        HTTP endpoints:
+          /version            server and cluster versions
+          /health             whether this member can serve requests
+          /livez, /readyz     liveness and readiness probes; ?verbose shows each check
+          /metrics            Prometheus metrics
         %s"""
-            .formatted(
-                product,
-                identity,
-                console ? "  /console/           the console, for a browser\n" : "");
+            .formatted(product, identity, console ? "  /console/           web console\n" : "");
     html =
         """
         <!DOCTYPE html>
@@ -63,17 +60,17 @@ final class RootPage {
         <h1>Mooring</h1>
         <p>%s</p>
         <p>%s</p>
-        <p>Data is read and written by gRPC, with any client of etcd:</p>
+        <p>Read and write data over gRPC with any etcd client:</p>
         <pre>etcdctl put greeting hello</pre>
         <p>or as JSON (<code>greeting</code> in base64):</p>
         <pre>curl localhost:2379/v3/kv/range -d '{"key": "Z3JlZXRpbmc="}'</pre>
-        <p>Over HTTP:</p>
+        <p>HTTP endpoints:</p>
         <ul>
-        <li><a href="/version">/version</a>: versions of server and cluster</li>
-        <li><a href="/health">/health</a>: whether this member can serve</li>
-        <li><a href="/livez?verbose">/livez</a>, <a href="/readyz?verbose">/readyz</a>: the same as
-        probes, check by check</li>
-        <li><a href="/metrics">/metrics</a>: figures for Prometheus</li>
+        <li><a href="/version">/version</a>: server and cluster versions</li>
+        <li><a href="/health">/health</a>: whether this member can serve requests</li>
+        <li><a href="/livez?verbose">/livez</a>, <a href="/readyz?verbose">/readyz</a>: liveness and
+        readiness probes</li>
+        <li><a href="/metrics">/metrics</a>: Prometheus metrics</li>
         </ul>
         </body>
         </html>

@@ -30,9 +30,10 @@ public final class Inquiries {
 
   private static final WireError OLDER_RELEASE =
       new TransportError(
-          Code.UNIMPLEMENTED, "mooring: the member runs an older release, which cannot do this");
+          Code.UNIMPLEMENTED,
+          "mooring: the member runs an older release that does not support this request");
   private static final WireError NO_ANSWER =
-      new TransportError(Code.UNAVAILABLE, "mooring: the member does not answer");
+      new TransportError(Code.UNAVAILABLE, "mooring: the member is not responding");
 
   /** The way to the other members. */
   @FunctionalInterface

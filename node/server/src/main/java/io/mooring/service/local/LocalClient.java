@@ -102,7 +102,7 @@ public final class LocalClient {
             reply -> {
               if (reply.size() > maxReplyBytes) {
                 reply.close();
-                String text = "mooring: the keys have more than " + maxReplyBytes + " bytes";
+                String text = "mooring: the response is larger than " + maxReplyBytes + " bytes";
                 throw new TransportError(Code.RESOURCE_EXHAUSTED, text).exception();
               }
               return parse(reply, TxnResponse.parser());

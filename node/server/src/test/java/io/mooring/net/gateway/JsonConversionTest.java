@@ -168,7 +168,7 @@ class JsonConversionTest {
                 .setKey(com.google.protobuf.ByteString.copyFromUtf8("a"))
                 .setSortTarget(RangeRequest.SortTarget.MOD)
                 .build());
-    assertThat(refusal(range, json)).contains("/sortOrder is given twice");
+    assertThat(refusal(range, json)).contains("/sortOrder is specified more than once");
   }
 
   /** A compare with version 0 asks whether a key is absent, so the zero must arrive. */
@@ -189,9 +189,9 @@ class JsonConversionTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "{\"key\":\"a$==\"} | /key must be a string in base64",
-        "{\"key\":\"YQ=\"} | /key must be a string in base64",
-        "{\"key\":1} | /key must be a string in base64",
+        "{\"key\":\"a$==\"} | /key must be a base64 string",
+        "{\"key\":\"YQ=\"} | /key must be a base64 string",
+        "{\"key\":1} | /key must be a base64 string",
         "{\"lease\":\"9223372036854775808\"} | /lease must be a whole number from -92",
         "{\"lease\":-9223372036854775809} | /lease must be a whole number",
         "{\"lease\":1.5} | /lease must be a whole number",
@@ -202,15 +202,15 @@ class JsonConversionTest {
         "{\"lease\":true} | /lease must be a whole number",
         "{\"lease\":[1]} | /lease must be a whole number",
         "{\"prev_kv\":\"true\"} | /prev_kv must be true or false",
-        "{\"key\":\"YQ==\",\"key\":\"YQ==\"} | /key is given twice",
-        "{\"prev_kv\":true,\"prevKv\":true} | /prevKv is given twice",
-        "{\"key\" \"YQ==\"} | was expecting a colon",
-        "{\"key\":\"YQ==\",} | double-quote to start field name",
-        "{key:\"YQ==\"} | double-quote to start field name",
-        "{'key':\"YQ==\"} | double-quote to start field name",
-        "{\"key\":NaN} | Non-standard token 'NaN'",
-        "{\"lease\":01} | Leading zeroes not allowed",
-        "{\"key\":\"YQ==\"] | close marker",
+        "{\"key\":\"YQ==\",\"key\":\"YQ==\"} | /key is specified more than once",
+        "{\"prev_kv\":true,\"prevKv\":true} | /prevKv is specified more than once",
+        "{\"key\" \"YQ==\"} | missing colon",
+        "{\"key\":\"YQ==\",} | a key in double quotes",
+        "{key:\"YQ==\"} | a key in double quotes",
+        "{'key':\"YQ==\"} | a key in double quotes",
+        "{\"key\":NaN} | invalid number",
+        "{\"lease\":01} | invalid number",
+        "{\"key\":\"YQ==\"] | closing bracket",
         "{/* */} | comment",
         "[] | must be a JSON object",
         "null | must be a JSON object",
@@ -275,7 +275,7 @@ class JsonConversionTest {
   @Test
   void aPasswordWithoutQuotesIsNotRepeated() {
     assertThat(refusal(request("/v3/auth/authenticate"), "{\"password\":Sesame}"))
-        .contains("Unrecognized token")
+        .contains("unquoted text")
         .doesNotContain("Sesame");
   }
 }

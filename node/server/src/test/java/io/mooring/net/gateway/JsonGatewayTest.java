@@ -129,12 +129,12 @@ class JsonGatewayTest {
         client.post("/v3/kv/put", "{\"key\":\"a$\"}"),
         400,
         3,
-        "invalid request: /key must be a string in base64");
+        "invalid request: /key must be a base64 string");
     assertError(
         client.post("/v3/kv/put", "{\"key\":\"YQ==\""),
         400,
         3,
-        "invalid request: the text ends within an object");
+        "invalid request: unexpected end of JSON input");
     assertError(
         client.post("/v3/kv/put", "key=a"), 400, 3, "invalid request: must be a JSON object");
     assertError(

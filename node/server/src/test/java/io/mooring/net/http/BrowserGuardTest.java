@@ -64,7 +64,7 @@ class BrowserGuardTest {
     serve(Set.of(), Set.of("*"));
     assertThat(send("POST", HOST, "Origin: https://evil.example"))
         .startsWith("http/1.1 403 ")
-        .contains("\"code\":7", "pages of https://evil.example may not call this server")
+        .contains("\"code\":7", "requests from https://evil.example are not allowed")
         .doesNotContain("access-control");
     assertRefused("Origin: null");
     assertRefused("Origin: http://kv.example");

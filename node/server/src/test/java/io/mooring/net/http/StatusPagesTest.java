@@ -100,7 +100,7 @@ class StatusPagesTest {
         .startsWith("HTTP/1.1 200 ")
         .containsIgnoringCase("content-type: text/plain; charset=utf-8\r\n")
         .containsIgnoringCase("vary: accept\r\n")
-        .contains("Mooring 0.1.0", "etcd's v3 API (3.7.1)", "storage engine lmdb", "  /metrics ")
+        .contains("Mooring 0.1.0", "etcd v3 API (3.7.1)", "lmdb storage engine", "  /metrics ")
         .doesNotContain("<");
     String html = send("GET", "/", "text/html,application/xhtml+xml,*/*;q=0.8");
     assertThat(html)

@@ -96,7 +96,7 @@ class ClientCapacityIT {
         instance.awaitAnswer();
       }
       Renewals.on(host(member, OTHER).http2());
-      member.awaitOutput("clients hold");
+      member.awaitOutput("clients are using");
       disconnect();
       Stores.awaitWrites(writer);
       Stores.await().until(() -> Stores.deleteBelow(writer, Math.min(KEYS, keys + 80_000)).ok());
@@ -176,7 +176,7 @@ class ClientCapacityIT {
       assertThat(leak.cancelled).hasValue(0);
       assertThat(other.cancelled).hasValue(0);
       assertThat(Calls.put(shop, "still", "served").ok()).isTrue();
-      member.awaitOutput("is the user shop at 127.0.0.1");
+      member.awaitOutput("is user shop at 127.0.0.1");
     }
   }
 

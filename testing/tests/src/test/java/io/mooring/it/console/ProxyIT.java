@@ -89,7 +89,7 @@ class ProxyIT {
         };
     try (ReverseProxy proxy = new ReverseProxy(cluster.url(0), stripping)) {
       open(browser, proxy, "keys?key=/a");
-      browser.awaitText("main", "may not call", "Host");
+      browser.awaitText("main", "are not allowed", "Host");
       assertThat(browser.text("main")).doesNotContain("roles");
     }
   }

@@ -39,7 +39,9 @@ class DangersIT {
   void aPlainDialectBesideClientCertificatesIsReported() {
     try (MooringCluster cluster =
         MooringCluster.builder().mutualTls().flag("listen-consul", "127.0.0.1:0").start()) {
-      assertThat(cluster.logs()).contains("danger plain-listener").contains("at --listen-consul");
+      assertThat(cluster.logs())
+          .contains("health warning plain-listener")
+          .contains("at --listen-consul");
     }
   }
 

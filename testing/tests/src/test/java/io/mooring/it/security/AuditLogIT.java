@@ -211,8 +211,8 @@ class AuditLogIT {
           .atMost(Duration.ofSeconds(30))
           .ignoreExceptions()
           .until(() -> Files.readString(file).contains("/after"));
-      server.awaitOutput("cannot be written");
-      assertThat(server.output()).contains("cannot be written", "No space left on device");
+      server.awaitOutput("cannot write to audit log");
+      assertThat(server.output()).contains("cannot write to audit log", "No space left on device");
     }
   }
 

@@ -214,7 +214,8 @@ class PluginIT {
   @Tag("gate")
   void theBenchmarkMeasuresIt() {
     Path page = temp.resolve("page.html");
-    assertThat(run(1, "bench", "--engine-option=shelves=2")).contains("lmdb has only the options");
+    assertThat(run(1, "bench", "--engine-option=shelves=2"))
+        .contains("lmdb supports only the options");
     try (ServerProcess bench =
         start(
             "bench",

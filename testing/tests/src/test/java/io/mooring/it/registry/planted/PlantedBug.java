@@ -80,7 +80,7 @@ enum PlantedBug {
   /** A plain listener beside client certificates is taken for harmless. */
   G10_PLAIN_LISTENER_IN_SILENCE(
       "it.registry.DangersIT#aPlainDialectBesideClientCertificatesIsReported",
-      "danger plain-listener",
+      "health warning plain-listener",
       "member.MemberTls",
       "} else if (!MemberUrl.isSecure(dialect.listen())) {",
       "} else if (MemberUrl.isSecure(dialect.listen())) {");
