@@ -300,7 +300,7 @@
 # Host names accepted in HTTP requests without TLS, as protection against DNS rebinding. * allows all names.
 #host-whitelist: '*'
 
-# Authentication token type: simple, or jwt with options, such as jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m. For HS256, HS384 and HS512, the secret is every byte of the priv-key file.
+# Authentication token type: simple, or jwt followed by the options sign-method, pub-key, priv-key and ttl, as in jwt,sign-method=RS256,priv-key=FILE. For HS256, HS384 and HS512, the secret is every byte of the priv-key file.
 #auth-token: simple
 
 # Idle time after which a simple token expires, in seconds.

@@ -122,7 +122,8 @@ public final class MaintenanceService {
       response.addErrors(goText(alarm));
     }
     if (disputed.getAsBoolean()) {
-      response.addErrors("this member has an unresolved state hash mismatch; see docs/reference/damage.md");
+      response.addErrors(
+          "this member has an unresolved state hash mismatch; see docs/reference/damage.md");
     }
     return proposer.reply(response.build(), view.revision());
   }

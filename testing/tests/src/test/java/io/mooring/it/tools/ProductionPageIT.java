@@ -96,7 +96,9 @@ class ProductionPageIT {
     Path promtool = Tools.need("promtool", "prometheus");
     assertThat(follow("Install").lines().filter(line -> line.contains("https://"))).hasSize(3);
     for (Machine machine : machines) {
-      assertThat(machine.server.output()).doesNotContain("TLS connection").doesNotContainPattern("TLS handshake with \\S+ failed");
+      assertThat(machine.server.output())
+          .doesNotContain("TLS connection")
+          .doesNotContainPattern("TLS handshake with \\S+ failed");
     }
 
     follow("Enable authentication");
