@@ -3,6 +3,7 @@ package io.mooring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.cli.command.Command;
+import io.mooring.cli.command.GlobalOptions;
 import io.mooring.config.FlagCatalogue;
 import io.mooring.testing.Sources;
 import java.io.IOException;
@@ -101,7 +102,8 @@ class DocumentedCommandsTest {
   /** Follows the words down to a command, and looks for the flags there. */
   private void check(String arguments, List<String> faults) {
     CommandLine command = program;
-    for (String word : arguments.strip().split(" +")) {
+    List<String> words = List.of(arguments.strip().split(" +", -1));
+    for (String word : words.subList(GlobalOptions.skip(words), words.size())) {
       if (command.getSubcommands().isEmpty() || !word.matches("[a-z][a-z-]*")) {
         break;
       }
