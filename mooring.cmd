@@ -20,7 +20,7 @@ if exist "%built%" goto start
 
 :build
 del "%jar%.built*" >nul 2>&1
-echo mooring: building (1 to 4 minutes; the first build fetches libraries) 1>&2
+echo mooring: building (takes 1 to 4 minutes; the first build downloads dependencies) 1>&2
 pushd "%project%"
 call mvn -B -q -Pprogram -pl cli -am package 1>&2
 set "status=%errorlevel%"
@@ -34,9 +34,9 @@ set "options=-XX:+ExitOnOutOfMemoryError -XX:-OmitStackTraceInFastThrow -Dfile.e
 exit /b %errorlevel%
 
 :no_java
-echo mooring: needs Java 17 or newer. Set JAVA_HOME 1>&2
+echo mooring: Java 17 or later is required. Install it, or set JAVA_HOME 1>&2
 exit /b 1
 
 :no_build
-echo mooring: the build failed. It needs a JDK, and Maven (mvn) from 3.8.7 up on the PATH 1>&2
+echo mooring: the build failed. It requires a JDK, and Maven (mvn) 3.8.7 or later on the PATH 1>&2
 exit /b 1

@@ -64,41 +64,44 @@ public final class Commands {
   private static final List<Group> GROUPS =
       List.of(
           new Group(
-              "On this machine",
-              new Line("run a cluster with sample services, until Ctrl-C", DemoCommand.class),
-              new Line("start, stop and kill the members of a local cluster", ClusterCommand.class),
-              new Line("show the settings in force, and their sources", ConfigCommand.class)),
+              "Local development",
+              new Line("Run a demo cluster with sample services", DemoCommand.class),
+              new Line("Start, stop and kill the members of a local cluster", ClusterCommand.class),
+              new Line("Show and validate a member's configuration", ConfigCommand.class)),
           new Group(
               "Keys",
               new Line(
-                  "read, write and delete keys",
+                  "Read, write and delete keys",
                   GetCommand.class,
                   PutCommand.class,
                   DelCommand.class),
-              new Line("print changes as they happen", WatchCommand.class),
+              new Line("Watch keys for changes", WatchCommand.class),
               new Line(
-                  "list the versions of a key; undo changes",
+                  "List the versions of a key; undo changes",
                   HistoryCommand.class,
                   RevertCommand.class),
-              new Line("grant, renew and revoke leases", LeaseCommand.class)),
+              new Line("Grant, renew and revoke leases", LeaseCommand.class)),
           new Group(
               "Service registry",
-              new Line("list the services and their instances", ServicesCommand.class),
+              new Line("List services and their instances", ServicesCommand.class),
               new Line(
-                  "add or remove an instance with health checks",
+                  "Add or remove an instance with health checks",
                   RegisterCommand.class,
                   DeregisterCommand.class),
               new Line(
-                  "take an instance out of service, or put it back",
+                  "Take an instance out of service, or put it back",
                   ControlCommand.Drain.class,
                   ControlCommand.Undrain.class),
-              new Line("change an instance's share of the traffic", ControlCommand.Weight.class)),
+              new Line("Change an instance's share of traffic", ControlCommand.Weight.class)),
           new Group(
               "Operations",
-              new Line("show all members; check one", StatusCommand.class, HealthCommand.class),
-              new Line("found a cluster of members that wait for it", InitCommand.class),
               new Line(
-                  "add, remove and compare members; choose the leader",
+                  "Show cluster status; check a member's health",
+                  StatusCommand.class,
+                  HealthCommand.class),
+              new Line("Bootstrap a new cluster", InitCommand.class),
+              new Line(
+                  "Manage cluster membership; transfer leadership",
                   MemberCommand.class,
                   MemberCommand.MoveLeader.class),
               new Line(
@@ -106,25 +109,26 @@ public final class Commands {
                   AlarmCommand.class,
                   CompactCommand.class,
                   DefragCommand.class),
-              new Line("save, check and restore backups", SnapshotCommand.class),
-              new Line("check a stopped member's files for damage", VerifyCommand.class),
-              new Line("make a cluster of one after a majority is lost", RecoverCommand.class),
-              new Line("move a running store to a new cluster", ImportCommand.class)),
+              new Line("Save, verify and restore backups", SnapshotCommand.class),
+              new Line("Check a stopped member's data for corruption", VerifyCommand.class),
+              new Line("Recover from a permanent loss of quorum", RecoverCommand.class),
+              new Line("Migrate a live etcd or Mooring cluster to a new one", ImportCommand.class)),
           new Group(
               "Security",
-              new Line("make and renew certificates", CertCommand.class),
+              new Line("Create and renew TLS certificates", CertCommand.class),
               new Line(
-                  "manage users and permissions; turn logins on",
+                  "Manage users, roles and authentication",
                   UserCommand.class,
                   RoleCommand.class,
                   AuthCommand.class)),
           new Group(
               "Tools",
-              new Line("compare storage engines, or servers", BenchCommand.class),
-              new Line("simulate clusters under faults", SimCommand.class),
-              new Line("print the completion script for bash and zsh", CompletionCommand.class),
+              new Line("Benchmark storage engines, or compare with etcd", BenchCommand.class),
+              new Line("Run a deterministic fault simulation", SimCommand.class),
               new Line(
-                  "print the versions; explain a command",
+                  "Print the shell completion script for bash and zsh", CompletionCommand.class),
+              new Line(
+                  "Print version information; show help for a command",
                   VersionCommand.class,
                   HelpCommand.class)));
 
@@ -187,11 +191,11 @@ public final class Commands {
     StringBuilder out = new StringBuilder();
     out.append(
         """
-        Usage: mooring [start] [flags]   starts one member
-               mooring COMMAND ...
+        Usage: mooring [start] [flags]                 Start a member
+               mooring [global options] COMMAND ...    Run a command
 
-        A strongly consistent, replicated key-value store with etcd's v3 API, built for
-        service registries. Its storage engine is LMDB, RocksDB or memory.
+        Mooring is a distributed key-value store built for service registries. It
+        implements the etcd v3 API and stores its data in LMDB, RocksDB or memory.
         """);
     for (Group group : GROUPS) {
       out.append('\n').append(group.title()).append(":\n");
@@ -203,9 +207,9 @@ public final class Commands {
     out.append(
         """
 
-        mooring help COMMAND explains a command and its options.
-        mooring help start lists all flags of a member, such as --config-file,
-        --data-dir, --listen-client-urls and --storage-engine.
+        Run "mooring help COMMAND" for the options of a command.
+        Run "mooring help start" for the flags of a member, such as --data-dir.
+        Global options include --endpoints, --user, --certs-dir and --write-out.
         """);
     return out.toString();
   }

@@ -16,9 +16,9 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "completion",
     description = {
-      "Prints a script with which bash and zsh complete commands and flags.",
+      "Print the shell completion script for bash and zsh.",
       "",
-      "Put this line into ~/.bashrc or ~/.zshrc:",
+      "To enable completion, add this line to ~/.bashrc or ~/.zshrc:",
       "",
       "  source <(mooring completion)"
     })
@@ -27,7 +27,7 @@ final class CompletionCommand implements Command {
   @Parameters(
       arity = "0..1",
       paramLabel = "SHELL",
-      description = "bash or zsh; one script serves both")
+      description = "bash or zsh (the script is the same for both)")
   private String shell = "bash";
 
   @Override

@@ -30,7 +30,7 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "config",
     exitCodeOnInvalidInput = 1,
-    description = "Shows and checks the settings of a member.",
+    description = "Show and validate a member's configuration.",
     subcommands = {
       ConfigCommand.Show.class,
       ConfigCommand.Check.class,
@@ -55,11 +55,11 @@ final class ConfigCommand {
     final StartPreview preview(Invocation invocation) {
       if (!flags.isEmpty() && flags.get(0).matches("[^-].*\\.(ya?ml|json|conf)")) {
         throw UsageException.invalid(
-            "a file needs its flag: --config-file " + Hints.quote(flags.get(0)));
+            "to use a configuration file, pass --config-file " + Hints.quote(flags.get(0)));
       }
       CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
       if (parsed.action() == CommandLineParser.Action.VERSION) {
-        invocation.noteIgnored("--version", "it is no setting; see mooring version");
+        invocation.noteIgnored("--version", "it is not a setting; run mooring version instead");
       }
       return new StartPreview(parsed, invocation.environment(), Plugins.engines());
     }
@@ -69,10 +69,11 @@ final class ConfigCommand {
       name = "show",
       customSynopsis = "mooring config show [flags]",
       description = {
-        "Prints the settings of a start with the same flags, environment and file.",
+        "Print the configuration that a member would start with.",
         "",
-        "It shows each with its value, the place that sets it, and its default. It also checks"
-            + " them, and starts nothing."
+        "Reads the same flags, environment variables and configuration file as a member,"
+            + " validates them, and prints each setting's value, source and default. No member is"
+            + " started."
       })
   static final class Show extends WithServerFlags {
     @Override
@@ -86,11 +87,12 @@ final class ConfigCommand {
       name = "check",
       customSynopsis = "mooring config check [flags]",
       description = {
-        "Checks the settings of a start strictly: it fails at any warning.",
+        "Validate a member's configuration, treating warnings as errors.",
         "",
-        "A member starts in spite of a misspelt key or variable. This command takes the same"
-            + " flags, environment and --config-file, starts nothing, and exits with 1 if a start"
-            + " would refuse a setting or warn of one."
+        "A member starts even if a configuration key or environment variable is misspelled. This"
+            + " command reads the same flags, environment variables and --config-file, and exits"
+            + " with 1 if startup would fail or log a configuration warning. No member is"
+            + " started."
       })
   static final class Check extends WithServerFlags {
     @Override
@@ -103,13 +105,13 @@ final class ConfigCommand {
       int count = start.warnings.size();
       if (count > 0) {
         err.println(
-            "mooring: the settings have " + count + (count == 1 ? " warning" : " warnings"));
+            "mooring: the configuration has " + count + (count == 1 ? " warning" : " warnings"));
         return 1;
       }
       invocation
           .out()
           .printf(
-              "the settings are valid: member %s, engine %s, data in %s%n",
+              "the configuration is valid: member %s, engine %s, data directory %s%n",
               start.config.name(), start.engine, start.config.dataDir().toAbsolutePath());
       return 0;
     }
@@ -118,7 +120,7 @@ final class ConfigCommand {
   @CommandLine.Command(
       name = "sample",
       exitCodeOnInvalidInput = 1,
-      description = "Prints a configuration file with every setting and its default.")
+      description = "Print a sample configuration file with every setting and its default.")
   static final class Sample implements Command {
     @Override
     public int run(Invocation invocation) {
@@ -130,7 +132,7 @@ final class ConfigCommand {
   @CommandLine.Command(
       name = "reference",
       exitCodeOnInvalidInput = 1,
-      description = "Prints the page docs/reference/flags.md.")
+      description = "Print the flag reference (docs/reference/flags.md) as Markdown.")
   static final class Reference implements Command {
     @Override
     public int run(Invocation invocation) {
@@ -159,7 +161,7 @@ final class ConfigCommand {
         out.printf(format, flag.name(), shown(value), origin, shown(flag.defaultValue()));
       }
     }
-    out.printf("%n%-34s %s%n", "ENGINE OPTION", "MEANING");
+    out.printf("%n%-34s %s%n", "ENGINE OPTION", "DESCRIPTION");
     for (String engine : engines.names()) {
       for (EngineOption<?> option : engines.provider(engine).supportedOptions()) {
         out.printf("%-34s %s%n", engine + "." + option.name(), option.description());
@@ -182,9 +184,9 @@ final class ConfigCommand {
     StringBuilder out = new StringBuilder();
     out.append(
         """
-        # Every setting of Mooring with its default. Copy this file, remove the # before the
-        # settings that you change, and start with: ./mooring --config-file FILE
-        # Written by: ./mooring config sample
+        # All Mooring settings with their defaults. Copy this file, uncomment the settings that
+        # you want to change, and start a member with: ./mooring --config-file FILE
+        # Generated by: ./mooring config sample
         """);
     for (Group group : Group.values()) {
       out.append("\n# ").append(group.title()).append('\n');
@@ -213,15 +215,15 @@ final class ConfigCommand {
         """
         # All settings
 
-        Each is a flag (`--name m1`), an environment variable (`MOORING_NAME` or `ETCD_NAME`) and a
-        key of the configuration file (`name: m1`). [configuration.md](configuration.md) explains
-        the rules, and what differs from etcd. `mooring config show` prints the values in force
-        and where each comes from, and `mooring config check` fails if one is misspelt. This page
-        is written by `mooring config reference`.
+        You can specify each setting as a flag (`--name m1`), an environment variable
+        (`MOORING_NAME` or `ETCD_NAME`) or a key in the configuration file (`name: m1`).
+        [Configuration](configuration.md) explains precedence and the differences from etcd.
+        `mooring config show` prints each effective value and its source, and `mooring config check`
+        fails if a setting is misspelled. This page is generated by `mooring config reference`.
         """);
     for (Group group : Group.values()) {
       out.append("\n## ").append(group.title()).append("\n\n");
-      out.append("| setting | default | meaning |\n|---|---|---|\n");
+      out.append("| Setting | Default | Description |\n|---|---|---|\n");
       rows(out, group, Treatment.HONOURED);
     }
     out.append(
@@ -229,9 +231,9 @@ final class ConfigCommand {
 
         ## Accepted without effect
 
-        etcd has these settings. Mooring notes them in the log and goes on.
+        Mooring accepts these etcd settings for compatibility. It logs them and ignores them.
 
-        | setting | why it has no effect |
+        | Setting | Why it has no effect |
         |---|---|
         """);
     Map<String, StringJoiner> namesByReason = new LinkedHashMap<>();

@@ -10,12 +10,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Parameters;
 
 /** The command {@code mooring help}. */
-@CommandLine.Command(name = "help", description = "Lists the commands, or explains one.")
+@CommandLine.Command(name = "help", description = "List all commands, or show help for one.")
 final class HelpCommand implements Command {
 
   @Parameters(
       paramLabel = "COMMAND",
-      description = "such as cert or snapshot save; start for the flags of a member")
+      description = "Command name, such as cert or snapshot save; use start for a member's flags")
   private List<String> names = new ArrayList<>();
 
   @Override
@@ -33,7 +33,7 @@ final class HelpCommand implements Command {
       CommandLine next = command.getSubcommands().get(name);
       if (next == null) {
         throw UsageException.invalid(
-            "help", name, "is no command of " + command.getCommandSpec().qualifiedName());
+            "help", name, "is not a subcommand of " + command.getCommandSpec().qualifiedName());
       }
       command = next;
     }

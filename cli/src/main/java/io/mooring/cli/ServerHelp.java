@@ -20,14 +20,14 @@ final class ServerHelp {
         """
         Usage: mooring [start] [flags]
 
-        Starts one member.
+        Start a member.
 
-        Each flag is written --flag value, --flag=value, or with one dash. It can also be set by an
-        environment variable, MOORING_ or ETCD_ and the name in capitals (MOORING_DATA_DIR), or as a
-        key of the file named by --config-file. A flag wins over the environment, the environment
-        over the file, the file over the default.
+        Write a flag as --flag value or --flag=value; a single dash also works. Every flag can also
+        be set as an environment variable with the prefix MOORING_ or ETCD_ (MOORING_DATA_DIR), or
+        as a key in the --config-file. Flags override environment variables, which override the
+        configuration file.
 
-        Flags marked * are accepted for etcd's sake and have no effect.
+        Flags marked * are accepted for etcd compatibility and have no effect.
         """);
     for (Group group : Group.values()) {
       out.append('\n').append(group.title()).append(":\n");
@@ -41,11 +41,15 @@ final class ServerHelp {
         """
 
         Other flags:
-          -h, --help      list the commands; after start, print this text
-              --version   print the versions
+          -h, --help      List the commands; after start, print this help
+              --version   Print version information
 
-        Exit codes: 0 clean stop, 1 an invalid argument, setting, address or directory, 2 a
-        flag that cannot be parsed, or a defect. SIGTERM, SIGINT and SIGHUP stop it cleanly.
+        SIGTERM, SIGINT and SIGHUP shut the member down cleanly.
+
+        Exit codes:
+          0   Clean shutdown
+          1   Invalid argument, setting, address or directory
+          2   Unknown or incomplete flag, or a fatal error
         """);
     return out.toString();
   }
@@ -64,7 +68,7 @@ final class ServerHelp {
     } while (out.length() - start < HELP_COLUMN);
     append(out, flag.help(), start);
     if (!flag.defaultValue().isEmpty() && flag.treatment() != Treatment.NOTED) {
-      append(out, "[" + flag.defaultValue() + "]", start);
+      append(out, "(default: " + flag.defaultValue() + ")", start);
     }
     out.append('\n');
   }

@@ -15,16 +15,16 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "sim",
     description = {
-      "Looks for broken guarantees in simulated clusters under faults.",
+      "Run a deterministic fault simulation and check Mooring's guarantees.",
       "",
-      "It simulates clusters of 3 to 7 members on one thread, with the real code of the members and"
-          + " simulated clocks, disks, networks and clients. Members crash, lose their power,"
-          + " pause, are cut off, and have disks that hang or fail. At the end every answer that a"
-          + " client got is checked against docs/reference/guarantees.md.",
+      "Simulates clusters of 3 to 7 members on a single thread, using the real member code with"
+          + " simulated clocks, disks, networks and clients. The faults include crashes, power"
+          + " loss, pauses, network partitions, and disks that hang or fail. Every response that"
+          + " a client received is then checked against docs/reference/guarantees.md.",
       "",
-      "Everything that happens follows from a number, the seed, so a seed repeats its run exactly."
-          + " The command prints one line for each seed. It ends at the first one that breaks a"
-          + " guarantee: then it prints which, and what happened before, and its exit code is 1."
+      "A seed determines the whole run, so the same seed reproduces it exactly. The command"
+          + " prints one line per seed. At the first violation, it prints the guarantee and the"
+          + " preceding events, and exits with 1."
     })
 final class SimCommand implements Command {
 
@@ -40,12 +40,12 @@ final class SimCommand implements Command {
       names = "--seed",
       order = 1,
       paramLabel = "N",
-      description = "the first seed; the next runs take the next ones [a random one]")
+      description = "Seed of the first run; later runs increment it (default: random)")
   void seed(String text) {
     first = number("seed", text, 0);
   }
 
-  @Option(names = "--seeds", order = 2, paramLabel = "K", description = "number of runs")
+  @Option(names = "--seeds", order = 2, paramLabel = "K", description = "Number of runs")
   void seeds(String text) {
     seeds = number("seeds", text, 1);
   }
@@ -54,7 +54,8 @@ final class SimCommand implements Command {
       names = "--minutes",
       order = 3,
       paramLabel = "M",
-      description = "starts no further run after this time [1, unless --seeds is given]")
+      description =
+          "Start no new run after this many minutes (default: 1, or unlimited with --seeds)")
   void minutes(String text) {
     minutes = number("minutes", text, 1);
   }
@@ -63,7 +64,7 @@ final class SimCommand implements Command {
       names = "--seconds",
       order = 4,
       paramLabel = "S",
-      description = "simulated time in which faults occur in each run [15]")
+      description = "Simulated seconds of fault injection per run (default: 15)")
   void seconds(String text) {
     seconds = number("seconds", text, 1);
   }
@@ -73,8 +74,8 @@ final class SimCommand implements Command {
       order = 5,
       paramLabel = "NAME",
       description =
-          "the storage engine: memory, lmdb or rocksdb. The last two run on a simulated store,"
-              + " without their native code [each seed chooses]")
+          "Storage engine: memory, lmdb or rocksdb. The last two run on simulated storage,"
+              + " without their native code (default: chosen by the seed)")
   void engine(String name) {
     if (!Simulation.engines().contains(name)) {
       throw UsageException.syntax("sim: --storage-engine must be memory, lmdb or rocksdb");
@@ -86,7 +87,7 @@ final class SimCommand implements Command {
   private static long number(String name, String text, long min) {
     // Up to 18 digits, so that no sum of a seed and a number of runs overflows.
     if (!text.matches("\\d{1,18}") || Long.parseLong(text) < min) {
-      throw UsageException.syntax("sim: --" + name + " needs a positive number");
+      throw UsageException.syntax("sim: --" + name + " must be a positive number");
     }
     return Long.parseLong(text);
   }
@@ -99,7 +100,7 @@ final class SimCommand implements Command {
       return new Simulation(invocation.out(), seconds, engine)
           .run(first, seeds, TimeUnit.MINUTES.toNanos(limit));
     } catch (IOException e) {
-      throw new StartException("sim: no directory for temporary files: " + e.getMessage());
+      throw new StartException("sim: cannot create a temporary directory: " + e.getMessage());
     }
   }
 }

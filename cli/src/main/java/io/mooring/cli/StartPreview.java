@@ -74,8 +74,9 @@ final class StartPreview {
     long limitBytes = provider.defaultQuotaBytes(heapBytes);
     if (limitBytes > 0 && limitBytes < config.limits().quotaBytes()) {
       notes.add(
-          ("with a heap of %s MiB, the engine %s is full at %s MiB, below quota-backend-bytes."
-                  + " That limits the whole cluster; raise -Xmx in MOORING_JAVA_OPTS")
+          ("with a %s MiB heap, the %s engine can store only %s MiB, which is less than"
+                  + " quota-backend-bytes and limits the whole cluster; raise -Xmx in"
+                  + " MOORING_JAVA_OPTS")
               .formatted(heapBytes >> 20, engine, limitBytes >> 20));
     }
   }
@@ -84,7 +85,8 @@ final class StartPreview {
     // A user who only wants to look may not be allowed into the directory.
     Path format = DataFile.FORMAT.in(config.dataDir());
     if (!Files.isReadable(format) && !Files.notExists(format)) {
-      notes.add("cannot read " + format + ", which names the engine of an existing store");
+      notes.add(
+          "cannot read " + format + ", so the storage engine of the existing data is unknown");
       formatKnown = false;
       setEngine(UNKNOWN);
       return;
@@ -97,7 +99,7 @@ final class StartPreview {
       setEngine(MemberFolder.engine(config));
       engines.provider(stored.engine()); // a start needs it, also to convert the store
       if (!engine.equals(stored.engine())) {
-        notes.add("a start converts the store from " + stored.engine() + " to " + engine);
+        notes.add("startup will convert the store from " + stored.engine() + " to " + engine);
       }
     } catch (StartException e) {
       warnings.add(String.valueOf(e.getMessage()));

@@ -8,7 +8,7 @@ import picocli.CommandLine;
 /** The command {@code mooring version}, which prints what {@code mooring --version} does. */
 @CommandLine.Command(
     name = "version",
-    description = "Prints the versions of Mooring, its API and Java, and the storage engines.")
+    description = "Print the Mooring, etcd API and Java versions, and the storage engines.")
 final class VersionCommand implements Command {
 
   @Override

@@ -115,7 +115,7 @@ class CertificateDrainTest {
     assertThat(root.output("drain cart b")).isEqualTo("cart b is DRAINED\n");
     assertThat(root.err()).contains("still call it");
     root.output("del /microservices/cart/b");
-    assertThat(root.output("undrain cart b")).isEqualTo("cart b is not registered now\n");
+    assertThat(root.output("undrain cart b")).isEqualTo("cart b is not currently registered\n");
     assertThat(root.run("undrain cart b")).isEqualTo(3);
   }
 }

@@ -151,9 +151,9 @@ class ClientCommandsTest {
     Stream.of("/below/a/1", "/below/a/2", "/below/a2")
         .forEach(key -> terminal.output("put", key, "v"));
     assertThat(terminal.run("get /below/")).isEqualTo(3);
-    assertThat(terminal.err()).contains("3 keys are below", "--prefix /below/\n");
+    assertThat(terminal.err()).contains("3 keys exist under", "--prefix /below/\n");
     assertThat(terminal.output("del /below/a")).isEqualTo("0\n");
-    assertThat(terminal.err()).contains("2 keys are below", "--prefix /below/a/\n");
+    assertThat(terminal.err()).contains("2 keys exist under", "--prefix /below/a/\n");
   }
 
   @ParameterizedTest
@@ -168,7 +168,7 @@ class ClientCommandsTest {
           slip.yaml                 | a: [1        | does not parse: line 1
           slip.yaml                 | - !Ref a     | ''
           slip                      | a: [1        | ''
-          slip                      | 5s~          | the newline at the end
+          slip                      | 5s~          | its trailing newline
           slip                      | a~b~         | ''
           slip=hello                | ''           | mooring put slip VALUE
           slip=hello                | v            | ''
@@ -188,7 +188,7 @@ class ClientCommandsTest {
     for (byte[] bad : List.of("a: [1".getBytes(UTF_8), "a: 1".getBytes(UTF_16))) {
       assertThatThrownBy(() -> terminal.input(bad).run("put --strict --ttl 1h", key))
           .isInstanceOfSatisfying(UsageException.class, e -> assertThat(e.exitCode()).isOne())
-          .hasMessageContaining("the document is not stored, since it does not parse");
+          .hasMessageContaining("the document was not stored because it does not parse");
     }
     assertThat(terminal.output("get --raw", key)).isEqualTo(good);
     assertThat(terminal.err()).isEmpty();
@@ -282,7 +282,7 @@ class ClientCommandsTest {
     assertThat(terminal.output("status")).contains(" " + status.getString("release") + " ");
     String dead = "127.0.0.1:" + Tools.freePort();
     assertThat(terminal.run("status --endpoints " + dead + "," + endpoint)).isEqualTo(1);
-    assertThat(terminal.out()).contains("no answer");
+    assertThat(terminal.out()).contains("unreachable");
     assertThat(terminal.err()).contains(dead + ": connection refused");
   }
 

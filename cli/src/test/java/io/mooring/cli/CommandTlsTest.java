@@ -172,7 +172,7 @@ class CommandTlsTest {
     terminal.output(
         command + secure.clientPort(),
         words("cacert=other.crt insecure-skip-tls-verify cert=ann.crt key=ann.key"));
-    assertThat(terminal.ignoredOptions()).containsExactly("the CA of --cacert");
+    assertThat(terminal.ignoredOptions()).containsExactly("the CA in --cacert");
   }
 
   @Test

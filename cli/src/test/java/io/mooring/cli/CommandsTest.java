@@ -28,29 +28,29 @@ class CommandsTest {
       textBlock =
           """
           helth                         | 1 | unknown command "helth"; did you mean health?
-          help snapshot safe            | 1 | "safe": is no command of mooring snapshot
-          cluster                       | 2 | cluster needs one of: start, status, stop, kill
+          help snapshot safe            | 1 | "safe": is not a subcommand of mooring snapshot
+          cluster                       | 2 | cluster requires a subcommand: start, status, stop
           cluster start --node=3        | 2 | unknown flag --node; did you mean --nodes?
           cluster start --nodes         | 2 | flag --nodes needs a value
           cluster start --nodes=0       | 1 | members: "0": must be a number from 1 to 6
           cluster start now             | 1 | unexpected argument "now"
           cluster stop 2                | 1 | unexpected argument "2"
-          cluster kill                  | 2 | cluster kill needs MEMBER
+          cluster kill                  | 2 | cluster kill requires MEMBER
           cluster kill 7                | 1 | member: "7"
           cluster restart 1 2           | 1 | unexpected argument "2"
           demo --dir=x                  | 2 | unknown flag --dir (see mooring demo --help)
           health http://a:1 http://b:1  | 2 | unexpected argument "http://b:1"
-          snapshot safe                 | 2 | snapshot needs one of: save, status, restore
-          snapshot save                 | 2 | snapshot save needs FILE
+          snapshot safe                 | 2 | snapshot requires a subcommand: save, status, restore
+          snapshot save                 | 2 | snapshot save requires FILE
           snapshot status a -w xml      | 1 | write-out: "xml"
           snapshot restore a --mark-compacted=no | 1 | mark-compacted: "no": must be true or false
-          import --endpoints a:1        | 2 | import needs --to TARGET
+          import --endpoints a:1        | 2 | import requires --to TARGET
           import --from a:1             | 2 | unknown flag --from
-          cert member                   | 2 | cert member needs NAME=HOST
+          cert member                   | 2 | cert member requires NAME=HOST
           cert member a=b --new-ca      | 2 | unknown flag --new-ca
           cert client a --days 0        | 1 | days: "0"
-          auth who-can a b --prefix     | 2 | only one of
-          config                        | 1 | config needs one of: show, check, sample, reference
+          auth who-can a b --prefix     | 2 | mutually exclusive
+          config                        | 1 | config requires a subcommand: show, check, sample
           config sample --x             | 1 | unknown flag --x
           bench --speed 3               | 1 | unknown flag --speed
           bench --keys                  | 1 | flag --keys needs a value
@@ -59,9 +59,9 @@ class CommandsTest {
           bench --from pom.xml          | 1 | pom.xml: not a backup: it is text
           bench --from /none            | 1 | --from: /none: no such file
           sim 5                         | 2 | unexpected argument "5"
-          sim --seeds 0                 | 2 | --seeds needs a positive number
-          sim --seed -1                 | 2 | --seed needs a positive number
-          sim --minutes=                | 2 | --minutes needs a positive number
+          sim --seeds 0                 | 2 | --seeds must be a positive number
+          sim --seed -1                 | 2 | --seed must be a positive number
+          sim --minutes=                | 2 | --minutes must be a positive number
           sim --engine x                | 2 | --storage-engine must be memory, lmdb or rocksdb
           sim --storage-engine x        | 2 | --storage-engine must be memory, lmdb or rocksdb
           bench --nodes many            | 1 | --members: many
@@ -72,37 +72,37 @@ class CommandsTest {
           get a --port 1                | 2 | unknown flag --port; did you mean --endpoints?
           put a -f b                    | 2 | unknown flag -f (see
           get a -n test                 | 1 | KEY: "a": must begin with a slash
-          del / --prefix -n default     | 1 | belong to the others
-          history                       | 2 | history needs KEY
-          revert a --previous --rev 1   | 2 | needs one of
+          del / --prefix -n default     | 1 | belong to other namespaces
+          history                       | 2 | history requires KEY
+          revert a --previous --rev 1   | 2 | requires exactly one of
           revert a --prefix --previous  | 2 | --previous takes one KEY
-          rehearse                      | 1 | rehearse needs DIRECTORY
-          get                           | 2 | get needs KEY
+          rehearse                      | 1 | rehearse requires DIRECTORY
+          get                           | 2 | get requires KEY
           get a --limit=-1              | 1 | limit: "-1": must be a number from 0
-          get a --keys-only --raw       | 2 | give only one of
+          get a --keys-only --raw       | 2 | mutually exclusive
           get a -w yaml                 | 1 | must be simple or json
           get b a                       | 1 | must sort before its end
           get a --command-timeout=soon  | 1 | must be a positive duration
           put a -b                      | 2 | unknown flag
-          put a b --ttl 5 --lease 1     | 2 | give only one of
+          put a b --ttl 5 --lease 1     | 2 | mutually exclusive
           put a b --lease xyz           | 1 | hexadecimal
-          put a \ufffd                  | 1 | VALUE is not text
+          put a \ufffd                  | 1 | VALUE is not valid text
           del  --prefix                 | 1 | the prefix is empty
-          init                          | 2 | init needs the settings of a member
+          init                          | 2 | init requires a member's configuration
           init --command-timeout        | 2 | flag --command-timeout needs a value
           init --command-timeout=soon   | 1 | must be a positive duration
-          member add a                  | 2 | member add needs --peer-urls
+          member add a                  | 2 | member add requires --peer-urls
           member add a --peer-urls h:1  | 1 | must be URLs such as
-          member add a=b --peer-urls x  | 1 | must be a word without
+          member add a=b --peer-urls x  | 1 | must not be empty or contain
           role grant-permission r all k | 1 | must be read, write or readwrite
           role grant-permission r read  --prefix | 1 | the prefix is empty
           user add ann                  | 1 | the password is empty
-          compaction                    | 2 | compact needs REVISION
+          compaction                    | 2 | compact requires REVISION
           compact 0                     | 1 | must be a number from 1
           lease revoke xyz              | 1 | hexadecimal
           status --certs-dir nowhere    | 1 | has no readable client-ca.crt
           cert member a=b.*.c           | 1 | must be a host name
-          revert a                      | 2 | needs one of --previous, --to-revision and --from
+          revert a                      | 2 | one of --previous, --to-revision and --from
           revert  --prefix --from b     | 1 | the prefix is empty
           revert a --to-revision 0      | 1 | must be a number from 1
           snapshot save . --keep 0      | 1 | must be a number from 1

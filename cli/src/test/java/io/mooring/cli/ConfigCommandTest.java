@@ -97,7 +97,7 @@ class ConfigCommandTest {
     assertThat(rows(run(Map.of(), "show", flag, "--storage-engine=RocksDB")))
         .contains(
             "storage-engine rocksdb flag --storage-engine lmdb",
-            "note: a start converts the store from memory to rocksdb");
+            "note: startup will convert the store from memory to rocksdb");
 
     Files.writeString(data.resolve("member/FORMAT"), "junk");
     assertThat(rows(run(Map.of(), "show", flag)))
@@ -118,7 +118,7 @@ class ConfigCommandTest {
     assertThat(new Terminal().environment(Map.of("MOORING_DATADIR", "x")).run("config check"))
         .isOne();
     assertThatThrownBy(() -> terminal.run("config check", file))
-        .hasMessageContaining("a file needs its flag: --config-file");
+        .hasMessageContaining("to use a configuration file, pass --config-file");
   }
 
   @ParameterizedTest
@@ -175,7 +175,8 @@ class ConfigCommandTest {
         ConfigTestKit.file(
             directory, "data-dir: " + data + "\nstorage-engine: memory\nmax-wals: 3");
     assertThat(run(Map.of("ETCD_PORT", "tcp://a:1"), "check", "--config-file", file))
-        .isEqualTo("the settings are valid: member default, engine memory, data in %s\n", data);
+        .isEqualTo(
+            "the configuration is valid: member default, engine memory, data directory %s\n", data);
     assertThat(data).doesNotExist();
   }
 
@@ -193,7 +194,7 @@ class ConfigCommandTest {
   @Test
   void aHeapThatLowersTheQuotaIsNoted() {
     String large = "--quota-backend-bytes=1024GiB";
-    String note = "That limits the whole cluster";
+    String note = "limits the whole cluster";
     assertThat(run(Map.of(), "show", "--storage-engine=memory", large)).contains(note);
     assertThat(run(Map.of(), "show", "--storage-engine=lmdb", large)).doesNotContain(note);
     assertThat(run(Map.of(), "show", "--storage-engine=memory", "--quota-backend-bytes=4MiB"))

@@ -74,7 +74,7 @@ class ServicesCommandTest {
     start("--catalogue=false");
     api.put("/rpc/order/7", "10.0.0.2:80", 0);
     assertThat(listed("services", "name")).isEmpty();
-    assertThat(terminal.err()).isEqualTo("mooring: no service is registered\n");
+    assertThat(terminal.err()).isEqualTo("mooring: no services are registered\n");
     assertThat(listed("services --catalogue-prefixes go-zero=/rpc", "name"))
         .containsExactly("order");
     assertThatThrownBy(() -> terminal.run("services --catalogue-prefixes /rpc"))
@@ -98,7 +98,7 @@ class ServicesCommandTest {
     api.rpc("auth/enable", "{}");
 
     assertThat(listed("services pay --user pay:x", "id")).containsExactly("a");
-    assertThat(terminal.err()).contains("may not read", "/rpc/pay/").hasLineCount(1);
+    assertThat(terminal.err()).contains("no permission to read", "/rpc/pay/").hasLineCount(1);
     assertThatThrownBy(() -> terminal.run("services cart --user pay:x"))
         .isInstanceOf(StartException.class)
         .hasMessageContaining("permission denied");
@@ -137,7 +137,7 @@ class ServicesCommandTest {
     assertThat(terminal.output("drain pay a+ü&b -n test --reason", "bad disk"))
         .isEqualTo("pay a+ü&b is DRAINED\n");
     assertThat(api.each("controls?namespace=test", "reason")).containsExactly("bad disk");
-    assertThat(terminal.output("weight pay a+ü&b 7 -n test")).endsWith("has the weight 7\n");
+    assertThat(terminal.output("weight pay a+ü&b 7 -n test")).endsWith("now has weight 7\n");
     assertThat(terminal.output("undrain pay a+ü&b -n test")).endsWith("is UP\n");
     assertThat(listed("services -n test", "weight")).containsExactly(7);
     terminal.output("weight pay a+ü&b reset -n test");
@@ -147,7 +147,7 @@ class ServicesCommandTest {
     assertThat(terminal.output("drain cart b")).contains("DRAINED");
     assertThat(terminal.err()).contains("still call it");
     terminal.output("del --prefix /microservices/");
-    assertThat(terminal.output("undrain cart b")).isEqualTo("cart b is not registered now\n");
+    assertThat(terminal.output("undrain cart b")).isEqualTo("cart b is not currently registered\n");
     assertThat(api.each("controls", "id")).isEmpty();
   }
 
@@ -162,9 +162,9 @@ class ServicesCommandTest {
     assertThat(terminal.run("weight cart east-1 5 -n test")).isEqualTo(3);
     assertThat(terminal.err().lines())
         .containsExactly(
-            "mooring: the namespace default has no service crat; did you mean cart?",
-            "mooring: cart has no instance west2; did you mean west-2? There are east-1, west-2",
-            "mooring: the namespace test has no service cart; see --namespace");
+            "mooring: namespace default has no service crat; did you mean cart?",
+            "mooring: cart has no instance west2; did you mean west-2? Available: east-1, west-2",
+            "mooring: namespace test has no service cart; see --namespace");
     assertThatThrownBy(() -> terminal.run("weight cart east-1 0")).hasMessageContaining("drain");
     assertThat(api.each("controls", "id")).isEmpty();
   }

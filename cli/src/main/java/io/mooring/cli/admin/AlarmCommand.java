@@ -13,7 +13,7 @@ import picocli.CommandLine;
 /** The commands of {@code mooring alarm}. */
 @CommandLine.Command(
     name = "alarm",
-    description = "Lists and disarms alarms, which make a cluster refuse writes.",
+    description = "List and disarm alarms. An active alarm makes the cluster reject writes.",
     subcommands = {AlarmCommand.ListAlarms.class, AlarmCommand.Disarm.class})
 public final class AlarmCommand {
 
@@ -27,7 +27,7 @@ public final class AlarmCommand {
     protected final int run(RemoteCluster cluster, Invocation invocation) {
       List<Alarm> alarms = await(cluster.client().cluster().alarms());
       if (alarms.isEmpty()) {
-        invocation.err().println("mooring: there is no alarm");
+        invocation.err().println("mooring: no active alarms");
         return 0;
       }
       Roster roster = Roster.readLocal(cluster);
@@ -43,22 +43,22 @@ public final class AlarmCommand {
         String outcome = handle(cluster, alarm);
         print(
             invocation,
-            type + " of member " + member + outcome,
+            type + " on member " + member + outcome,
             JsonObject.of("alarm", type, "member_id", id));
       }
       return 0;
     }
   }
 
-  @CommandLine.Command(name = "list", description = "Lists the alarms, with what to do.")
+  @CommandLine.Command(name = "list", description = "List active alarms and how to resolve them.")
   static final class ListAlarms extends Action {
 
     @Override
     String handle(RemoteCluster cluster, Alarm alarm) {
       return switch (alarm.type()) {
         case NO_SPACE ->
-            ": its quota or its disk is full, and its log says which. Free the disk, or delete keys"
-                + " and run: mooring compact current";
+            ": the storage quota is exceeded or the disk is full (see the server log). Free disk"
+                + " space, or delete keys and run: mooring compact current";
         case CORRUPT -> ": replace the member, then run: mooring alarm disarm";
         case OTHER -> "";
       };
@@ -67,13 +67,13 @@ public final class AlarmCommand {
 
   @CommandLine.Command(
       name = "disarm",
-      description = "Ends all alarms. One whose cause remains is raised again.")
+      description = "Disarm all alarms. An alarm is raised again if its cause persists.")
   static final class Disarm extends Action {
 
     @Override
     String handle(RemoteCluster cluster, Alarm alarm) {
       await(cluster.client().cluster().disarm(alarm));
-      return " is disarmed";
+      return " disarmed";
     }
   }
 }

@@ -23,18 +23,22 @@ import picocli.CommandLine.Parameters;
     name = "compact",
     aliases = "compaction",
     description = {
-      "Discards the history before a revision, and so frees its space.",
+      "Compact the key history, freeing the space of old revisions.",
       "",
-      "Current values stay. Older revisions can no longer be read or watched."
+      "Current values are kept. Older revisions can no longer be read or watched. To return the"
+          + " freed space to the file system, run mooring defrag afterward."
     })
 public final class CompactCommand extends AdminCommand {
 
   @Parameters(
       paramLabel = "REVISION",
-      description = "the oldest that stays readable, or current to discard all history")
+      description = "Oldest revision to keep, or \"current\" to discard all history")
   private String word = "";
 
-  @Option(names = "--physical", order = 1, description = "waits until the space is free")
+  @Option(
+      names = "--physical",
+      order = 1,
+      description = "Wait until the old revisions are physically removed")
   private boolean physical;
 
   @Override
@@ -60,9 +64,9 @@ public final class CompactCommand extends AdminCommand {
   @Override
   protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
     return switch (refusal) {
-      case COMPACTED -> "revision " + word + " has been compacted already";
+      case COMPACTED -> "revision " + word + " has already been compacted";
       case FUTURE_REVISION ->
-          "revision %s is in the future; the current one is %s"
+          "revision %s is in the future; the current revision is %s"
               .formatted(word, cluster.await(cluster.client().cluster().status()).revision());
       default -> super.explain(refusal, cluster);
     };

@@ -12,10 +12,16 @@ import picocli.CommandLine.Option;
 /** The options that name the data directory of a stopped member. */
 final class DataDirOptions {
 
-  @Option(names = "--config-file", paramLabel = "FILE", description = "the member's settings")
+  @Option(
+      names = "--config-file",
+      paramLabel = "FILE",
+      description = "Path to the member's configuration file")
   private @Nullable String configFile;
 
-  @Option(names = "--data-dir", paramLabel = "DIRECTORY", description = "the member's data")
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIRECTORY",
+      description = "Path to the member's data directory")
   private @Nullable String dataDir;
 
   NodeConfig settings(Invocation invocation) {

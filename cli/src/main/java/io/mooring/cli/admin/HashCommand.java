@@ -28,10 +28,11 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "hash",
     description = {
-      "Prints each voter's hash of all keys and their history, at one revision.",
+      "Compare the state hashes of all voting members at one revision.",
       "",
-      "The exit code is 1 if a voter does not answer, or if two that have compacted to the same"
-          + " revision have different hashes."
+      "The hash covers all keys and their history. Exits with 1 if a voting member is"
+          + " unreachable, or if two members with the same compaction revision have different"
+          + " hashes."
     })
 final class HashCommand extends AdminCommand {
 
@@ -42,7 +43,7 @@ final class HashCommand extends AdminCommand {
       names = "--rev",
       order = 1,
       paramLabel = "N",
-      description = "the revision [the newest that all have]")
+      description = "Revision to hash (default: the latest that all members have)")
   private @Nullable String given;
 
   @Override
@@ -62,7 +63,7 @@ final class HashCommand extends AdminCommand {
             .answeringUrl(member)
             .ifPresentOrElse(
                 url -> urls.put(member, url),
-                () -> problems.add("member " + Roster.label(member) + " does not answer"));
+                () -> problems.add("member " + Roster.label(member) + " is unreachable"));
       }
     }
     long revision = asked > 0 ? asked : commonRevision(cluster, urls);
@@ -74,7 +75,10 @@ final class HashCommand extends AdminCommand {
       long compacted = Math.max(0, answer.getCompactRevision());
       long hash = Integer.toUnsignedLong(answer.getHash());
       if (hashByCompaction.computeIfAbsent(compacted, first -> hash) != hash) {
-        problems.add("member " + SafeText.of(name) + " has other data than one above it");
+        problems.add(
+            "member "
+                + SafeText.of(name)
+                + " has a state hash mismatch with a member listed above it");
       }
       if (json()) {
         JsonObject object =

@@ -25,20 +25,21 @@ import picocli.CommandLine.Option;
 /** The command {@code mooring init}. */
 @CommandLine.Command(
     name = "init",
-    customSynopsis = "mooring init [--command-timeout DURATION] [flags of a member]",
+    customSynopsis = "mooring init [--command-timeout DURATION] [member flags]",
     description = {
-      "Founds a new cluster of members that wait with --initial-cluster-state join.",
+      "Bootstrap a new cluster.",
       "",
-      "It reads the flags, variables and --config-file of a member. Of these it needs"
-          + " --initial-cluster, and --initial-cluster-token or a peer certificate (--certs-dir)."
-          + " It refuses if any member knows of a cluster."
+      "Start the initial members with --initial-cluster-state join, then run this command once."
+          + " It reads the same flags, environment variables and --config-file as a member, and"
+          + " requires --initial-cluster and either --initial-cluster-token or a peer certificate"
+          + " (--certs-dir). It fails if any member already belongs to a cluster."
     })
 public final class InitCommand implements Command {
 
   @Option(
       names = "--command-timeout",
       paramLabel = "DURATION",
-      description = "how long to wait for all founders [60s]")
+      description = "How long to wait for all initial members (default: 60s)")
   private String timeout = "60s";
 
   private final List<String> flags = new ArrayList<>();
@@ -65,7 +66,8 @@ public final class InitCommand implements Command {
     Duration limit = Values.duration("command-timeout", timeout);
     CommandLineParser.Parsed parsed = CommandLineParser.parse(flags.toArray(String[]::new));
     if (parsed.action() != CommandLineParser.Action.START) {
-      throw UsageException.syntax("init takes only settings; see mooring help init");
+      throw UsageException.syntax(
+          "init accepts only a member's configuration flags (see mooring help init)");
     }
     parsed.notes().forEach(note -> invocation.err().println("mooring: " + SafeText.of(note)));
     Settings settings = Settings.resolve(parsed.flags(), invocation.environment());
@@ -74,14 +76,16 @@ public final class InitCommand implements Command {
     if (settings.get("initial-cluster").source() == Setting.Source.DEFAULT
         && !config.cluster().needsInit()) {
       throw UsageException.syntax(
-          "init needs the settings of a member: --config-file, or --initial-cluster");
+          "init requires a member's configuration: pass --config-file or --initial-cluster");
     }
     try (Tls tls = MemberTls.read(config.tls().peers())) {
       long clusterId =
           ClusterInit.run(
               config, tls, limit, reason -> invocation.err().println(SafeText.of(reason)));
       String names = String.join(", ", new TreeSet<>(config.cluster().members().keySet()));
-      invocation.out().printf(Locale.ROOT, "founded cluster %x of %s%n", clusterId, names);
+      invocation
+          .out()
+          .printf(Locale.ROOT, "bootstrapped cluster %x with members %s%n", clusterId, names);
     }
     return 0;
   }

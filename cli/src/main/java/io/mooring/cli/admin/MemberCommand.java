@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 /** The commands of {@code mooring member}, and {@code mooring move-leader}. */
 @CommandLine.Command(
     name = "member",
-    description = "Lists, adds and removes the members of a cluster.",
+    description = "Manage cluster membership.",
     subcommands = {
       MemberCommand.ListMembers.class,
       MemberCommand.Add.class,
@@ -44,15 +44,16 @@ public final class MemberCommand {
     protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
       return switch (refusal) {
         case UNHEALTHY_CLUSTER, NOT_ENOUGH_STARTED ->
-            "refused, since the cluster could lose its majority. "
+            "membership change rejected because it could cause a loss of quorum. "
                 + Roster.read(cluster).adviseOnAbsent();
         case BAD_MEMBER_URLS -> "a peer URL must be http://HOST:PORT or https://HOST:PORT";
-        case PEER_URL_EXISTS -> "another member has this peer URL; mooring member list shows which";
+        case PEER_URL_EXISTS ->
+            "another member already uses this peer URL (see mooring member list)";
         case TOO_MANY_LEARNERS ->
-            "--max-learners allows no more learners; first promote or remove one";
-        case NOT_LEARNER -> "the member votes already";
+            "the cluster has reached its --max-learners limit; promote or remove a learner first";
+        case NOT_LEARNER -> "the member is already a voting member";
         case LEARNER_NOT_READY ->
-            "the learner has not caught up with the leader; start it, or try again in a moment";
+            "the learner has not caught up with the leader; make sure it is running, then retry";
         default -> super.explain(refusal, cluster);
       };
     }
@@ -61,7 +62,7 @@ public final class MemberCommand {
   /** A change of one existing member. */
   abstract static class Action extends Change {
 
-    @Parameters(index = "0", paramLabel = "MEMBER", description = "its name, id or peer URL")
+    @Parameters(index = "0", paramLabel = "MEMBER", description = "Member name, ID or peer URL")
     private String word = "";
 
     /** Makes the change, and returns the end of a sentence about the member. */
@@ -88,7 +89,7 @@ public final class MemberCommand {
         required = true,
         order = 1,
         paramLabel = "URL,...",
-        description = "where the other members reach it, such as https://10.0.0.4:2380")
+        description = "Peer URLs of the member, such as https://10.0.0.4:2380")
     private String text = "";
 
     /** A server takes any text in an update, and the member would be cut off. */
@@ -103,7 +104,7 @@ public final class MemberCommand {
 
   @CommandLine.Command(
       name = "list",
-      description = "Lists the members with their URLs. mooring status tells which of them answer.")
+      description = "List the members and their URLs. For their health, use mooring status.")
   static final class ListMembers extends AdminCommand {
 
     @Override
@@ -116,7 +117,7 @@ public final class MemberCommand {
       boolean hasLeader = await(cluster.client().cluster().status()).leaderId() != 0;
       Roster roster = hasLeader ? Roster.read(cluster) : Roster.readLocal(cluster);
       if (!hasLeader) {
-        invocation.err().println("mooring: the member has no leader, so this list may be old");
+        invocation.err().println("mooring: the member has no leader, so this list may be stale");
       }
       if (json()) {
         roster.members().forEach(member -> invocation.out().println(SafeText.json(object(member))));
@@ -151,24 +152,31 @@ public final class MemberCommand {
   @CommandLine.Command(
       name = "add",
       description = {
-        "Adds a member, and prints the flags to start it with.",
+        "Add a member, and print the flags to start it with.",
         "",
         "To replace a member, remove the old one first."
       })
   static final class Add extends Change {
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "the --name of the new member")
+    @Parameters(
+        index = "0",
+        paramLabel = "NAME",
+        description = "Name of the new member (its --name flag)")
     private String name = "";
 
     @Mixin private PeerUrls peerUrls = new PeerUrls();
 
-    @Option(names = "--learner", order = 2, description = "it does not vote until it is promoted")
+    @Option(
+        names = "--learner",
+        order = 2,
+        description = "Add the member as a learner, which does not vote until it is promoted")
     private boolean learner;
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       if (!name.matches("[^,=\\s]+")) {
-        throw UsageException.invalid("NAME", name, "must be a word without , and =");
+        throw UsageException.invalid(
+            "NAME", name, "must not be empty or contain commas, equals signs or spaces");
       }
       List<String> urls = peerUrls.get();
       Roster roster = Roster.read(cluster);
@@ -179,7 +187,7 @@ public final class MemberCommand {
       String initialCluster = initialCluster(roster, urls);
       String text =
           """
-          member %s (%s) is added. Start it with an empty data directory and these flags:
+          member %s (%s) added. Start it with an empty data directory and these flags:
 
             --name %s --initial-advertise-peer-urls %s \\
             --initial-cluster %s \\
@@ -201,7 +209,7 @@ public final class MemberCommand {
       boolean sameName = member.getName().equals(name);
       if (sameName || urls.stream().anyMatch(member.getPeerURLsList()::contains)) {
         throw new StartException(
-            "member %s has this %s already; to replace it, first run: %s"
+            "member %s already has this %s; to replace it, first run: %s"
                 .formatted(
                     Roster.label(member),
                     sameName ? "name" : "peer URL",
@@ -224,37 +232,37 @@ public final class MemberCommand {
         return "\n\nWhen it has caught up, run: " + Hints.command("member promote", name);
       }
       long voters = before.members().stream().filter(member -> !member.getIsLearner()).count();
-      return voters == 1 ? "\n\nUntil it runs, the cluster has no majority." : "";
+      return voters == 1 ? "\n\nThe cluster has no quorum until the new member starts." : "";
     }
   }
 
   @CommandLine.Command(
       name = "remove",
-      description = "Removes a member for good. If it runs, it exits. Its data directory stays.")
+      description = "Remove a member permanently. It shuts down, and its data directory is kept.")
   static final class Remove extends Action {
 
     @Override
     String change(Cluster cluster, Roster roster, Member member) {
       if (!member.getIsLearner()
           && roster.members().stream().filter(it -> !it.getIsLearner()).count() == 1) {
-        throw new StartException("the only voter of a cluster cannot be removed");
+        throw new StartException("cannot remove the only voting member of a cluster");
       }
       await(cluster.removeMember(member.getID()));
-      return "is removed";
+      return "removed";
     }
   }
 
-  @CommandLine.Command(name = "promote", description = "Makes a learner a voter.")
+  @CommandLine.Command(name = "promote", description = "Promote a learner to a voting member.")
   static final class Promote extends Action {
 
     @Override
     String change(Cluster cluster, Roster roster, Member member) {
       await(cluster.promote(member.getID()));
-      return "is a voter";
+      return "promoted to a voting member";
     }
   }
 
-  @CommandLine.Command(name = "update", description = "Changes the peer URLs of a member.")
+  @CommandLine.Command(name = "update", description = "Update a member's peer URLs.")
   static final class Update extends Action {
 
     @Mixin private PeerUrls peerUrls = new PeerUrls();
@@ -262,19 +270,19 @@ public final class MemberCommand {
     @Override
     String change(Cluster cluster, Roster roster, Member member) {
       await(cluster.updateMember(member.getID(), peerUrls.get()));
-      return "has the peer URLs " + SafeText.of(String.join(",", peerUrls.get()));
+      return "updated with peer URLs " + SafeText.of(String.join(",", peerUrls.get()));
     }
   }
 
   /** The command {@code mooring move-leader}. Unlike etcdctl's, it finds the leader itself. */
-  @CommandLine.Command(name = "move-leader", description = "Makes another member the leader.")
+  @CommandLine.Command(name = "move-leader", description = "Transfer leadership to another member.")
   public static final class MoveLeader extends Action {
 
     @Override
     String change(Cluster cluster, Roster roster, Member member) {
       if (member.getIsLearner()) {
         throw new StartException(
-            "a learner cannot lead; first run: "
+            "a learner cannot become the leader; first run: "
                 + Hints.command("member promote", roster.uniqueName(member)));
       }
       await(cluster.moveLeader(roster.leaderUrl(), member.getID()));

@@ -23,11 +23,12 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "recover",
     description = {
-      "Makes a stopped member a cluster of one, after the loss of a majority.",
+      "Recover from a permanent loss of quorum, starting from one surviving member.",
       "",
-      "Without --confirm it only shows how far the member's data reaches. Stop all survivors, and"
-          + " confirm on one alone: that with the highest term, and among those the highest index."
-          + " MOORING_ variables count, as at a start."
+      "Turns a stopped member into a single-member cluster. Without --confirm, it only shows the"
+          + " member's last Raft term and index. Stop all surviving members, then confirm on"
+          + " exactly one: the member with the highest term and, among those, the highest index."
+          + " MOORING_* environment variables apply as they do at startup."
     })
 public final class RecoverCommand implements Command {
 
@@ -36,7 +37,7 @@ public final class RecoverCommand implements Command {
   @Option(
       names = "--confirm",
       paramLabel = "MEMBER",
-      description = "name or id of this member: removes all others")
+      description = "Name or ID of this member, to confirm the removal of all other members")
   private @Nullable String confirmed;
 
   @Override
@@ -50,19 +51,20 @@ public final class RecoverCommand implements Command {
       print(survivor, out);
       if (confirmed == null) {
         out.printf(
-            "Nothing is changed. To make this member a cluster of one, add --confirm %s%n",
+            "No changes were made. To turn this member into a single-member cluster, add"
+                + " --confirm %s%n",
             Hints.quote(name));
         return 0;
       }
       if (!confirmed.equals(name) && !confirmed.equals(id)) {
         throw new StartException(
-            "recover: %s holds member %s, not %s; nothing is changed"
+            "recover: %s belongs to member %s, not %s; no changes were made"
                 .formatted(survivor.directory(), SafeText.of(name), SafeText.of(confirmed)));
       }
       member.recover();
       out.printf(
-          "Member %s is a cluster of one now. Start it, and the others with empty data"
-              + " directories.%n",
+          "Member %s is now a single-member cluster. Start it, then start the other members with"
+              + " empty data directories.%n",
           SafeText.of(name));
     }
     return 0;

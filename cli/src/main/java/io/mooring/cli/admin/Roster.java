@@ -70,12 +70,11 @@ record Roster(RemoteCluster cluster, List<Member> members) {
     List<Member> found = matches(word);
     if (found.isEmpty()) {
       List<String> names = members.stream().map(this::uniqueName).toList();
-      throw new StartException(
-          "there is no member " + SafeText.of(word) + Hints.choices(word, names));
+      throw new StartException("no such member: " + SafeText.of(word) + Hints.choices(word, names));
     }
     if (found.size() > 1) {
       throw new StartException(
-          "several members are called %s; name one by its id: %s"
+          "multiple members are named %s; specify one by ID: %s"
               .formatted(
                   SafeText.of(word),
                   found.stream().map(Roster::id).collect(Collectors.joining(", "))));
@@ -105,7 +104,8 @@ record Roster(RemoteCluster cluster, List<Member> members) {
         .findAny()
         .flatMap(this::answeringUrl)
         .orElseThrow(
-            () -> new StartException("the leader does not answer; add its URL to --endpoints"));
+            () ->
+                new StartException("the leader is unreachable; add its client URL to --endpoints"));
   }
 
   /** Tries the advertised URLs, and then the given endpoints, which may be the only way there. */
@@ -131,12 +131,14 @@ record Roster(RemoteCluster cluster, List<Member> members) {
             .filter(member -> !member.getIsLearner() && answeringUrl(member).isEmpty())
             .map(
                 member ->
-                    "Member %s does not answer. Start it, or if it is gone for good, first run: %s"
+                    ("Member %s is unreachable. Start it or, if it is permanently lost, first run:"
+                            + " %s")
                         .formatted(
                             label(member), Hints.command("member remove", uniqueName(member))))
             .toList();
     return lines.isEmpty()
-        ? "All voters answer, but not all are connected to each other; see their logs"
+        ? "All voting members respond, but some are not connected to each other; check their"
+            + " logs"
         : String.join("\n", lines);
   }
 }

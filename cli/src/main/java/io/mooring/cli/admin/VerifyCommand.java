@@ -11,11 +11,11 @@ import picocli.CommandLine.Mixin;
 @CommandLine.Command(
     name = "verify",
     description = {
-      "Checks all of the store and the log of a stopped member for damage.",
+      "Check a stopped member's store and Raft log for corruption.",
       "",
-      "It exits with 0 if both are sound, and otherwise names the first damage."
-          + " It changes nothing, except that a store that passes loses its mark of damage."
-          + " MOORING_ variables count, as at a start."
+      "Exits with 0 if both are intact; otherwise, reports the first corruption found. No data is"
+          + " modified, but a store that passes has its corruption marker cleared. MOORING_*"
+          + " environment variables apply as they do at startup."
     })
 public final class VerifyCommand implements Command {
 
@@ -26,13 +26,13 @@ public final class VerifyCommand implements Command {
     invocation.host().silenceLog();
     try (StoppedMember member = StoppedMember.openToVerify(location.settings(invocation))) {
       if (member.clearRefutedMark()) {
-        invocation.out().println("The mark of damage is removed.");
+        invocation.out().println("Cleared the corruption marker.");
       }
       Survivor found = member.survivor();
       invocation
           .out()
           .printf(
-              "The store and the log in %s are sound, up to revision %s and index %s.%n",
+              "The store and the Raft log in %s are intact up to revision %s and index %s.%n",
               found.directory(), found.revision(), found.last().index());
     }
     return 0;

@@ -14,7 +14,7 @@ import picocli.CommandLine;
 /** The group {@code mooring auth}. */
 @CommandLine.Command(
     name = "auth",
-    description = "Turns authentication on and off, and explains permissions.",
+    description = "Enable or disable authentication, and inspect permissions.",
     subcommands = {
       AuthCommand.Enable.class,
       AuthCommand.Disable.class,
@@ -29,9 +29,9 @@ public final class AuthCommand {
   @CommandLine.Command(
       name = "enable",
       description = {
-        "Turns authentication on. From then on every client needs a user.",
+        "Enable authentication. All clients then need credentials.",
         "",
-        "The user root must exist. It gets the role root if it lacks it."
+        "The root user must exist. It is granted the root role if necessary."
       })
   static final class Enable extends AdminCommand {
 
@@ -42,38 +42,42 @@ public final class AuthCommand {
         await(auth.grantRole(ROOT, ROOT));
       }
       await(auth.enable());
-      print(invocation, "authentication is on", JsonObject.of("enabled", true));
+      print(invocation, "authentication is enabled", JsonObject.of("enabled", true));
       return 0;
     }
 
     @Override
     protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
       return refusal == EtcdError.USER_NOT_FOUND
-          ? "authentication needs the user root; first run: mooring user add root"
+          ? "authentication requires a root user; first run: mooring user add root"
           : super.explain(refusal, cluster);
     }
   }
 
   @CommandLine.Command(
       name = "disable",
-      description = "Turns authentication off. Users and roles stay, but every client may do all.")
+      description =
+          "Disable authentication. Users and roles are kept, but all clients get full access.")
   static final class Disable extends AdminCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       await(cluster.client().auth().disable());
-      print(invocation, "authentication is off", JsonObject.of("enabled", false));
+      print(invocation, "authentication is disabled", JsonObject.of("enabled", false));
       return 0;
     }
   }
 
-  @CommandLine.Command(name = "status", description = "Tells whether authentication is on.")
+  @CommandLine.Command(name = "status", description = "Show whether authentication is enabled.")
   static final class Status extends AdminCommand {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       boolean on = await(cluster.client().auth().isEnabled());
-      print(invocation, "authentication is " + (on ? "on" : "off"), JsonObject.of("enabled", on));
+      print(
+          invocation,
+          "authentication is " + (on ? "enabled" : "disabled"),
+          JsonObject.of("enabled", on));
       return 0;
     }
   }

@@ -21,25 +21,25 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "namespace",
     description = {
-      "Makes a role for the services and the configuration of one namespace.",
+      "Create a role for the services and configuration of one namespace.",
       "",
-      "It may be run again, for example to grant the role to a further user."
+      "The command is idempotent. Run it again to grant the role to more users."
     })
 final class NamespaceRoleCommand implements Command {
 
   private static final String CONSUL_KV = "/consul/kv/";
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "the namespace, such as test")
+  @Parameters(index = "0", paramLabel = "NAME", description = "Namespace name, such as test")
   private String name = "";
 
-  @Option(names = "--read-only", order = 1, description = "only discovers, and reads")
+  @Option(names = "--read-only", order = 1, description = "Allow only service discovery and reads")
   private boolean readOnly;
 
   @Option(
       names = "--grant",
       order = 2,
       paramLabel = "USER",
-      description = "gives the role to a user; may be repeated")
+      description = "Grant the role to this user (repeatable)")
   private List<String> users = new ArrayList<>();
 
   @Mixin private ConnectionOptions options = new ConnectionOptions();
@@ -71,9 +71,9 @@ final class NamespaceRoleCommand implements Command {
     invocation
         .out()
         .println(
-            "the role "
+            "role "
                 + role
-                + " may read"
+                + " can read"
                 + (readOnly ? " " : " and write ")
                 + String.join(", ", prefixes));
     return 0;

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /** The commands of {@code mooring role}, with the arguments of etcdctl's. */
 @CommandLine.Command(
     name = "role",
-    description = "Manages roles and their permissions.",
+    description = "Manage roles and their permissions.",
     subcommands = {
       RoleCommand.Add.class,
       RoleCommand.Delete.class,
@@ -34,11 +34,11 @@ import picocli.CommandLine.Parameters;
     })
 public final class RoleCommand {
 
-  private static final String KEY_HELP = "a key, or the first of a range";
-  private static final String END_HELP = "the key before which the range ends";
+  private static final String KEY_HELP = "Key, or the start of a range";
+  private static final String END_HELP = "End of the range (exclusive)";
 
   static String describeAbsence(RemoteCluster cluster, String role) {
-    return "there is no role %s%s\nTo add it, run: %s"
+    return "no such role: %s%s\nTo create it, run: %s"
         .formatted(
             SafeText.of(role),
             Hints.choices(role, cluster.await(cluster.client().auth().roles())),
@@ -48,12 +48,11 @@ public final class RoleCommand {
   /** A command about one role. */
   abstract static class Action extends AdminCommand {
 
-    @Parameters(index = "0", paramLabel = "ROLE", description = "the name of the role")
+    @Parameters(index = "0", paramLabel = "ROLE", description = "Role name")
     String role = "";
 
     final int report(Invocation invocation, String outcome) {
-      print(
-          invocation, "the role " + SafeText.of(role) + " " + outcome, JsonObject.of("role", role));
+      print(invocation, "role " + SafeText.of(role) + " " + outcome, JsonObject.of("role", role));
       return 0;
     }
 
@@ -61,38 +60,41 @@ public final class RoleCommand {
     protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
       return switch (refusal) {
         case ROLE_NOT_FOUND -> describeAbsence(cluster, role);
-        case ROLE_EXISTS -> "the role " + SafeText.of(role) + " exists already";
-        case INVALID_AUTH_MANAGEMENT -> "while authentication is on, the role root must stay";
+        case ROLE_EXISTS -> "role " + SafeText.of(role) + " already exists";
+        case INVALID_AUTH_MANAGEMENT ->
+            "the root role cannot be deleted while authentication is enabled";
         case PERMISSION_NOT_GRANTED ->
-            "name the keys of a permission exactly; "
+            "the role has no permission on exactly this key or range; "
                 + RoleDescription.read(cluster.client().auth(), role).text();
         default -> super.explain(refusal, cluster);
       };
     }
   }
 
-  @CommandLine.Command(name = "add", description = "Adds a role, without any permission.")
+  @CommandLine.Command(name = "add", description = "Create a role with no permissions.")
   static final class Add extends Action {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       Values.checkName("ROLE", role);
       await(cluster.client().auth().addRole(role));
-      return report(invocation, "is added");
+      return report(invocation, "created");
     }
   }
 
-  @CommandLine.Command(name = "delete", description = "Deletes a role. Its users lose it.")
+  @CommandLine.Command(
+      name = "delete",
+      description = "Delete a role, and revoke it from all users.")
   static final class Delete extends Action {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       await(cluster.client().auth().deleteRole(role));
-      return report(invocation, "is deleted");
+      return report(invocation, "deleted");
     }
   }
 
-  @CommandLine.Command(name = "get", description = "Shows the permissions of a role.")
+  @CommandLine.Command(name = "get", description = "Show a role's permissions.")
   static final class Get extends Action {
 
     @Override
@@ -103,7 +105,7 @@ public final class RoleCommand {
     }
   }
 
-  @CommandLine.Command(name = "list", description = "Lists the roles.")
+  @CommandLine.Command(name = "list", description = "List all roles.")
   static final class ListRoles extends AdminCommand {
 
     @Override
@@ -117,10 +119,13 @@ public final class RoleCommand {
 
   @CommandLine.Command(
       name = "grant-permission",
-      description = "Lets a role read or write a key or a range of keys.")
+      description = "Grant a role access to a key or a range of keys.")
   static final class GrantPermission extends Action {
 
-    @Parameters(index = "1", paramLabel = "TYPE", description = "read, write or readwrite")
+    @Parameters(
+        index = "1",
+        paramLabel = "TYPE",
+        description = "Access type: read, write or readwrite")
     private String type = "";
 
     @Parameters(index = "2", paramLabel = "KEY", description = KEY_HELP)
@@ -141,17 +146,17 @@ public final class RoleCommand {
                   () -> UsageException.invalid("TYPE", type, "must be read, write or readwrite"));
       if (flags.isEmptyPrefix(key)) {
         // An unset variable in a script must not grant everything.
-        throw UsageException.invalid("the prefix is empty; for all keys, say '' --from-key");
+        throw UsageException.invalid("the prefix is empty; to select all keys, use '' --from-key");
       }
       Permission permission = Permission.of(access, flags.range(key, end));
       await(cluster.client().auth().grantPermission(role, permission));
-      return report(invocation, "has " + RoleDescription.describe(permission));
+      return report(invocation, "granted " + RoleDescription.describe(permission));
     }
   }
 
   @CommandLine.Command(
       name = "revoke-permission",
-      description = "Takes a permission away. Name its keys as they were granted.")
+      description = "Revoke a permission. Specify the key or range exactly as it was granted.")
   static final class RevokePermission extends Action {
 
     @Parameters(index = "1", paramLabel = "KEY", description = KEY_HELP)
@@ -166,7 +171,7 @@ public final class RoleCommand {
     protected int run(RemoteCluster cluster, Invocation invocation) {
       KeyRange keys = flags.range(key, end);
       await(cluster.client().auth().revokePermission(role, keys));
-      return report(invocation, "has lost its permission on " + RoleDescription.describe(keys));
+      return report(invocation, "no longer has a permission on " + RoleDescription.describe(keys));
     }
   }
 }

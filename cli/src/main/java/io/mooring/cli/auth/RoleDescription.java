@@ -25,8 +25,8 @@ record RoleDescription(String role, List<Permission> permissions) {
   }
 
   String text() {
-    StringBuilder text = new StringBuilder("the role " + SafeText.of(role) + " has");
-    text.append(permissions.isEmpty() ? " no permission" : ":");
+    StringBuilder text = new StringBuilder("role " + SafeText.of(role) + " has");
+    text.append(permissions.isEmpty() ? " no permissions" : ":");
     permissions.forEach(permission -> text.append("\n  ").append(describe(permission)));
     return text.toString();
   }
@@ -52,14 +52,14 @@ record RoleDescription(String role, List<Permission> permissions) {
       return "all keys";
     }
     if (keys.end().size() == 0) {
-      return "the key " + start;
+      return "key " + start;
     }
     if (keys.equals(KeyRange.from(keys.start()))) {
       return "all keys from " + start;
     }
     return keys.start().size() > 0 && keys.equals(KeyRange.prefix(keys.start()))
-        ? "the prefix " + start
-        : "the keys from " + start + " to before " + SafeText.of(keys.end().toArray());
+        ? "prefix " + start
+        : "keys from " + start + " up to but excluding " + SafeText.of(keys.end().toArray());
   }
 
   static String word(Permission.Access access) {

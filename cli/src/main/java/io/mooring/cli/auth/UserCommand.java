@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 /** The commands of {@code mooring user}, with the arguments of etcdctl's. */
 @CommandLine.Command(
     name = "user",
-    description = "Manages users, their passwords and their roles.",
+    description = "Manage users, their passwords and their roles.",
     subcommands = {
       UserCommand.Add.class,
       UserCommand.Delete.class,
@@ -45,12 +45,11 @@ public final class UserCommand {
   /** A command about one user. */
   abstract static class Action extends AdminCommand {
 
-    @Parameters(index = "0", paramLabel = "USER", description = "the name of the user")
+    @Parameters(index = "0", paramLabel = "USER", description = "User name")
     String user = "";
 
     final int report(Invocation invocation, String outcome) {
-      print(
-          invocation, "the user " + SafeText.of(user) + " " + outcome, JsonObject.of("user", user));
+      print(invocation, "user " + SafeText.of(user) + " " + outcome, JsonObject.of("user", user));
       return 0;
     }
 
@@ -58,14 +57,14 @@ public final class UserCommand {
     protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
       return switch (refusal) {
         case USER_NOT_FOUND ->
-            "there is no user "
+            "no such user: "
                 + SafeText.of(user.contains(":") ? Secrets.hideAfterName(user) : user)
                 + Hints.choices(user, cluster.await(cluster.client().auth().users()));
         case USER_EXISTS ->
-            "the user %s exists already; to change its password, run: %s"
+            "user %s already exists; to change the password, run: %s"
                 .formatted(SafeText.of(user), Hints.command("user passwd", user));
         case INVALID_AUTH_MANAGEMENT ->
-            "while authentication is on, the user root must exist and keep the role root";
+            "while authentication is enabled, the root user must exist and keep the root role";
         default -> super.explain(refusal, cluster);
       };
     }
@@ -80,20 +79,22 @@ public final class UserCommand {
     @Option(
         names = "--interactive",
         order = 1,
-        description = "with =false, reads a line of the standard input, as without a terminal")
+        description =
+            "Prompt for the password; with --interactive=false, read it from standard input"
+                + " (default: prompt on a terminal)")
     private @Nullable Boolean interactive;
 
     String read(Invocation invocation) {
       boolean asks = !Boolean.FALSE.equals(interactive) && invocation.host().readsTerminal();
       if (!asks) {
         if (Boolean.TRUE.equals(interactive)) {
-          invocation.noteIgnored("--interactive", "the standard input is no terminal");
+          invocation.noteIgnored("--interactive", "standard input is not a terminal");
         }
         return checked(readLine(invocation.in()));
       }
       String password = checked(ask(invocation, "New password: "));
-      if (!password.equals(ByteOrderMark.removeFromLine(ask(invocation, "Type it again: ")))) {
-        throw UsageException.invalid("the two passwords differ");
+      if (!password.equals(ByteOrderMark.removeFromLine(ask(invocation, "Confirm password: ")))) {
+        throw UsageException.invalid("the passwords do not match");
       }
       return password;
     }
@@ -102,10 +103,10 @@ public final class UserCommand {
       String password = ByteOrderMark.removeFromLine(given);
       if (password.isEmpty()) {
         throw UsageException.invalid(
-            "the password is empty; type it, or pipe it into this command");
+            "the password is empty; enter it at the prompt, or pipe it to this command");
       }
       if (password.contains("\ufffd")) {
-        throw UsageException.invalid("the password is not UTF-8");
+        throw UsageException.invalid("the password is not valid UTF-8");
       }
       return password;
     }
@@ -115,7 +116,9 @@ public final class UserCommand {
           .host()
           .askPassword(prompt)
           .orElseThrow(
-              () -> UsageException.invalid("no password was typed, or the output is no terminal"));
+              () ->
+                  UsageException.invalid(
+                      "cannot prompt for a password: input ended, or output is not a terminal"));
     }
 
     private static String readLine(InputStream in) {
@@ -132,7 +135,7 @@ public final class UserCommand {
           line.write(next);
         }
       } catch (IOException e) {
-        throw new StartException("cannot read the standard input: " + e.getMessage());
+        throw new StartException("cannot read standard input: " + e.getMessage());
       }
       String text = new String(ByteOrderMark.remove(line.toByteArray()), UTF_8);
       return text.split("\n", 2)[0].replaceFirst("\r$", "");
@@ -142,10 +145,10 @@ public final class UserCommand {
   @CommandLine.Command(
       name = "add",
       description = {
-        "Adds a user, without any role.",
+        "Create a user with no roles.",
         "",
-        "It asks for the password, or reads it from a pipe. USER:PASSWORD works, too, but other"
-            + " users of the machine can see arguments."
+        "Prompts for the password, or reads it from standard input. USER:PASSWORD also works, but"
+            + " other users of the machine can see command-line arguments."
       })
   static final class Add extends Action {
 
@@ -155,16 +158,19 @@ public final class UserCommand {
         names = "--new-user-password",
         order = 2,
         paramLabel = "PASSWORD",
-        description = "the password; USER may then have a colon")
+        description = "Password for the new user; allows USER to contain a colon")
     private @Nullable String password;
 
-    @Option(names = "--no-password", order = 3, description = "logs in only with a certificate")
+    @Option(
+        names = "--no-password",
+        order = 3,
+        description = "Create a user that can authenticate only with a client certificate")
     private boolean noPassword;
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       if (noPassword && password != null) {
-        throw UsageException.syntax("give only one of --no-password and --new-user-password");
+        throw UsageException.syntax("--no-password and --new-user-password are mutually exclusive");
       }
       int colon = user.indexOf(':');
       if (!noPassword && password == null && colon >= 0) {
@@ -174,7 +180,8 @@ public final class UserCommand {
       Values.checkName("USER", user);
       if (input.interactive != null && (noPassword || password != null)) {
         invocation.noteIgnored(
-            "--interactive", noPassword ? "the user gets no password" : "the password is given");
+            "--interactive",
+            noPassword ? "--no-password is set" : "the password is on the command line");
       }
       Auth auth = cluster.client().auth();
       if (noPassword) {
@@ -184,24 +191,24 @@ public final class UserCommand {
       } else {
         await(auth.addUser(user, NewPassword.checked(password)));
       }
-      return report(invocation, "is added");
+      return report(invocation, "created");
     }
   }
 
-  @CommandLine.Command(name = "delete", description = "Deletes a user.")
+  @CommandLine.Command(name = "delete", description = "Delete a user.")
   static final class Delete extends Action {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       await(cluster.client().auth().deleteUser(user));
-      return report(invocation, "is deleted");
+      return report(invocation, "deleted");
     }
   }
 
-  @CommandLine.Command(name = "get", description = "Shows the roles of a user.")
+  @CommandLine.Command(name = "get", description = "Show a user's roles.")
   static final class Get extends Action {
 
-    @Option(names = "--detail", order = 1, description = "also shows their permissions")
+    @Option(names = "--detail", order = 1, description = "Also show the permissions of each role")
     private boolean detail;
 
     @Override
@@ -211,10 +218,10 @@ public final class UserCommand {
       String names = roles.stream().map(SafeText::of).collect(Collectors.joining(", "));
       print(
           invocation,
-          "the user "
+          "user "
               + SafeText.of(user)
               + " has "
-              + (roles.isEmpty() ? "no role" : "the roles " + names),
+              + (roles.isEmpty() ? "no roles" : "roles: " + names),
           JsonObject.of("user", user, "roles", roles));
       if (detail) {
         for (String role : roles) {
@@ -226,7 +233,7 @@ public final class UserCommand {
     }
   }
 
-  @CommandLine.Command(name = "list", description = "Lists the users.")
+  @CommandLine.Command(name = "list", description = "List all users.")
   static final class ListUsers extends AdminCommand {
 
     @Override
@@ -240,7 +247,7 @@ public final class UserCommand {
 
   @CommandLine.Command(
       name = "passwd",
-      description = "Changes a password. It asks for the new one, or reads it from a pipe.")
+      description = "Change a user's password. Prompts for it, or reads it from standard input.")
   static final class Passwd extends Action {
 
     @Mixin private NewPassword input = new NewPassword();
@@ -262,7 +269,7 @@ public final class UserCommand {
   /** A command about one role of a user. */
   abstract static class RoleAction extends Action {
 
-    @Parameters(index = "1", paramLabel = "ROLE", description = "the name of the role")
+    @Parameters(index = "1", paramLabel = "ROLE", description = "Role name")
     String role = "";
 
     @Override
@@ -270,7 +277,7 @@ public final class UserCommand {
       return switch (refusal) {
         case ROLE_NOT_FOUND -> RoleCommand.describeAbsence(cluster, role);
         case ROLE_NOT_GRANTED ->
-            "the user %s does not have the role %s%s"
+            "user %s does not have role %s%s"
                 .formatted(
                     SafeText.of(user),
                     SafeText.of(role),
@@ -280,23 +287,23 @@ public final class UserCommand {
     }
   }
 
-  @CommandLine.Command(name = "grant-role", description = "Gives a role to a user.")
+  @CommandLine.Command(name = "grant-role", description = "Grant a role to a user.")
   static final class GrantRole extends RoleAction {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       await(cluster.client().auth().grantRole(user, role));
-      return report(invocation, "has the role " + SafeText.of(role));
+      return report(invocation, "granted role " + SafeText.of(role));
     }
   }
 
-  @CommandLine.Command(name = "revoke-role", description = "Takes a role away from a user.")
+  @CommandLine.Command(name = "revoke-role", description = "Revoke a role from a user.")
   static final class RevokeRole extends RoleAction {
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       await(cluster.client().auth().revokeRole(user, role));
-      return report(invocation, "no longer has the role " + SafeText.of(role));
+      return report(invocation, "no longer has role " + SafeText.of(role));
     }
   }
 }

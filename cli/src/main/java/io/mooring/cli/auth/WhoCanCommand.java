@@ -33,9 +33,9 @@ import picocli.CommandLine.Mixin;
 @CommandLine.Command(
     name = "who-can",
     description = {
-      "Lists the users that may read or write a key or a range of keys.",
+      "List the users who can read or write a key or a range of keys.",
       "",
-      "With authentication it needs a user with the role root."
+      "With authentication enabled, this command requires the root role."
     })
 final class WhoCanCommand implements Command {
 
@@ -63,7 +63,7 @@ final class WhoCanCommand implements Command {
       out.printf("%-20s %s%n", SafeText.of(name), rights);
     }
     if (all.isEmpty()) {
-      out.println("no user");
+      out.println("no users");
     }
   }
 

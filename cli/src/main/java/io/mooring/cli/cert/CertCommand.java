@@ -26,9 +26,9 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "cert",
     description = {
-      "Makes and renews certificates for TLS.",
+      "Create and renew TLS certificates.",
       "",
-      "It prints the flags that use them. Only renew overwrites files."
+      "Prints the flags needed to use the certificates. Only renew overwrites existing files."
     },
     subcommands = {CertCommand.Member.class, CertCommand.Client.class, CertCommand.Renew.class})
 public final class CertCommand {
@@ -44,7 +44,7 @@ public final class CertCommand {
     try {
       new CertIssuer(directory, member, Instant.now(), Duration.ofDays(MAX_DAYS), silent).members();
     } catch (IOException e) {
-      throw new StartException("cannot make certificates in " + root + ": " + e);
+      throw new StartException("cannot create certificates in " + root + ": " + e);
     }
     return directory.member("loopback");
   }
@@ -55,19 +55,19 @@ public final class CertCommand {
     @Option(
         names = "--dir",
         paramLabel = "DIRECTORY",
-        description = "where everything is kept [certs]")
+        description = "Directory for certificates and keys (default: certs)")
     private Path root = Path.of("certs");
 
     @Option(
         names = "--ca-dir",
         paramLabel = "DIRECTORY",
-        description = "where the keys of the CAs are kept [authority, in --dir]")
+        description = "Directory for the CA keys (default: authority, under --dir)")
     private @Nullable Path cas;
 
     @Option(
         names = "--days",
         paramLabel = "N",
-        description = "how long the certificates are valid, 1 to " + MAX_DAYS + " [365]")
+        description = "Certificate validity in days, from 1 to " + MAX_DAYS + " (default: 365)")
     private String days = "365";
 
     abstract void run(
@@ -93,16 +93,18 @@ public final class CertCommand {
   @CommandLine.Command(
       name = "member",
       description = {
-        "Makes certificates for the client URLs and peer URLs of members.",
+        "Create server and peer certificates for members.",
         "",
-        "The first call also makes the CAs that sign them."
+        "The first run also creates the certificate authorities (CAs) that sign them."
       })
   static final class Member extends Action {
 
     @Parameters(
         arity = "1..*",
         paramLabel = "NAME=HOST[,HOST...]",
-        description = "a member, and the names, *.DOMAIN or IP addresses by which others reach it")
+        description =
+            "Member name, and the host names, wildcards (*.DOMAIN) or IP addresses it is reached"
+                + " at")
     private List<String> members = new ArrayList<>();
 
     @Override
@@ -112,33 +114,38 @@ public final class CertCommand {
     }
   }
 
-  @CommandLine.Command(name = "client", description = "Makes certificates for clients.")
+  @CommandLine.Command(name = "client", description = "Create client certificates.")
   static final class Client extends Action {
 
     @Parameters(
         arity = "1..*",
         paramLabel = "NAME",
-        description = "a client; with --client-cert-auth this is its user")
+        description = "Client name, which --client-cert-auth uses as the user name")
     private List<String> names = new ArrayList<>();
 
-    @Option(names = "--new-ca", description = "makes the CA, before there is any member")
+    @Option(
+        names = "--new-ca",
+        description = "Create the client CA if no member certificates exist yet")
     private boolean newCa;
 
     @Override
     void run(CertDirectory directory, Instant now, Duration validity, Invocation invocation)
         throws IOException {
       if (newCa && directory.hasCa(CertDirectory.CLIENT_CA)) {
-        invocation.noteIgnored("--new-ca", "the CA in " + directory.cas() + " exists, and signs");
+        invocation.noteIgnored(
+            "--new-ca", "the CA in " + directory.cas() + " already exists and is used");
       }
       new CertIssuer(directory, subjects(names, false), now, validity, invocation.out())
           .clients(newCa);
     }
   }
 
-  @CommandLine.Command(name = "renew", description = "Extends certificates. Their keys stay.")
+  @CommandLine.Command(
+      name = "renew",
+      description = "Renew certificates, keeping their private keys.")
   static final class Renew extends Action {
 
-    @Parameters(paramLabel = "NAME", description = "a member or a client [all]")
+    @Parameters(paramLabel = "NAME", description = "Member or client name (default: all)")
     private List<String> names = new ArrayList<>();
 
     @Override
@@ -161,14 +168,14 @@ public final class CertCommand {
         throw UsageException.invalid(
             "cert",
             name,
-            "must have only letters, digits and -_.@, and not be authority or clients");
+            "must contain only letters, digits and -_.@, and must not be authority or clients");
       }
       if (member == equals < 0) {
         throw UsageException.invalid(
-            "cert", word, member ? "must be NAME=HOST[,HOST...]" : "must be a name alone");
+            "cert", word, member ? "must be NAME=HOST[,HOST...]" : "must be a name without hosts");
       }
       if (subjects.put(name, member ? hosts(word.substring(equals + 1)) : List.of()) != null) {
-        throw UsageException.invalid("cert", name, "is given twice");
+        throw UsageException.invalid("cert", name, "is specified more than once");
       }
     }
     return subjects;

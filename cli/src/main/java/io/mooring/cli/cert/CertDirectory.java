@@ -78,8 +78,8 @@ record CertDirectory(Path root, Path cas) {
   CertificateAuthority readCa(String ca) {
     if (!hasCa(ca)) {
       throw new StartException(
-          ("cert: there is no CA in %s; run this where \"mooring cert member\" was run, or name the"
-                  + " place with --dir or --ca-dir")
+          ("cert: no CA found in %s; run this command where \"mooring cert member\" was run,"
+                  + " or specify the location with --dir or --ca-dir")
               .formatted(cas.toAbsolutePath()));
     }
     Instant begin = CertifiedKey.readCertificate(caCertificate(ca)).getNotBefore().toInstant();
@@ -93,8 +93,8 @@ record CertDirectory(Path root, Path cas) {
             || (!Files.exists(cas) && !list(root).isEmpty());
     if (!hasCa(ca) && lost) {
       throw new StartException(
-          ("cert: %s is missing, whose keys have signed the others in %s; put it back, or use"
-                  + " --ca-dir or --dir")
+          ("cert: %s is missing, but its keys signed the certificates in %s; restore it, or"
+                  + " use --ca-dir or --dir")
               .formatted(Files.exists(cas) ? caKey(ca) : cas, root));
     }
   }

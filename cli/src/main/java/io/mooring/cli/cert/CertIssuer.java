@@ -74,12 +74,12 @@ final class CertIssuer {
       writeAuthority(peers, target, PEER_CA);
     }
     print(made, "member");
-    out.println("Start each member with https in all its URLs, and with its directory:");
+    out.println("Start each member with https URLs and its own certificate directory:");
     out.println();
     made.forEach(target -> out.println("  " + option(target)));
     out.println();
-    out.println("Clients then need certificates, too: mooring cert client NAME");
-    out.println("For passwords and browsers instead, add --client-cert-auth=false");
+    out.println("Clients then need certificates too. To create one, run: mooring cert client NAME");
+    out.println("To allow passwords and browsers instead, add --client-cert-auth=false");
   }
 
   private static String option(Path target) {
@@ -100,7 +100,7 @@ final class CertIssuer {
       writeAuthority(clients, target, CLIENT_CA);
     }
     print(made, "client");
-    out.println("Every command takes such a directory, also from ETCDCTL_CERTS_DIR:");
+    out.println("Pass the directory to any command, or set ETCDCTL_CERTS_DIR:");
     out.println();
     made.forEach(target -> out.println("  mooring status " + option(target)));
   }
@@ -108,11 +108,11 @@ final class CertIssuer {
   private void print(List<Path> made, String kind) {
     for (Path target : made) {
       out.println(
-          "made %s for %s %s, valid for %s days"
+          "created %s for %s %s, valid for %s days"
               .formatted(target, kind, target.getFileName(), validity.toDays()));
     }
     out.println(
-        "keep %s in a safe place: its keys sign more certificates".formatted(directory.cas()));
+        "keep %s in a safe place: it contains the CA private keys".formatted(directory.cas()));
     out.println();
   }
 
@@ -122,7 +122,8 @@ final class CertIssuer {
     for (Path target : targets) {
       if (Files.exists(target)) {
         throw new StartException(
-            "cert: %s exists already; use \"mooring cert renew\", or move it away for new keys"
+            ("cert: %s already exists; run \"mooring cert renew\", or move it away to create new"
+                    + " keys")
                 .formatted(target));
       }
     }
@@ -133,7 +134,7 @@ final class CertIssuer {
     if (mayCreate && !directory.hasCa(name)) {
       CertificateAuthority created = directory.createCa(name, now);
       out.println(
-          "made a new CA, %s: no existing cluster accepts what it signs"
+          "created a new CA, %s: existing clusters will not trust its certificates"
               .formatted(directory.caCertificate(name).toAbsolutePath()));
       return created;
     }
@@ -141,7 +142,7 @@ final class CertIssuer {
     Instant end = ca.key().certificate().getNotAfter().toInstant();
     if (now.isAfter(end)) {
       throw new StartException(
-          "cert: %s has expired at %s; use \"mooring cert renew\" first"
+          "cert: %s expired at %s; run \"mooring cert renew\" first"
               .formatted(directory.caCertificate(name), end));
     }
     return ca;

@@ -68,7 +68,8 @@ final class CertRenewal {
       out.println("renewed " + change.getKey() + ", valid until " + end);
     }
     out.println();
-    out.println("Copy these files to where they are used. Members reload them without a restart.");
+    out.println(
+        "Copy these files to the hosts that use them. Members reload them without a restart.");
   }
 
   private List<Path> select(Set<String> names) throws IOException {
@@ -88,8 +89,7 @@ final class CertRenewal {
 
   private StartException nothing(String what) {
     return new StartException(
-        "cert: there is no %s in %s (see --dir)"
-            .formatted(what, directory.root().toAbsolutePath()));
+        "cert: no %s found in %s (see --dir)".formatted(what, directory.root().toAbsolutePath()));
   }
 
   private void renew(Path file, String caName) throws IOException {
@@ -97,7 +97,7 @@ final class CertRenewal {
     X509Certificate old = CertifiedKey.readCertificate(file);
     if (!ca.hasSigned(old)) {
       throw new StartException(
-          "cert: %s was not signed by %s; name its CA with --ca-dir"
+          "cert: %s was not signed by %s; specify its CA with --ca-dir"
               .formatted(file, directory.caCertificate(caName)));
     }
     changes.put(file, CertifiedKey.pem(ca.renew(old, now, validity)));

@@ -18,10 +18,10 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "cluster",
     description = {
-      "Runs a cluster on this machine for trying things out.",
+      "Run a local cluster for development and testing.",
       "",
-      "Each member is a process of its own. Clients connect to 2379, 22379, 32379 ..., members to"
-          + " 12380, 22380, 32380 ..."
+      "Each member runs in its own process. The client ports are 2379, 22379, 32379 and so on,"
+          + " and the peer ports are 12380, 22380, 32380 and so on."
     },
     subcommands = {
       ClusterCommand.Start.class,
@@ -39,7 +39,7 @@ public final class ClusterCommand {
         names = "--dir",
         order = 10,
         paramLabel = "DIRECTORY",
-        description = "data and logs of all members [default.cluster]")
+        description = "Directory for the members' data and logs (default: default.cluster)")
     private Path directory = LocalCluster.DEFAULT_DIRECTORY;
 
     Path directory() {
@@ -51,9 +51,10 @@ public final class ClusterCommand {
       name = "start",
       customSynopsis = "mooring cluster start [OPTIONS] [-- FLAGS]",
       description = {
-        "Starts every member that does not run, and waits for a leader.",
+        "Start all stopped members, and wait for a leader.",
         "",
-        "Without --storage-engine, new members get the server's default, and others keep theirs."
+        "Without --storage-engine, new members use the default engine and existing members keep"
+            + " theirs."
       })
   static final class Start extends Action {
 
@@ -87,7 +88,7 @@ public final class ClusterCommand {
         if (!engine.equals(member.engine()) && MemberHandle.find(member) != null) {
           String restart = "restart %s --storage-engine %s".formatted(member.number(), engine);
           throw new StartException(
-              "cluster: %s runs with %s; change that with: %s"
+              "cluster: %s is running with the %s engine; to change it, run: %s"
                   .formatted(member.name(), member.engine(), existing.control(restart)));
         }
         cluster = cluster.withEngine(member.number(), engine);
@@ -98,7 +99,7 @@ public final class ClusterCommand {
     private static void refuseWhileRunning(LocalCluster existing, List<String> flags) {
       if (!existing.running().isEmpty()) {
         throw new StartException(
-            "cluster: the members run with the flags (%s), not (%s); first run: %s"
+            "cluster: the members are running with flags (%s), not (%s); first run: %s"
                 .formatted(
                     Secrets.hideInCommand(existing.flags()),
                     Secrets.hideInCommand(flags),
@@ -111,7 +112,8 @@ public final class ClusterCommand {
     String difference = options.difference(existing);
     if (difference != null) {
       throw new StartException(
-          "cluster: %s holds one %s; stop it and delete that directory for another"
+          ("cluster: %s contains a cluster %s; to create a different one, stop it and delete that"
+                  + " directory")
               .formatted(existing.directory(), difference));
     }
   }
@@ -162,10 +164,10 @@ public final class ClusterCommand {
         invocation.noteIgnored("--members or --port-offset", "this is a cluster " + difference);
       }
       if (cluster.members().stream().anyMatch(it -> !options.engineOf(it).equals(it.engine()))) {
-        invocation.noteIgnored("--storage-engine", "only start and restart change an engine");
+        invocation.noteIgnored("--storage-engine", "only start and restart change the engine");
       }
       if (options.changesFlagsOf(cluster)) {
-        invocation.noteIgnored("what follows --", "only start changes the flags");
+        invocation.noteIgnored("the text after --", "only start changes the flags");
       }
       return new ClusterControl(cluster, invocation);
     }
@@ -173,7 +175,7 @@ public final class ClusterCommand {
 
   @CommandLine.Command(
       name = "status",
-      description = "Prints the state of each member; exits with 1 when one does not run.")
+      description = "Show the state of each member. Exits with 1 if any member is stopped.")
   static final class Status extends WithoutStart {
     @Override
     public int run(Invocation invocation) {
@@ -183,7 +185,7 @@ public final class ClusterCommand {
 
   @CommandLine.Command(
       name = "stop",
-      description = "Stops all members. Their data stays, and start goes on with it.")
+      description = "Stop all members. Their data is kept for the next start.")
   static final class Stop extends WithoutStart {
     @Override
     public int run(Invocation invocation) {
@@ -213,7 +215,7 @@ public final class ClusterCommand {
     }
   }
 
-  @CommandLine.Command(name = "kill", description = "Kills member N, as a power cut would.")
+  @CommandLine.Command(name = "kill", description = "Kill a member to simulate a crash.")
   static final class Kill extends WithoutStart {
 
     @Mixin private MemberArgument member = new MemberArgument();
@@ -225,7 +227,9 @@ public final class ClusterCommand {
     }
   }
 
-  @CommandLine.Command(name = "restart", description = "Stops member N if it runs, and starts it.")
+  @CommandLine.Command(
+      name = "restart",
+      description = "Restart a member, or start it if it is stopped.")
   static final class Restart extends OnExisting {
 
     @Mixin private MemberArgument member = new MemberArgument();
@@ -234,7 +238,7 @@ public final class ClusterCommand {
         names = "--storage-engine",
         order = 1,
         paramLabel = "ENGINE",
-        description = "converts the member's store to this engine")
+        description = "Convert the member's store to this engine")
     void engines(String text) {
       options.engines(text);
     }
@@ -245,7 +249,8 @@ public final class ClusterCommand {
       refuseDifference(options, saved);
       if (options.changesFlagsOf(saved)) {
         throw new StartException(
-            "cluster: all members have the same flags; to change them, run %s and then %s -- FLAGS"
+            ("cluster: all members share the same flags; to change them, run %s and then %s --"
+                    + " FLAGS")
                 .formatted(saved.control("stop"), saved.control("start")));
       }
       int number = member.number;

@@ -72,7 +72,7 @@ final class ClusterControl {
         configs.checkPorts(member);
         stopped.add(member);
       } else {
-        out.println(member.name() + " runs already as process " + running.pid());
+        out.println(member.name() + " is already running as process " + running.pid());
       }
     }
     List<Path> created =
@@ -98,7 +98,7 @@ final class ClusterControl {
     configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));
     out.println("Try: " + cluster.command("put greeting hello"));
     out.println();
-    out.println("For etcdctl in this shell:");
+    out.println("To use etcdctl in this shell:");
     out.println();
     out.print(cluster.shellLines());
   }
@@ -125,15 +125,17 @@ final class ClusterControl {
     LocalMember member = cluster.member(number);
     ProcessHandle process = MemberHandle.find(member);
     if (process == null) {
-      throw new StartException("cluster: " + member.name() + " does not run");
+      throw new StartException("cluster: " + member.name() + " is not running");
     }
     process.destroyForcibly();
     awaitExit(process);
     out.println(member.name() + " killed");
     out.println(
         cluster.hasMajority()
-            ? "The others go on. To bring it back: " + cluster.control("restart " + number)
-            : "No majority runs, so writes and reads fail until: " + cluster.control("start"));
+            ? "The cluster still has quorum. To restart the member, run: "
+                + cluster.control("restart " + number)
+            : "The cluster has lost quorum, so reads and writes fail until you run: "
+                + cluster.control("start"));
   }
 
   /**
@@ -153,7 +155,8 @@ final class ClusterControl {
     launch(member);
     if (!cluster.hasMajority()) {
       throw new StartException(
-          "cluster: %s is started, but no majority runs to elect a leader; start the others: %s"
+          ("cluster: %s started, but there is no quorum to elect a leader; to start the other"
+                  + " members, run: %s")
               .formatted(member.name(), cluster.control("start")));
     }
     try {
@@ -178,7 +181,8 @@ final class ClusterControl {
         FileOps.deleteTree(path);
       }
     } catch (IOException e) {
-      throw new StartException("cluster: the start has failed, and " + path + " remains: " + e);
+      throw new StartException(
+          "cluster: startup failed, and " + path + " could not be deleted: " + e);
     }
   }
 
@@ -191,7 +195,7 @@ final class ClusterControl {
     try {
       process.onExit().get(STOP_LIMIT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw new StartException("process " + process.pid() + " does not end");
+      throw new StartException("process " + process.pid() + " did not exit in time");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("cluster: interrupted");
@@ -208,7 +212,8 @@ final class ClusterControl {
           members.forEach(this::checkRunning);
           if (System.nanoTime() - deadlineNs > 0) {
             throw new StartException(
-                "cluster: no leader within a minute; see the log files in " + cluster.directory());
+                "cluster: no leader was elected within a minute; see the log files in "
+                    + cluster.directory());
           }
           // One request at a time; the processes are checked in the meantime.
           status = status.isDone() ? status(remote, member) : status;
@@ -236,7 +241,7 @@ final class ClusterControl {
   private void checkRunning(LocalMember member) {
     if (MemberHandle.find(member) == null) {
       throw new StartException(
-          "cluster: " + member.name() + " has ended; its log says:\n" + tail(member));
+          "cluster: " + member.name() + " exited; its log ends with:\n" + tail(member));
     }
   }
 
@@ -299,7 +304,7 @@ final class ClusterControl {
     row.add(Integer.toString(member.number()));
     row.add(member.name());
     row.add(process == null ? "-" : Long.toString(process.pid()));
-    row.add(process == null ? "stopped" : responds ? "running" : "no answer");
+    row.add(process == null ? "stopped" : responds ? "running" : "unreachable");
     row.add(member.clientUrl());
     row.add(member.engine());
     if (process != null && status != null) {

@@ -20,9 +20,9 @@ import picocli.CommandLine.Parameters;
 /** The options of a new cluster, for {@code cluster start} and {@code demo}. A mixin of picocli. */
 @CommandLine.Command(
     footer =
-        "What follows -- are flags of the server (see mooring help start), for every member. The"
-            + " first member gets the port of a flag such as --listen-dns, and each further one"
-            + " the next.")
+        "Flags after -- are passed to every member (see mooring help start). For a listener flag"
+            + " such as --listen-dns, the first member uses the given port, and each additional"
+            + " member uses the next one.")
 final class ClusterOptions {
 
   private static final int DEFAULT_MEMBERS = 3;
@@ -44,7 +44,11 @@ final class ClusterOptions {
       order = 1,
       paramLabel = "N",
       description =
-          "how many members, 1 to " + LocalCluster.MAX_MEMBERS + " [" + DEFAULT_MEMBERS + "]")
+          "Number of members, from 1 to "
+              + LocalCluster.MAX_MEMBERS
+              + " (default: "
+              + DEFAULT_MEMBERS
+              + ")")
   void members(String text) {
     members = (int) Values.number("members", text, 1, LocalCluster.MAX_MEMBERS);
   }
@@ -54,7 +58,8 @@ final class ClusterOptions {
       order = 2,
       paramLabel = "ENGINE,...",
       description =
-          "one engine for all members, or one for each: memory,lmdb,rocksdb starts three members")
+          "One engine for all members, or one per member: memory,lmdb,rocksdb starts three"
+              + " members")
   void engines(String text) {
     Set<String> known = Program.engineNames();
     engines = List.of(text.split(",", -1));
@@ -70,7 +75,8 @@ final class ClusterOptions {
       names = "--port-offset",
       order = 3,
       paramLabel = "N",
-      description = "added to every port, 0 to " + LocalCluster.MAX_PORT_OFFSET + " [0]")
+      description =
+          "Offset added to every port, from 0 to " + LocalCluster.MAX_PORT_OFFSET + " (default: 0)")
   void portOffset(String text) {
     portOffset = (int) Values.number("port-offset", text, 0, LocalCluster.MAX_PORT_OFFSET);
   }

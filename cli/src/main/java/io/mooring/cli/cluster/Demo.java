@@ -113,7 +113,8 @@ final class Demo implements AutoCloseable {
             .close();
         usable.add(name);
       } catch (EngineException e) {
-        LoggerFactory.getLogger(Demo.class).info("going on without {}: {}", name, e.getMessage());
+        LoggerFactory.getLogger(Demo.class)
+            .info("continuing without the {} engine: {}", name, e.getMessage());
       } catch (IOException e) {
         throw new StartException("demo: " + directory + ": " + e.getMessage());
       }
@@ -143,21 +144,21 @@ final class Demo implements AutoCloseable {
     }
     services.start();
     out.printf(
-        "A cluster of %s (%s), inside this process, with a registry in use:%n",
+        "Started a %s-member demo cluster (%s) with sample services.%n",
         nodes.size(), String.join(", ", cluster.engines()));
     out.println();
-    ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Its console: %s%n%n", url));
-    configs.dnsAddresses().ifPresent(addresses -> out.printf("Its DNS: %s%n%n", addresses));
+    ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Console: %s%n%n", url));
+    configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));
     out.println(command("status"));
     out.println(command("services"));
     out.println(command("services --namespace test"));
     out.println(command("watch --prefix /services/"));
     out.println();
-    out.println("For etcdctl:");
+    out.println("To use etcdctl in this shell:");
     out.println();
     out.print(cluster.shellLines());
     out.println();
-    out.println("Ctrl-C ends it, and nothing is left behind.");
+    out.println("Press Ctrl-C to stop the cluster and delete its data.");
   }
 
   /** The members end together, so a command needs only the first. */
@@ -189,7 +190,7 @@ final class Demo implements AutoCloseable {
   private static void fatal(String where, Throwable cause) {
     try {
       LoggerFactory.getLogger(Demo.class)
-          .error("a member stops: {}", FatalReason.of(where, cause).text());
+          .error("stopping member after a fatal error: {}", FatalReason.of(where, cause).text());
       LogManager.shutdown(); // writes what is queued
     } finally {
       Runtime.getRuntime().halt(2);
@@ -200,7 +201,7 @@ final class Demo implements AutoCloseable {
     try {
       return TemporaryDirectory.create("mooring-demo");
     } catch (IOException e) {
-      throw new StartException("demo: no temporary directory: " + e.getMessage());
+      throw new StartException("demo: cannot create a temporary directory: " + e.getMessage());
     }
   }
 
@@ -208,7 +209,8 @@ final class Demo implements AutoCloseable {
     try {
       directory.close();
     } catch (IOException e) {
-      throw new StartException("demo: " + directory.path() + " stays behind: " + e.getMessage());
+      throw new StartException(
+          "demo: " + directory.path() + " could not be deleted: " + e.getMessage());
     }
   }
 
@@ -220,7 +222,7 @@ final class Demo implements AutoCloseable {
           ? known
           : new StartException("demo: " + e.getCause());
     } catch (TimeoutException e) {
-      throw new StartException("demo: not done within " + LIMIT_SECONDS + " s");
+      throw new StartException("demo: timed out after " + LIMIT_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("demo: interrupted");

@@ -12,12 +12,12 @@ import picocli.CommandLine.Mixin;
     name = "demo",
     customSynopsis = "mooring demo [OPTIONS] [-- FLAGS]",
     description = {
-      "Runs a cluster inside one process, with a service registry in use.",
+      "Run a demo cluster with sample services in a single process.",
       "",
-      "Without --storage-engine, each member has another engine, as far as this platform has them."
-          + " The services come and go, a checked database fails now and then, and jobs share a"
-          + " lock. Clients connect to 2379, 22379, 32379 ..."
-          + " Ctrl-C ends it and deletes its data."
+      "Instances register and deregister, a health-checked database fails periodically, and jobs"
+          + " compete for a lock. Without --storage-engine, each member uses a different engine"
+          + " if the platform supports it. The client ports are 2379, 22379, 32379 and so on."
+          + " Press Ctrl-C to stop the cluster and delete its data."
     })
 public final class DemoCommand implements Command {
 

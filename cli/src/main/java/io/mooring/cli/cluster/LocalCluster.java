@@ -52,7 +52,8 @@ public record LocalCluster(
   LocalMember member(int number) {
     if (number > engines.size()) {
       throw new StartException(
-          "cluster: no member %s: there are %s".formatted(number, engines.size()));
+          "cluster: there is no member %s in this %s-member cluster"
+              .formatted(number, engines.size()));
     }
     return new LocalMember(number, portOffset, engines.get(number - 1), directory);
   }
@@ -166,7 +167,7 @@ public record LocalCluster(
   static LocalCluster load(Path directory) {
     if (!exists(directory)) {
       throw new StartException(
-          "cluster: no cluster in " + directory + "; begin with mooring cluster start");
+          "cluster: no cluster in " + directory + "; create one with mooring cluster start");
     }
     Properties properties = new Properties();
     try (Reader in = Files.newBufferedReader(directory.resolve(FILE))) {
@@ -202,7 +203,7 @@ public record LocalCluster(
         CommandLineParser.parse(flags.toArray(String[]::new)).flags().get("storage-engine");
     if (forAll != null && !forAll.equals(engine) && !member(number).engine().equals(engine)) {
       throw new StartException(
-          "cluster: all members have the flag --storage-engine %s; replace the flags with: %s"
+          "cluster: all members have the flag --storage-engine %s; to replace the flags, run: %s"
               .formatted(forAll, control("start") + " -- FLAGS"));
     }
     List<String> changed = new ArrayList<>(engines);
@@ -224,7 +225,7 @@ public record LocalCluster(
     try {
       Files.createDirectories(directory);
       try (Writer out = Files.newBufferedWriter(file())) {
-        properties.store(out, "A cluster for trying things out: mooring cluster");
+        properties.store(out, "Local cluster managed by mooring cluster");
       }
     } catch (IOException e) {
       throw new StartException("cluster: " + directory + ": cannot be written: " + e.getMessage());

@@ -51,7 +51,8 @@ record MemberConfigs(List<NodeConfig> all) {
     } catch (StartException e) {
       String advice =
           String.valueOf(e.getMessage()).matches("listen-(client|peer)-urls.*")
-              ? "; stop the program that has the port, or give a new cluster a --port-offset"
+              ? "; stop the process that is using the port, or create the cluster with"
+                  + " --port-offset"
               : "";
       throw new StartException(member.name() + ": " + e.getMessage() + advice);
     }

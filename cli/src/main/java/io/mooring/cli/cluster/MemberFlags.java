@@ -48,8 +48,8 @@ final class MemberFlags {
       if (flags.containsKey(name)) {
         throw UsageException.invalid(
             name
-                + ": cannot be the same for all members; --port-offset moves their ports, and"
-                + " mooring cluster --dir their data");
+                + ": cannot be the same for all members; use --port-offset to change their"
+                + " ports, and mooring cluster --dir to move their data");
       }
     }
     List<String> overrides = new ArrayList<>();

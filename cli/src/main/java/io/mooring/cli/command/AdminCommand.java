@@ -10,7 +10,7 @@ public abstract class AdminCommand extends ClientCommand {
   @Override
   protected @Nullable String explain(EtcdError refusal, RemoteCluster cluster) {
     return refusal == EtcdError.PERMISSION_DENIED
-        ? "permission denied: this needs a user with the role root; see --user"
+        ? "permission denied: this command requires the root role (see --user)"
         : null;
   }
 }

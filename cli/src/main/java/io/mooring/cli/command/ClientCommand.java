@@ -26,14 +26,14 @@ public abstract class ClientCommand implements Command {
       names = {"-w", "--write-out"},
       order = 90,
       paramLabel = "FORMAT",
-      description = "simple, or json for one object a line [simple]")
+      description = "Output format: simple, or json for one object per line (default: simple)")
   private String format = "simple";
 
   @Option(
       names = "--command-timeout",
       order = 120,
       paramLabel = "DURATION",
-      description = "for each call, such as 500ms or 1m [10s]")
+      description = "Timeout for each request, such as 500ms or 1m (default: 10s)")
   private @Nullable String timeout;
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
@@ -83,7 +83,7 @@ public abstract class ClientCommand implements Command {
     }
     // etcdctl's "table" is accepted, since the commands that have rows print a table anyway.
     if (format.equals("table") && !printsTable()) {
-      invocation.noteIgnored("--write-out table", "this command prints no table");
+      invocation.noteIgnored("--write-out table", "this command has no table output");
     }
     try (RemoteCluster cluster = connection.open(invocation, timeout(DEFAULT_TIMEOUT))) {
       try {

@@ -10,8 +10,9 @@ import picocli.CommandLine.Option;
 /** The options of etcdctl for a connection to a running cluster. A mixin of picocli. */
 @CommandLine.Command(
     footer =
-        "The options of the connection are those of etcdctl, with its environment variables, such"
-            + " as ETCDCTL_ENDPOINTS and ETCDCTL_PASSWORD.")
+        "The connection options match etcdctl's and can also be set with its environment"
+            + " variables, such as ETCDCTL_ENDPOINTS and ETCDCTL_PASSWORD. They may come before"
+            + " the command.")
 public final class ConnectionOptions extends LoginOptions {
 
   private static final Duration JOB_TIMEOUT = Duration.ofSeconds(30);
@@ -21,7 +22,8 @@ public final class ConnectionOptions extends LoginOptions {
       order = 100,
       paramLabel = "URL,...",
       description =
-          "members of Mooring or etcd [127.0.0.1:2379, and the others of ./default.cluster]")
+          "Mooring or etcd endpoints (default: 127.0.0.1:2379, or all members of"
+              + " ./default.cluster)")
   private @Nullable String endpoints;
 
   /**
@@ -33,7 +35,7 @@ public final class ConnectionOptions extends LoginOptions {
     RemoteCluster cluster = new RemoteCluster(completeValues(invocation), timeout);
     noteIgnoredTls(invocation, cluster.tls());
     if (hasPasswordFlag() && cluster.login() == null) {
-      invocation.noteIgnored("--password", "there is no --user");
+      invocation.noteIgnored("--password", "--user is not set");
     }
     return cluster;
   }

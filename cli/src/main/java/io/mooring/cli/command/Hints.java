@@ -38,11 +38,11 @@ public final class Hints {
     }
     String nearest = Nearest.hint(name, names, "");
     if (names.size() == 1) {
-      return nearest.isEmpty() ? "; there is only " + names.get(0) : nearest;
+      return nearest.isEmpty() ? "; available: " + names.get(0) : nearest;
     }
     String list = String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES)));
     String more = names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "";
-    return (nearest.isEmpty() ? "; there are " : nearest + " There are ") + list + more;
+    return (nearest.isEmpty() ? "; available: " : nearest + " Available: ") + list + more;
   }
 
   /**

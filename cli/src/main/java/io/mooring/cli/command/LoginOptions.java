@@ -11,14 +11,14 @@ public class LoginOptions extends TlsOptions {
       names = "--user",
       order = 101,
       paramLabel = "NAME[:PASSWORD]",
-      description = "logs in as this user; a terminal asks for a missing password")
+      description = "User to authenticate as; prompts for the password if it is omitted")
   private @Nullable String user;
 
   @Option(
       names = "--password",
       order = 102,
       paramLabel = "PASSWORD",
-      description = "if --user has only the name")
+      description = "Password, if --user contains only the name")
   private @Nullable String password;
 
   /** Asked for once, even if a command opens several connections. */

@@ -15,7 +15,7 @@ public final class NamespaceOption {
       names = {"-n", "--namespace"},
       order = 9,
       paramLabel = "NAME",
-      description = "the namespace, whose keys are below /namespaces/NAME [default]")
+      description = "Namespace to use; its keys are under /namespaces/NAME (default: default)")
   private @Nullable String name;
 
   /** Returns the namespace; throws a {@link UsageException} for a malformed name. */
@@ -44,7 +44,7 @@ public final class NamespaceOption {
       KeyRange others = KeyRange.prefix(Namespace.DIRECTORY);
       if (given.contains(others.start()) || others.contains(given.start())) {
         throw UsageException.invalid(
-            "namespace", name, "the keys below " + Namespace.DIRECTORY + " belong to the others");
+            "namespace", name, "keys under " + Namespace.DIRECTORY + " belong to other namespaces");
       }
       return given;
     }

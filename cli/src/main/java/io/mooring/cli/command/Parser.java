@@ -102,7 +102,7 @@ public final class Parser {
     }
     if (leaf == null) {
       String names = String.join(", ", command.getSubcommands().keySet());
-      throw refusal(command, command.getCommandName() + " needs one of: " + names);
+      throw refusal(command, command.getCommandName() + " requires a subcommand: " + names);
     }
     CommandSpec spec = command.getCommandSpec();
     List<String> line = new ArrayList<>(List.of(name(spec).split(" ", -1)));
@@ -182,7 +182,7 @@ public final class Parser {
     }
     if (failure instanceof MissingParameterException e) {
       return name(spec)
-          + " needs "
+          + " requires "
           + e.getMissing().stream().map(Parser::label).collect(Collectors.joining(" and "));
     }
     // picocli's own message would repeat the value.

@@ -14,14 +14,14 @@ import picocli.CommandLine.Parameters;
 /** A key or a range of keys, as etcdctl writes them. A mixin of picocli. */
 public final class RangeOptions {
 
-  @Parameters(index = "0", paramLabel = "KEY", description = "a key, or the first of a range")
+  @Parameters(index = "0", paramLabel = "KEY", description = "Key, or the start of a range")
   private String key = "";
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "RANGE_END",
-      description = "the key before which the range ends")
+      description = "End of the range (exclusive)")
   private @Nullable String end;
 
   @Mixin private Flags flags = new Flags();
@@ -62,8 +62,8 @@ public final class RangeOptions {
       invocation
           .err()
           .printf(
-              "mooring: %s below that name; to include %s, write: --prefix %s%n",
-              count == 1 ? "1 key is" : count + " keys are",
+              "mooring: %s under that path; to include %s, use: --prefix %s%n",
+              count == 1 ? "1 key exists" : count + " keys exist",
               count == 1 ? "it" : "them",
               Hints.quote(key + slash));
     }
@@ -77,16 +77,19 @@ public final class RangeOptions {
   /** The options alone, for a command that has other arguments before the key. A mixin. */
   public static final class Flags {
 
-    @Option(names = "--prefix", order = 1, description = "all keys that begin with KEY")
+    @Option(names = "--prefix", order = 1, description = "Select all keys that start with KEY")
     private boolean prefix;
 
-    @Option(names = "--from-key", order = 2, description = "all keys from KEY on")
+    @Option(
+        names = "--from-key",
+        order = 2,
+        description = "Select all keys greater than or equal to KEY")
     private boolean fromKey;
 
     /** Returns the keys, or throws a {@link UsageException}. */
     public KeyRange range(String key, @Nullable String end) {
       if ((end == null ? 0 : 1) + (prefix ? 1 : 0) + (fromKey ? 1 : 0) > 1) {
-        throw UsageException.syntax("give only one of RANGE_END, --prefix and --from-key");
+        throw UsageException.syntax("RANGE_END, --prefix and --from-key are mutually exclusive");
       }
       Bytes first = Values.bytes("KEY", key);
       try {

@@ -19,30 +19,36 @@ public class TlsOptions {
       names = "--certs-dir",
       order = 109,
       paramLabel = "DIRECTORY",
-      description = "of mooring cert, such as certs/clients/ann, in place of the next three")
+      description =
+          "Directory created by mooring cert, such as certs/clients/ann; replaces --cacert,"
+              + " --cert and --key")
   private @Nullable String directory;
 
   @Option(
       names = "--cacert",
       order = 110,
       paramLabel = "FILE",
-      description = "CA of the server's certificate")
+      description = "CA bundle for verifying the server certificate")
   private @Nullable String cacert;
 
   @Option(
       names = "--cert",
       order = 111,
       paramLabel = "FILE",
-      description = "certificate of this client")
+      description = "Client certificate file")
   private @Nullable String cert;
 
-  @Option(names = "--key", order = 112, paramLabel = "FILE", description = "its key")
+  @Option(
+      names = "--key",
+      order = 112,
+      paramLabel = "FILE",
+      description = "Client private key file")
   private @Nullable String key;
 
   @Option(
       names = "--" + ClientTls.SKIP_VERIFY,
       order = 113,
-      description = "accepts any certificate, such as that of --auto-tls")
+      description = "Skip server certificate verification (insecure), such as for --auto-tls")
   private @Nullable Boolean skipVerify;
 
   /** Returns the values by the names of the options. A flag wins over its variable. */
@@ -78,7 +84,7 @@ public class TlsOptions {
     Map<String, String> ofDirectory = new HashMap<>();
     putDirectory(ofDirectory, directory == null ? "" : directory);
     if (!ofDirectory.isEmpty() && flags.keySet().containsAll(ofDirectory.keySet())) {
-      invocation.noteIgnored("--certs-dir", "other options replace each of its files");
+      invocation.noteIgnored("--certs-dir", "other options override all of its files");
     }
   }
 
@@ -90,7 +96,7 @@ public class TlsOptions {
   public static void noteIgnoredTls(
       Invocation invocation, @Nullable ClientTls tls, Map<String, String> flags, String prefix) {
     if (tls == null) {
-      String reason = "TLS is off without an https:// endpoint or " + prefix + "cacert";
+      String reason = "TLS is disabled without an https:// endpoint or " + prefix + "cacert";
       Stream.of("cert", "key")
           .filter(name -> !flags.getOrDefault(name, "").isEmpty())
           .forEach(name -> invocation.noteIgnored(prefix + name, reason));
@@ -100,7 +106,7 @@ public class TlsOptions {
     } else if (!tls.verifies() && flags.containsKey("cacert")) {
       // The option still turns TLS on.
       invocation.noteIgnored(
-          "the CA of " + prefix + "cacert", ClientTls.SKIP_VERIFY + " accepts any certificate");
+          "the CA in " + prefix + "cacert", ClientTls.SKIP_VERIFY + " accepts any certificate");
     }
   }
 
@@ -112,7 +118,9 @@ public class TlsOptions {
     Path ca = Path.of(directory, "client-ca.crt");
     if (!Files.isReadable(ca)) {
       throw UsageException.invalid(
-          "certs-dir", directory, "has no readable client-ca.crt, as certs/clients/NAME has");
+          "certs-dir",
+          directory,
+          "has no readable client-ca.crt; expected a directory such as certs/clients/NAME");
     }
     values.put("cacert", ca.toString());
     if (Files.exists(ca.resolveSibling("client.crt"))) {

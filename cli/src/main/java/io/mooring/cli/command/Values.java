@@ -37,7 +37,8 @@ public final class Values {
   /** Refuses the name of a new user or role that is empty, or that the JVM could not decode. */
   public static void checkName(String name, String text) {
     if (text.isEmpty() || text.contains("\ufffd")) {
-      throw UsageException.invalid(name + " is empty, or not text in the charset of this locale");
+      throw UsageException.invalid(
+          name + " is empty, or is not valid text in this locale's encoding");
     }
   }
 
@@ -53,7 +54,9 @@ public final class Values {
   public static Namespace namespace(String text) {
     if (!Namespace.isName(text)) {
       throw UsageException.invalid(
-          "namespace", text, "must be 1 to 63 small letters, digits and inner hyphens");
+          "namespace",
+          text,
+          "must be 1 to 63 lowercase letters, digits or hyphens, with no hyphen at either end");
     }
     return Namespace.of(text);
   }
@@ -62,7 +65,9 @@ public final class Values {
   public static Bytes bytes(String name, String text) {
     if (text.contains("\ufffd")) {
       throw UsageException.invalid(
-          name + " is not text in the charset of this locale; put reads any value from its input");
+          name
+              + " is not valid text in this locale's encoding; put accepts binary values on"
+              + " standard input");
     }
     return Bytes.of(text);
   }

@@ -31,46 +31,46 @@ import picocli.CommandLine.Option;
     name = "import",
     customSynopsis = "mooring import --endpoints SOURCE --to TARGET [OPTIONS]",
     description = {
-      "Moves a running store, etcd or Mooring, to a new cluster.",
+      "Migrate a live etcd or Mooring cluster to a new cluster.",
       "",
       """
-        Its clients go on meanwhile. The new cluster starts from a backup. This command then \
-        repeats each change there, with the same revision, and keeps its leases alive. For \
-        example, from etcd on the machine old:
+        Clients keep using the source during the migration. Restore a backup of the source as the \
+        target. This command then replays every later change on the target with the same revision, \
+        and keeps the target's leases alive. For example, to migrate from etcd on the host old:
 
           mooring snapshot save backup.db --endpoints old:2379
           mooring snapshot restore backup.db --data-dir new.mooring
           mooring import --endpoints old:2379 --to 127.0.0.1:2379
 
-        and in another terminal, while the command waits for it:
+        While the command waits for the target, start it in another terminal:
 
           mooring --data-dir new.mooring
 
-        To switch, stop the clients of the source, and press Ctrl-C or send SIGTERM. When both \
-        stores are proved to be equal, the command says so and ends with exit code 0. Then start \
-        the clients with the new address. A second Ctrl-C gives up. \
-        docs/guides/moving-from-etcd.md has more, and the way back.
+        To cut over, stop the source's clients, then press Ctrl-C or send SIGTERM. The command \
+        verifies that both stores are identical and exits with 0. Then start the clients with the \
+        new endpoints. A second Ctrl-C aborts. See docs/guides/moving-from-etcd.md for details and \
+        rollback.
 
-        With several URLs the command goes on with the next when one fails. It tries again for as \
-        long as a store does not answer. Changes of users, roles and members are not repeated. \
-        With authentication it needs users with the role root.
+        If an endpoint fails, the command tries the next one, and it keeps retrying while a \
+        cluster is unreachable. Changes to users, roles and members are not replicated. With \
+        authentication enabled, it requires the root role on both clusters.
 
-        Exit codes: 0 equal, 1 the import has failed or an option is wrong, 2 an unknown option, \
-        130 given up.\
+        Exit codes: 0 stores identical, 1 import failed or invalid option value, 2 unknown option, \
+        130 aborted.\
         """
     })
 public final class ImportCommand implements Command {
 
   /** The answer to the first signal. */
   public static final String SWITCHING =
-      "switching as soon as both are equal: the clients of the source must have stopped."
-          + " Once more gives up";
+      "cutting over as soon as the target has caught up; all clients of the source must be"
+          + " stopped. Press Ctrl-C again to abort";
 
   /** The exit code after the second signal, which is that of a shell after Ctrl-C. */
   private static final int GIVEN_UP = 130;
 
   /** What to do when the target cannot follow any more. */
-  static final String BEGIN_AGAIN = "Begin again with a new backup";
+  static final String BEGIN_AGAIN = "Start over with a new backup";
 
   private static final long RETRY_MS = 500;
 
@@ -81,38 +81,42 @@ public final class ImportCommand implements Command {
       order = 200,
       required = true,
       paramLabel = "TARGET",
-      description = "URLs of the target, which must have no other clients until the switch")
+      description = "Target endpoints; the target must have no other clients until the cutover")
   private String endpoints = "";
 
   @Option(
       names = "--to-user",
       order = 201,
       paramLabel = "NAME:PASSWORD",
-      description = "at the target [the user of the source]")
+      description = "Credentials for the target (default: the same as for the source)")
   private @Nullable String user;
 
   @Option(
       names = "--to-password",
       order = 202,
       paramLabel = "PASSWORD",
-      description = "if --to-user has only the name")
+      description = "Password for the target, if --to-user contains only the name")
   private @Nullable String password;
 
   @Option(
       names = "--to-cacert",
       order = 203,
       paramLabel = "FILE",
-      description = "CA of the target's certificate")
+      description = "CA bundle for verifying the target's certificate")
   private @Nullable String cacert;
 
   @Option(
       names = "--to-cert",
       order = 204,
       paramLabel = "FILE",
-      description = "certificate of this client at the target")
+      description = "Client certificate file for the target")
   private @Nullable String cert;
 
-  @Option(names = "--to-key", order = 205, paramLabel = "FILE", description = "its key")
+  @Option(
+      names = "--to-key",
+      order = 205,
+      paramLabel = "FILE",
+      description = "Client private key file for the target")
   private @Nullable String key;
 
   @Override
@@ -133,7 +137,7 @@ public final class ImportCommand implements Command {
             new RemoteCluster(targetOptions(options), source.transport().timeout())) {
       TlsOptions.noteIgnoredTls(invocation, target.tls(), targetOptions(Map.of()), "--to-");
       if (password != null && target.login() == null) {
-        invocation.noteIgnored("--to-password", "there is neither --to-user nor --user");
+        invocation.noteIgnored("--to-password", "neither --to-user nor --user is set");
       }
       // A wrong address or option is an error now. Later, the source may be away for a while.
       StoreFollower.newestRevision(source);

@@ -147,7 +147,7 @@ final class ImportedLeases {
     return new StartException(
         String.format(
             Locale.ROOT,
-            "lease %x has expired at the target, since it was not renewed in time. %s",
+            "lease %x expired on the target because it was not renewed in time. %s",
             id,
             ImportCommand.BEGIN_AGAIN));
   }

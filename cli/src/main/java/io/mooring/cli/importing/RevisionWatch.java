@@ -104,7 +104,7 @@ final class RevisionWatch implements AutoCloseable {
     if (next.error != null) {
       throw next.error.reason() == MooringException.Reason.COMPACTED
           ? new StartException(
-              "the source is compacted, and no longer has the next changes (%s). %s"
+              "the source has compacted revisions that were not imported yet (%s). %s"
                   .formatted(next.error.getMessage(), ImportCommand.BEGIN_AGAIN))
           : source.explain(next.error);
     }

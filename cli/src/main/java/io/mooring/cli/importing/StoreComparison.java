@@ -49,17 +49,17 @@ final class StoreComparison {
     }
     if (found.getCompactRevision() > wanted.getCompactRevision()) {
       throw new StartException(
-          ("the target is compacted at revision %s, the source at %s, so they cannot be compared."
-                  + " Compact the source there, too, and run this command again")
+          ("cannot compare the stores: the target is compacted at revision %s and the source"
+                  + " at %s. Compact the source to the same revision, then run this command again")
               .formatted(found.getCompactRevision(), wanted.getCompactRevision()));
     }
     if (found.getHash() != wanted.getHash()) {
       throw new StartException(
           String.format(
               Locale.ROOT,
-              "the stores differ at revision %d: HashKV is %08x at the source and %08x at the"
-                  + " target. %s, and start this command before the target, whose leases expire"
-                  + " otherwise",
+              "the stores differ at revision %d: HashKV is %08x on the source and %08x on the"
+                  + " target. %s, and run this command before starting the target so that its"
+                  + " leases do not expire",
               at,
               wanted.getHash(),
               found.getHash(),
@@ -76,7 +76,7 @@ final class StoreComparison {
       throw e;
     } catch (StartException e) {
       throw new StartException(
-          "cannot compare the stores at revision %s: %s. If it is compacted: %s"
+          "cannot compare the stores at revision %s: %s. Was that revision compacted? %s"
               .formatted(at, e.getMessage(), ImportCommand.BEGIN_AGAIN));
     }
   }
@@ -89,8 +89,8 @@ final class StoreComparison {
       return before.getEnabled() == after.getEnabled()
               && before.getAuthRevision() == after.getAuthRevision()
           ? ""
-          : ("users or roles have changed since the backup (auth revision %s, at the target %s):"
-                  + " make the same changes at the target")
+          : ("users or roles have changed since the backup (auth revision %s on the source, %s"
+                  + " on the target); apply the same changes to the target")
               .formatted(before.getAuthRevision(), after.getAuthRevision());
     } catch (StartException e) {
       // etcd has this call from 3.5 on.

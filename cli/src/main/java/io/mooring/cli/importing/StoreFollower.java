@@ -70,16 +70,16 @@ final class StoreFollower {
     long newest = newestRevision(source);
     if (found > newest) {
       throw new StartException(
-          "the target is at revision %s, and the source only at %s. %s of this source"
+          "the target (revision %s) is ahead of the source (revision %s). %s of this source"
               .formatted(found, newest, ImportCommand.BEGIN_AGAIN));
     }
     if (revision < 0) {
       comparison.check(found);
-      out.printf("equal at revision %s; the target follows from there%n", found);
+      out.printf("in sync at revision %s; replicating new changes to the target%n", found);
     } else if (found < revision || found > sent) {
       throw foreignWrite(found, revision);
     } else {
-      out.printf("connected again at revision %s%n", found);
+      out.printf("reconnected at revision %s%n", found);
     }
     revision = found;
     sent = found;
@@ -134,7 +134,7 @@ final class StoreFollower {
         String hash = comparison.check(revision);
         if (newestRevision(source) == revision) {
           out.printf(
-              "equal at revision %s, HashKV %s: start the clients with the new address%n",
+              "in sync at revision %s, HashKV %s: start the clients with the new endpoints%n",
               revision, hash);
           String advice = comparison.adviceOnUsers();
           if (!advice.isEmpty()) {
@@ -142,7 +142,7 @@ final class StoreFollower {
           }
           return;
         }
-        out.println("the source has changed meanwhile: stop its clients");
+        out.println("the source is still receiving writes; stop its clients");
       }
       long nowNs = System.nanoTime();
       if (nowNs - reportNs >= REPORT_NS) {
@@ -154,7 +154,7 @@ final class StoreFollower {
         if (revision != reported) {
           out.printf(
               Locale.ROOT,
-              "revision %d, %d behind, %.0f revisions a second%n",
+              "revision %d, %d behind, %.0f revisions per second%n",
               revision,
               behind,
               (revision - reported) * 1e9 / (nowNs - reportNs));
@@ -169,7 +169,7 @@ final class StoreFollower {
   private void apply(Revision next) {
     if (next.number() != sent + 1) {
       throw new StartException(
-          "the source has sent revision %s after %s. %s"
+          "the source sent revision %s after %s. %s"
               .formatted(next.number(), sent, ImportCommand.BEGIN_AGAIN));
     }
     if (WritePipeline.accepts(next)) {
@@ -206,7 +206,7 @@ final class StoreFollower {
 
   private static StartException foreignWrite(long found, long expected) {
     return new StartException(
-        "something else has written to the target: it is at revision %s instead of %s. %s"
+        "another client has written to the target: it is at revision %s instead of %s. %s"
             .formatted(found, expected, ImportCommand.BEGIN_AGAIN));
   }
 

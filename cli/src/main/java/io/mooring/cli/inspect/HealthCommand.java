@@ -33,12 +33,11 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "health",
     description = {
-      "Asks a member whether it is healthy.",
+      "Check the health of a member.",
       "",
-      "It prints the answer. The exit code is 0 if the member is healthy, and 1 otherwise."
+      "Prints the response. Exits with 0 if the member is healthy, and with 1 otherwise."
     },
-    footer =
-        "The options are for https. They are those of etcdctl, with its environment variables.")
+    footer = "The TLS options match etcdctl's and can also be set with its environment variables.")
 public final class HealthCommand implements Command {
 
   private static final String DEFAULT_ADDRESS = "127.0.0.1:2379";
@@ -51,8 +50,8 @@ public final class HealthCommand implements Command {
       arity = "0..1",
       paramLabel = "URL",
       description =
-          "an address of --listen-client-urls or --listen-metrics-urls, with /health, /livez or"
-              + " /readyz [http://127.0.0.1:2379/health; https with any option]")
+          "Client or metrics URL, optionally with /health, /livez or /readyz (default:"
+              + " http://127.0.0.1:2379/health, or https if a TLS option is set)")
   private @Nullable String address;
 
   @Mixin private TlsOptions options = new TlsOptions();
@@ -65,7 +64,7 @@ public final class HealthCommand implements Command {
     ClientTls tls = url.getProtocol().equals("https") ? tls(invocation.environment()) : null;
     if (tls == null && hasOptions) {
       throw UsageException.invalid(
-          "health", url.toString(), "must be https for the options of TLS");
+          "health", url.toString(), "must use https when TLS options are set");
     }
     options.noteIgnoredTls(invocation, tls);
     try {
@@ -77,7 +76,7 @@ public final class HealthCommand implements Command {
       throw new StartException(
           "health: "
               + Secrets.hide(url.toString())
-              + (cause == null ? " does not answer: " + e.getMessage() : ": " + cause));
+              + (cause == null ? " is unreachable: " + e.getMessage() : ": " + cause));
     }
   }
 
@@ -89,7 +88,8 @@ public final class HealthCommand implements Command {
     } catch (MalformedURLException e) {
       // Refused below, like another scheme.
     }
-    throw UsageException.invalid("health", text, "must be http://HOST:PORT or https, and a path");
+    throw UsageException.invalid(
+        "health", text, "must be http://HOST:PORT or https://HOST:PORT, with an optional path");
   }
 
   private ClientTls tls(Map<String, String> environment) {

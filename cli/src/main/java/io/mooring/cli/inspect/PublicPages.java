@@ -141,7 +141,7 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   private HttpURLConnection open(String path) throws IOException {
     if (!url.startsWith("http")) {
-      throw new IOException(url + " is no URL of HTTP");
+      throw new IOException(url + " is not an HTTP URL");
     }
     return MemberHttp.open(cluster, url + path, TIMEOUT_MS);
   }
@@ -153,7 +153,7 @@ record PublicPages(RemoteCluster cluster, String url) {
   private static long gauge(String metrics, String name) throws IOException {
     Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(metrics);
     if (!line.find()) {
-      throw new IOException("the metrics lack " + name);
+      throw new IOException("missing metric " + name);
     }
     return (long) Double.parseDouble(line.group(1));
   }

@@ -35,11 +35,12 @@ import picocli.CommandLine;
 @CommandLine.Command(
     name = "status",
     description = {
-      "Prints the role, release, revision, size and engine of each member.",
+      "Show the role, version, revision, size and storage engine of each member.",
       "",
-      "It asks the endpoints, and the other members at their client URLs. The last lines say how"
-          + " far back the history reaches, and how many failures the cluster survives. The exit"
-          + " code is 1 if a member does not answer, knows no leader or has an alarm."
+      "Queries the given endpoints, then the remaining members at their client URLs. The summary"
+          + " shows how much history is retained and how many member failures the cluster can"
+          + " tolerate. Exits with 1 if any member is unreachable, has no leader or has an active"
+          + " alarm."
     })
 public final class StatusCommand extends ClientCommand {
 
@@ -92,7 +93,9 @@ public final class StatusCommand extends ClientCommand {
     Map<String, String> damaged = new TreeMap<>();
     answers.forEach(answer -> damaged.putAll(answer.integrity().damagedMembers()));
     damaged.forEach(
-        (id, state) -> problems.add("member %s is damaged (%s); see its log".formatted(id, state)));
+        (id, state) ->
+            problems.add(
+                "member %s has corrupt data (%s); see its server log".formatted(id, state)));
     for (Answer answer : answers) {
       List<String> errors = errors(answer, cluster);
       problems.addAll(errors);
@@ -235,9 +238,9 @@ public final class StatusCommand extends ClientCommand {
     if (status == null) {
       String role =
           switch (damage) {
-            case "" -> "no answer";
+            case "" -> "unreachable";
             case "repairing" -> damage;
-            default -> "damaged";
+            default -> "corrupt";
           };
       return List.of(name(answer, members), answer.url, "", role);
     }

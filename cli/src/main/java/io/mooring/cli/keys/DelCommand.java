@@ -19,15 +19,15 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "del",
     description = {
-      "Deletes a key or a range of keys, and prints how many there were.",
+      "Delete a key or a range of keys, and print the number deleted.",
       "",
-      "The exit code is 4 if the delete was sent and not answered: it may have been applied."
+      "Exits with 4 if the request was sent but got no response, so it may have been applied."
     })
 public final class DelCommand extends ClientCommand {
 
   @Mixin private RangeOptions keys = new RangeOptions();
 
-  @Option(names = "--prev-kv", order = 10, description = "prints the deleted keys and values")
+  @Option(names = "--prev-kv", order = 10, description = "Also print the deleted keys and values")
   private boolean previous;
 
   @Override
@@ -35,7 +35,7 @@ public final class DelCommand extends ClientCommand {
     // This is what a script makes of an unset variable.
     if (keys.isEmptyPrefix()) {
       throw UsageException.invalid(
-          "del: the prefix is empty; to delete every key, say '' --from-key in its place");
+          "del: the prefix is empty; to delete all keys, use '' --from-key instead");
     }
     Delete delete = Delete.of(keys.range());
     DeleteResult result =

@@ -27,10 +27,10 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
     name = "get",
     description = {
-      "Prints a key and its value, or a range of keys.",
+      "Get a key or a range of keys.",
       "",
-      "Each is one line. What is not printable text stands in quotes, with escapes such as \\n and"
-          + " \\xff. The exit code is 3 if a single KEY does not exist."
+      "Prints each key and each value on its own line. Non-printable data is quoted, with escapes"
+          + " such as \\n and \\xff. Exits with 3 if a single KEY does not exist."
     })
 public final class GetCommand extends ClientCommand {
 
@@ -42,49 +42,55 @@ public final class GetCommand extends ClientCommand {
       names = "--rev",
       order = 10,
       paramLabel = "N",
-      description = "as they were at this revision")
+      description = "Read the keys as of this revision")
   private String revision = "0";
 
-  @Option(names = "--limit", order = 11, paramLabel = "N", description = "at most so many keys")
+  @Option(
+      names = "--limit",
+      order = 11,
+      paramLabel = "N",
+      description = "Maximum number of keys to return")
   private String limit = "0";
 
   @Option(
       names = "--sort-by",
       order = 12,
       paramLabel = "FIELD",
-      description = "key, create, modify, version or value [key]")
+      description = "Sort by key, create, modify, version or value (default: key)")
   private String sortBy = "key";
 
   @Option(
       names = "--order",
       order = 13,
       paramLabel = "ORDER",
-      description = "ascend or descend [ascend]")
+      description = "Sort order: ascend or descend (default: ascend)")
   private String order = "ascend";
 
   @Option(
       names = "--consistency",
       order = 14,
       paramLabel = "l|s",
-      description = "s reads from one member, also without a leader [l]")
+      description =
+          "Linearizable (l), or serializable (s), which works without a leader but may be stale"
+              + " (default: l)")
   private String consistency = "l";
 
-  @Option(names = "--keys-only", order = 20, description = "prints no values")
+  @Option(names = "--keys-only", order = 20, description = "Print only the keys")
   private boolean keysOnly;
 
-  @Option(names = "--count-only", order = 21, description = "prints the number of keys")
+  @Option(names = "--count-only", order = 21, description = "Print only the number of keys")
   private boolean countOnly;
 
   @Option(
       names = "--print-value-only",
       order = 22,
-      description = "prints no keys; a pipe or file gets the exact bytes")
+      description = "Print only the values; a pipe or file receives the exact bytes")
   private boolean valueOnly;
 
   @Option(
       names = "--raw",
       order = 23,
-      description = "as --print-value-only, without a newline after the value")
+      description = "Print only the values, with no trailing newline")
   private boolean raw;
 
   @Override
@@ -92,8 +98,8 @@ public final class GetCommand extends ClientCommand {
     boolean values = valueOnly || raw;
     if (Stream.of(keysOnly, countOnly, values).filter(on -> on).count() > 1 || (values && json())) {
       throw UsageException.syntax(
-          "give only one of --keys-only, --count-only and --print-value-only;"
-              + " values alone have no JSON");
+          "--keys-only, --count-only and --print-value-only are mutually exclusive, and"
+              + " --print-value-only and --raw do not support JSON output");
     }
     KeyRange range = keys.range();
     Get get = request(range);
@@ -119,7 +125,7 @@ public final class GetCommand extends ClientCommand {
     while (found.hasNext()) {
       print(found.next(), exact, invocation.out());
       if (invocation.out().checkError()) {
-        throw new StartException("get: the output is closed, or cannot be written");
+        throw new StartException("get: cannot write to standard output");
       }
     }
     return 0;
@@ -128,13 +134,13 @@ public final class GetCommand extends ClientCommand {
   private void noteIgnored(Invocation invocation, boolean single) {
     if (countOnly || single) {
       String reason =
-          countOnly ? "--count-only counts all keys" : "KEY alone is one key; see --prefix";
+          countOnly ? "--count-only counts all keys" : "only one key is selected; see --prefix";
       Stream.of("--limit", "--sort-by", "--order")
           .filter(spec.commandLine().getParseResult()::hasMatchedOption)
           .forEach(option -> invocation.noteIgnored(option, reason));
     }
     if (valueOnly && raw) {
-      invocation.noteIgnored("--print-value-only", "--raw replaces it");
+      invocation.noteIgnored("--print-value-only", "--raw overrides it");
     }
   }
 

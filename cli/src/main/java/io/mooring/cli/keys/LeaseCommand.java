@@ -23,9 +23,9 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "lease",
     description = {
-      "Grants, renews and revokes leases, with which keys expire.",
+      "Grant, renew and revoke leases. Keys attached to a lease expire with it.",
       "",
-      "The exit code is 3 if a lease does not exist."
+      "Exits with 3 if the lease does not exist."
     },
     subcommands = {
       LeaseCommand.Grant.class,
@@ -43,7 +43,7 @@ public final class LeaseCommand {
   /** A command about one lease. */
   abstract static class Action extends ClientCommand {
 
-    @Parameters(paramLabel = "ID", description = "of the lease, in hexadecimal")
+    @Parameters(paramLabel = "ID", description = "Lease ID, in hexadecimal")
     private String text = "";
 
     /** Returns false, or fails with {@code NOT_FOUND}, if the lease does not exist. */
@@ -60,15 +60,19 @@ public final class LeaseCommand {
           throw e;
         }
       }
-      invocation.err().println("mooring: lease " + text + " has expired, or was never granted");
+      invocation
+          .err()
+          .println("mooring: lease " + text + " not found: it has expired or was never granted");
       return NOT_FOUND;
     }
   }
 
-  @CommandLine.Command(name = "grant", description = "Creates a lease, for put --lease.")
+  @CommandLine.Command(name = "grant", description = "Create a lease, for use with put --lease.")
   static final class Grant extends ClientCommand {
 
-    @Parameters(paramLabel = "TTL", description = "seconds, or a duration such as 5m")
+    @Parameters(
+        paramLabel = "TTL",
+        description = "Time to live, in seconds or as a duration such as 5m")
     private String ttl = "";
 
     @Override
@@ -80,7 +84,7 @@ public final class LeaseCommand {
     }
   }
 
-  @CommandLine.Command(name = "revoke", description = "Ends a lease, and deletes its keys.")
+  @CommandLine.Command(name = "revoke", description = "Revoke a lease, and delete its keys.")
   static final class Revoke extends Action {
 
     @Override
@@ -98,10 +102,10 @@ public final class LeaseCommand {
     }
   }
 
-  @CommandLine.Command(name = "timetolive", description = "Shows the time that a lease has left.")
+  @CommandLine.Command(name = "timetolive", description = "Show a lease's remaining TTL.")
   static final class TimeToLive extends Action {
 
-    @Option(names = "--keys", order = 1, description = "also lists its keys")
+    @Option(names = "--keys", order = 1, description = "Also list the keys attached to the lease")
     private boolean withKeys;
 
     @Override
@@ -128,7 +132,7 @@ public final class LeaseCommand {
     }
   }
 
-  @CommandLine.Command(name = "list", description = "Lists the ids of all leases.")
+  @CommandLine.Command(name = "list", description = "List the IDs of all leases.")
   static final class ListLeases extends ClientCommand {
 
     @Override
@@ -142,13 +146,13 @@ public final class LeaseCommand {
 
   @CommandLine.Command(
       name = "keep-alive",
-      description = "Renews a lease, until the command is stopped or the lease has ended.")
+      description = "Keep renewing a lease until interrupted, or until the lease no longer exists.")
   static final class KeepAlive extends Action {
 
     private static final int RENEWALS_PER_TTL = 3;
     private static final int RETRY_MS = 500;
 
-    @Option(names = "--once", order = 1, description = "renews it only once")
+    @Option(names = "--once", order = 1, description = "Renew the lease once and exit")
     private boolean once;
 
     @Override

@@ -27,53 +27,53 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "put",
     description = {
-      "Writes a key.",
+      "Write a key.",
       "",
-      "A key that ends in .yml, .yaml or .properties gets a warning if its value does not parse."
-          + " With --strict such a value is refused.",
+      "If the key ends in .yml, .yaml or .properties and the value does not parse, the command"
+          + " prints a warning. With --strict, it rejects the value instead.",
       "",
-      "Put -- before a key or value that begins with a dash. The exit code is 4 if the write was"
-          + " sent and not answered, so that it may have been applied."
+      "Use -- before a key or value that starts with a dash. Exits with 4 if the request was sent"
+          + " but got no response, so it may have been applied."
     })
 public final class PutCommand extends ClientCommand {
 
   /** Far above what a server accepts by default. An endless input must not fill the heap. */
   private static final int MAX_INPUT_MIB = 64;
 
-  @Parameters(index = "0", paramLabel = "KEY", description = "any text")
+  @Parameters(index = "0", paramLabel = "KEY", description = "Key to write")
   private String key = "";
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "[the bytes of the standard input]")
+      description = "Value to store (default: read from standard input)")
   private @Nullable String value;
 
   @Option(
       names = "--ttl",
       order = 1,
       paramLabel = "DURATION",
-      description = "deletes the key after this time, such as 30s, by a new lease")
+      description = "Attach the key to a new lease with this TTL, such as 30s")
   private @Nullable String ttl;
 
   @Option(
       names = "--lease",
       order = 2,
       paramLabel = "ID",
-      description = "attaches the key to this lease, in hexadecimal")
+      description = "Attach the key to this lease (hexadecimal ID)")
   private @Nullable String lease;
 
-  @Option(names = "--ignore-lease", order = 3, description = "keeps the lease that the key has")
+  @Option(names = "--ignore-lease", order = 3, description = "Keep the key's current lease")
   private boolean keepLease;
 
-  @Option(names = "--prev-kv", order = 4, description = "prints what the key held before")
+  @Option(names = "--prev-kv", order = 4, description = "Also print the previous key and value")
   private boolean previous;
 
   @Option(
       names = "--strict",
       order = 5,
-      description = "fails, and stores nothing, if a document does not parse")
+      description = "Reject a YAML or properties document that does not parse")
   private boolean strict;
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -81,7 +81,7 @@ public final class PutCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (Stream.of(ttl != null, lease != null, keepLease).filter(on -> on).count() > 1) {
-      throw UsageException.syntax("give only one of --ttl, --lease and --ignore-lease");
+      throw UsageException.syntax("--ttl, --lease and --ignore-lease are mutually exclusive");
     }
     Bytes stored = namespace.key(key);
     Bytes content = value == null ? read(invocation) : Values.bytes("VALUE", value);
@@ -106,12 +106,14 @@ public final class PutCommand extends ClientCommand {
     String problem = documentProblem(stored, content);
     if (!problem.isEmpty()) {
       throw UsageException.invalid(
-          "put: the document is not stored, since it does not parse: " + problem);
+          "put: the document was not stored because it does not parse: " + problem);
     }
   }
 
   private static String documentProblem(String stored, Bytes content) {
-    return content.isText() ? DocumentCheck.problem(stored, content.toString()) : "it is not UTF-8";
+    return content.isText()
+        ? DocumentCheck.problem(stored, content.toString())
+        : "it is not valid UTF-8";
   }
 
   /** Each of these may be what the user wants, so the value is stored as it is. */
@@ -124,14 +126,14 @@ public final class PutCommand extends ClientCommand {
       String problem = documentProblem(stored, content);
       if (!problem.isEmpty()) {
         err.println(
-            "mooring: the document is stored, but does not parse: "
+            "mooring: the document was stored, but does not parse: "
                 + SafeText.message(problem)
-                + " (--strict refuses such a document)");
+                + " (use --strict to reject such documents)");
       }
     } else if (value == null && content.isText() && isOneLineWithNewline(content.toString())) {
       err.println(
-          "mooring: the newline at the end of the input is stored, too; to leave it out, give the"
-              + " value as an argument, or use printf in place of echo");
+          "mooring: the value was stored with its trailing newline; to omit it, pass the value as"
+              + " an argument, or use printf instead of echo");
     }
   }
 
@@ -144,7 +146,8 @@ public final class PutCommand extends ClientCommand {
     String[] parts = key.split("=", 2);
     if (parts.length == 2 && !parts[0].isEmpty()) {
       err.printf(
-          "mooring: the whole argument, including =, is used as the key; pass the value separately: %s%n",
+          "mooring: the whole argument, including =, is used as the key;"
+              + " pass the value separately: %s%n",
           Hints.command("put", parts[0], "VALUE"));
     }
   }
@@ -152,16 +155,17 @@ public final class PutCommand extends ClientCommand {
   private Bytes read(Invocation invocation) {
     if (invocation.host().readsTerminal()) {
       suggestTwoArguments(invocation.err());
-      invocation.err().println("type the value, and end it with Ctrl-D");
+      invocation.err().println("Enter the value, then press Ctrl-D");
     }
     try {
       byte[] bytes = invocation.in().readNBytes(MAX_INPUT_MIB << 20);
       if (bytes.length == MAX_INPUT_MIB << 20) {
-        throw UsageException.invalid("put: the value has " + MAX_INPUT_MIB + " MiB or more");
+        throw UsageException.invalid(
+            "put: the value must be smaller than " + MAX_INPUT_MIB + " MiB");
       }
       return Bytes.of(bytes);
     } catch (IOException e) {
-      throw new StartException("put: cannot read the standard input: " + e.getMessage());
+      throw new StartException("put: cannot read standard input: " + e.getMessage());
     }
   }
 

@@ -27,11 +27,11 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "watch",
     description = {
-      "Prints each change of a key or a range of keys, until Ctrl-C.",
+      "Watch a key or a range of keys for changes until interrupted.",
       "",
-      "A change is three lines: PUT or DELETE, the key, and the value. When a member fails, the"
-          + " watch goes on with another or waits for it, and misses nothing. If the changes it"
-          + " needs are compacted, it says so and exits with 1."
+      "Each event is printed as three lines: PUT or DELETE, the key, and the value. If a member"
+          + " fails, the watch reconnects without missing events. Exits with 1 if the revisions"
+          + " it needs have been compacted."
     })
 public final class WatchCommand extends ClientCommand {
 
@@ -41,20 +41,20 @@ public final class WatchCommand extends ClientCommand {
       names = "--rev",
       order = 10,
       paramLabel = "N",
-      description = "begins with the changes of this revision")
+      description = "Revision to start watching from")
   private String revision = "0";
 
   @Option(
       names = "--prev-kv",
       order = 11,
-      description = "also prints the key and value before each change")
+      description = "Also print the previous key and value for each event")
   private boolean previous;
 
   @Option(
       names = "--max-events",
       order = 12,
       paramLabel = "N",
-      description = "exits with 0 after so many changes")
+      description = "Exit with 0 after this many events")
   private String maxEvents = Long.toString(Long.MAX_VALUE);
 
   @Override
@@ -98,7 +98,7 @@ public final class WatchCommand extends ClientCommand {
         print(event);
         if (out.checkError()) {
           exitCode.completeExceptionally(
-              new StartException("watch: the output is closed, or cannot be written"));
+              new StartException("watch: cannot write to standard output"));
         } else if (--left == 0) {
           exitCode.complete(0);
         }

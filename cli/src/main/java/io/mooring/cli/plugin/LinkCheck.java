@@ -56,7 +56,7 @@ final class LinkCheck {
   void check(byte[] file) {
     ByteBuffer header = ByteBuffer.wrap(file);
     if (file.length < Long.BYTES || header.getInt(0) != MAGIC) {
-      throw new Mismatch("is damaged: one of its classes is no class file");
+      throw new Mismatch("is corrupt: it contains an invalid class file");
     }
     // A library inside the jar may have classes for a newer Java that it never loads on this one.
     if (!new String(file, StandardCharsets.ISO_8859_1).contains(SPI_PREFIX)) {
@@ -65,7 +65,7 @@ final class LinkCheck {
     int release = header.getChar(MAJOR_VERSION_OFFSET) - MAJOR_VERSION_ABOVE_RELEASE;
     if (release > Runtime.version().feature()) {
       throw new Mismatch(
-          "is built for Java %s, and this is Java %s"
+          "was built for Java %s, but is running on Java %s"
               .formatted(release, Runtime.version().feature()));
     }
     // ASM refuses releases that it does not know, though the parts read here are the same in all.
@@ -104,7 +104,11 @@ final class LinkCheck {
   private static void checkMember(String owner, String name, String descriptor) {
     if (SPI.matcher(owner).matches() && !has(spiClass(owner), name + descriptor)) {
       String member = name.equals("<init>") ? "a constructor of " : name + " of ";
-      throw otherSpi("it uses " + member + dotted(owner) + " in a form that this release lacks");
+      throw otherSpi(
+          "it uses "
+              + member
+              + dotted(owner)
+              + " with a signature that this release does not have");
     }
   }
 
@@ -112,7 +116,7 @@ final class LinkCheck {
     try {
       return Class.forName(dotted(name), false, LinkCheck.class.getClassLoader());
     } catch (ClassNotFoundException e) {
-      throw otherSpi("it uses " + dotted(name) + ", which this release lacks");
+      throw otherSpi("it uses " + dotted(name) + ", which this release does not have");
     }
   }
 
@@ -156,7 +160,7 @@ final class LinkCheck {
   }
 
   private static Mismatch otherSpi(String difference) {
-    return new Mismatch("is built for another release of the storage SPI: " + difference);
+    return new Mismatch("was built for a different version of the storage SPI: " + difference);
   }
 
   private static String dotted(String internalName) {

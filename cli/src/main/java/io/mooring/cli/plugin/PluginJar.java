@@ -98,11 +98,11 @@ final class PluginJar {
     try {
       type = Class.forName(name, false, loader);
     } catch (ClassNotFoundException e) {
-      throw refuse("lacks the class " + name + ", which its " + SERVICES + " names");
+      throw refuse("is missing the class " + name + ", which is listed in " + SERVICES);
     }
     String origin = Engines.origin(type);
     if (!origin.equals(path.toString())) {
-      throw refuse("its engine " + name + " is also in " + origin + "; there may be only one");
+      throw refuse("its engine " + name + " is also in " + origin + "; remove one of them");
     }
     if (!EngineProvider.class.isAssignableFrom(type)) {
       throw refuse(name + " does not implement " + EngineProvider.class.getName());
@@ -110,7 +110,7 @@ final class PluginJar {
     try {
       return (EngineProvider) type.getConstructor().newInstance();
     } catch (NoSuchMethodException | IllegalAccessException | InstantiationException e) {
-      throw refuse(name + " must be a public class with a public constructor without parameters");
+      throw refuse(name + " must be a public class with a public no-argument constructor");
     }
   }
 
@@ -119,7 +119,7 @@ final class PluginJar {
     String name = provider.name();
     if (name == null || !NAME.matcher(name).matches()) {
       throw refuse(
-          "the engine name \"%s\" must have 1 to 64 lower-case letters, digits, - and _"
+          "the engine name \"%s\" must consist of 1 to 64 lowercase letters, digits, - and _"
               .formatted(name));
     }
     if (provider.formatVersion() < 0) {
@@ -143,7 +143,7 @@ final class PluginJar {
         forEachInJar(wanted, action);
       }
     } catch (ZipException e) {
-      throw refuse("is damaged, or no jar: " + e.getMessage());
+      throw refuse("is corrupt or not a JAR file: " + e.getMessage());
     } catch (IOException | UncheckedIOException e) {
       throw refuse("cannot be read: " + e);
     }

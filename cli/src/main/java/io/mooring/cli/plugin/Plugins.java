@@ -45,7 +45,10 @@ public final class Plugins {
     List<PluginJar> jars = paths.stream().map(PluginJar::read).toList();
     if (jars.stream().noneMatch(PluginJar::declaresEngines)) {
       throw jars.get(0)
-          .refuse("declares no engine in " + PluginJar.SERVICES + ", nor does any other plug-in");
+          .refuse(
+              "declares no engine in "
+                  + PluginJar.SERVICES
+                  + ", and neither does any other plug-in");
     }
     URL[] urls = jars.stream().map(PluginJar::url).toArray(URL[]::new);
     ClassLoader loader = new URLClassLoader("plug-ins", urls, Plugins.class.getClassLoader());

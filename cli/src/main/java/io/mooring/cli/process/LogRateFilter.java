@@ -83,7 +83,7 @@ final class LogRateFilter extends AbstractFilter {
         windows.compute(
             origin, (key, last) -> last == null ? Window.first(nowNs) : last.line(nowNs));
     if (window.lines() == 1 && window.droppedBefore() > 0) {
-      LOG.warn("{} more lines like the next one were left out of the log", window.droppedBefore());
+      LOG.warn("suppressed {} log messages similar to the next one", window.droppedBefore());
     }
     return window.lines() <= LINES ? onMatch : onMismatch;
   }

@@ -71,10 +71,10 @@ public final class LogSettingsWatcher {
       if (!level.equals(current.level())) {
         current = current.withLevel(level);
         change.accept(current);
-        LOG.warn("{} has changed: log-level is {} from now on", file, level);
+        LOG.warn("{} changed: log-level is now {}", file, level);
       }
     } catch (ConfigException e) {
-      LOG.warn("{} has changed and cannot be used: {}", file, e.getMessage());
+      LOG.warn("ignoring the change to {} because the file is invalid: {}", file, e.getMessage());
     }
   }
 

@@ -129,7 +129,7 @@ public final class MemberProcess {
                 !stopping.get()
                     && (isNew || (othersServe.getAsBoolean() && RequestWarmUp.fitsHeap())));
         if (stopping.get()) {
-          throw new StartException("stopped during the warm-up");
+          throw new StartException("stopped during warm-up");
         }
       }
     };
@@ -214,7 +214,7 @@ public final class MemberProcess {
         if (reason.defect()) {
           log.error("failure in {}", where, cause);
         }
-        log.error("the member stops: {}", reason.text());
+        log.error("stopping member after a fatal error: {}", reason.text());
         logContext.close();
       } finally {
         Runtime.getRuntime().halt(2);
@@ -229,7 +229,7 @@ public final class MemberProcess {
     facts.put("storage engine", MemberFolder.engine(config));
     facts.put("data directory", config.dataDir().toAbsolutePath().normalize().toString());
     facts.put("clients", join(config.urls().listenClient()));
-    facts.put("members", join(config.urls().listenPeer()));
+    facts.put("peers", join(config.urls().listenPeer()));
     ConsoleUrl.of(config).ifPresent(url -> facts.put("console", url));
     return facts;
   }

@@ -104,7 +104,7 @@ final class QueuedAppender extends AbstractAppender {
       output.append(line);
       long dropped = droppedLines.getAndSet(0);
       if (dropped > 0) {
-        String text = dropped + " lines were left out of the log, since its output is too slow";
+        String text = dropped + " log messages were dropped because the log output is too slow";
         output.append(
             Log4jLogEvent.newBuilder()
                 .setLoggerName(MemberProcess.LOGGER)

@@ -124,19 +124,21 @@ final class CatalogueHttp {
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
       throw new StartException(
-          subject + "no member answers at " + endpoints + ": " + e.getMessage());
+          subject + "no member is reachable at " + endpoints + ": " + e.getMessage());
     }
   }
 
   private static String reason(Answer refusal) {
     if (refusal.status() == HttpURLConnection.HTTP_UNAUTHORIZED) {
-      return "this needs --user and a password; a certificate is no user of the catalogue's API";
+      return "this command requires --user and a password; the catalog API does not accept client"
+          + " certificates as credentials";
     }
     if (refusal.body().getValue("message") instanceof String text
         && (refusal.status() != HttpURLConnection.HTTP_NOT_FOUND || text.startsWith("mooring: "))) {
       return text.replaceFirst("^(mooring|etcdserver): ", "");
     }
-    return "the server is etcd, an older Mooring, or has no catalogue";
+    return "the server has no catalog API: it is etcd or an older Mooring, or its catalog is"
+        + " disabled";
   }
 
   private static Answer call(
@@ -144,7 +146,7 @@ final class CatalogueHttp {
       throws IOException {
     // For the JDK, 0 is no timeout at all.
     int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeout.toMillis()));
-    IOException failure = new IOException("the catalogue's API is not called over a Unix socket");
+    IOException failure = new IOException("the catalog API is not available over a Unix socket");
     for (String url : cluster.endpoints()) {
       try {
         if (Endpoint.parse(url, false).socketPath() == null) {

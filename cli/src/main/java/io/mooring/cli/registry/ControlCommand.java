@@ -25,10 +25,13 @@ import picocli.CommandLine.Parameters;
  */
 public abstract class ControlCommand extends ClientCommand {
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "the service")
+  @Parameters(index = "0", paramLabel = "NAME", description = "Service name")
   private String service = "";
 
-  @Parameters(index = "1", paramLabel = "ID", description = "as mooring services shows it")
+  @Parameters(
+      index = "1",
+      paramLabel = "ID",
+      description = "Instance ID, as shown by mooring services")
   private String id = "";
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -37,14 +40,18 @@ public abstract class ControlCommand extends ClientCommand {
   @CommandLine.Command(
       name = "drain",
       description = {
-        "Takes an instance out of service, until undrain.",
+        "Take an instance out of service until it is undrained.",
         "",
-        "It keeps running and stays registered, with the status DRAINED. The exit code is 3 if"
-            + " there is no such instance."
+        "The instance keeps running and stays registered with the status DRAINED. Exits with 3 if"
+            + " the instance does not exist."
       })
   public static final class Drain extends ControlCommand {
 
-    @Option(names = "--reason", order = 1, paramLabel = "TEXT", description = "for other operators")
+    @Option(
+        names = "--reason",
+        order = 1,
+        paramLabel = "TEXT",
+        description = "Reason for the drain, shown to other operators")
     private String reason = "";
 
     @Override
@@ -63,10 +70,10 @@ public abstract class ControlCommand extends ClientCommand {
   @CommandLine.Command(
       name = "undrain",
       description = {
-        "Ends the drain of an instance.",
+        "Return a drained instance to service.",
         "",
-        "This also works after the instance has left. The exit code is 3 if there is neither such"
-            + " an instance nor such a drain."
+        "Also clears the drain of an instance that is no longer registered. Exits with 3 if"
+            + " neither the instance nor a drain exists."
       })
   public static final class Undrain extends ControlCommand {
 
@@ -84,14 +91,14 @@ public abstract class ControlCommand extends ClientCommand {
       for (int attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
         String status = control.status();
         if (status == null) {
-          return "is not registered now";
+          return "is not currently registered";
         }
         if (!status.equals("DRAINED")) {
           return "is " + status;
         }
         cluster.pause(SETTLE_PAUSE_MS);
       }
-      return "has no operator's drain, but is still DRAINED: it may have set that status itself";
+      return "has no operator drain but is still DRAINED; it may have set that status itself";
     }
   }
 
@@ -99,23 +106,24 @@ public abstract class ControlCommand extends ClientCommand {
   @CommandLine.Command(
       name = "weight",
       description = {
-        "Changes the share of calls that an instance gets.",
+        "Change an instance's share of traffic.",
         "",
-        "The share is its weight in proportion to the others, which mooring services shows. The"
-            + " exit code is 3 if there is no such instance."
+        "Traffic is distributed in proportion to the weights shown by mooring services. Exits"
+            + " with 3 if the instance does not exist."
       })
   public static final class Weight extends ControlCommand {
 
     @Parameters(
         index = "2",
         paramLabel = "WEIGHT",
-        description = "a number from 1, or reset for the weight that it has registered")
+        description = "A positive integer, or \"reset\" to restore the registered weight")
     private String weight = "";
 
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       if (weight.equals("0")) {
-        throw UsageException.invalid("weight", weight, "for no calls at all, use mooring drain");
+        throw UsageException.invalid(
+            "weight", weight, "must be at least 1; to stop all traffic, use mooring drain");
       }
       int wanted =
           weight.equals("reset") ? 0 : (int) Values.number("weight", weight, 1, Integer.MAX_VALUE);
@@ -124,7 +132,7 @@ public abstract class ControlCommand extends ClientCommand {
 
     @Override
     String outcome(RemoteCluster cluster, InstanceControl control) {
-      return weight.equals("reset") ? "has its registered weight" : "has the weight " + weight;
+      return weight.equals("reset") ? "reset to its registered weight" : "now has weight " + weight;
     }
   }
 
@@ -167,7 +175,7 @@ public abstract class ControlCommand extends ClientCommand {
           .formatted(SafeText.of(service), SafeText.of(id), Hints.choices(id, ids));
     }
     List<String> services = control.serviceNames();
-    return "the namespace %s has no service %s%s"
+    return "namespace %s has no service %s%s"
         .formatted(
             namespace.get().name(),
             SafeText.of(service),

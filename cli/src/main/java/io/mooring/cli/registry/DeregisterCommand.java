@@ -14,16 +14,19 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "deregister",
     description = {
-      "Removes an instance that was added with register.",
+      "Remove an instance that was added with register.",
       "",
-      "The exit code is 3 if there is no such instance."
+      "Exits with 3 if the instance does not exist."
     })
 public final class DeregisterCommand extends ClientCommand {
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "the service")
+  @Parameters(index = "0", paramLabel = "NAME", description = "Service name")
   private String name = "";
 
-  @Parameters(index = "1", paramLabel = "ID", description = "as mooring services shows it")
+  @Parameters(
+      index = "1",
+      paramLabel = "ID",
+      description = "Instance ID, as shown by mooring services")
   private String id = "";
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();

@@ -77,8 +77,9 @@ record KeyControl(RemoteCluster cluster, InstanceName name, String user, Instant
   public JsonObject undrain() {
     if (!hasDrain() && "DRAINED".equals(status())) {
       throw new StartException(
-          "undrain: no operator has drained the instance. Ending Eureka's override or Consul's"
-              + " maintenance needs --user, and only its program can end its own drain");
+          "undrain: the instance was not drained by an operator. Clearing a Eureka status"
+              + " override or Consul maintenance mode requires --user, and only the application"
+              + " can clear its own drain");
     }
     edit(ControlValue::undrained);
     CatalogueView view = readService();
@@ -116,7 +117,7 @@ record KeyControl(RemoteCluster cluster, InstanceName name, String user, Instant
         return;
       }
     }
-    throw new StartException("others keep changing the control key; try again");
+    throw new StartException("the override is being modified concurrently; try again");
   }
 
   private boolean hasDrain() {

@@ -23,69 +23,80 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "register",
     description = {
-      "Adds an instance that cannot register itself, such as a database.",
+      "Register an instance that cannot register itself, such as a database.",
       "",
-      "It stays until it is deregistered, and is up while its checks pass. Probes need the members'"
-          + " --health-check-networks. Registering the same id again replaces the instance."
+      "The instance stays registered until it is deregistered, and is UP while its health checks"
+          + " pass. Members probe only addresses allowed by their --health-check-networks."
+          + " Registering the same ID again replaces the instance."
     })
 public final class RegisterCommand extends ClientCommand {
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "the service")
+  @Parameters(index = "0", paramLabel = "NAME", description = "Service name")
   private String name = "";
 
   @Parameters(
       index = "1..*",
       arity = "1..*",
       paramLabel = "ENDPOINT",
-      description = "a URL such as postgres://10.0.0.7:5432; the main one first")
+      description = "Instance URL, such as postgres://10.0.0.7:5432; list the primary one first")
   private List<String> endpoints = new ArrayList<>();
 
-  @Option(names = "--id", order = 1, paramLabel = "ID", description = "of the instance [HOST:PORT]")
+  @Option(
+      names = "--id",
+      order = 1,
+      paramLabel = "ID",
+      description = "Instance ID (default: HOST:PORT)")
   private @Nullable String id;
 
   @Option(
       names = "--check",
       order = 2,
       paramLabel = "URL",
-      description = "probes an http, https, tcp, grpc or grpcs URL; may be repeated")
+      description = "Health check URL: http, https, tcp, grpc or grpcs (repeatable)")
   private List<String> urls = new ArrayList<>();
 
   @Option(
       names = "--interval",
       order = 3,
       paramLabel = "DURATION",
-      description = "between two probes [10s]")
+      description = "Interval between health check probes (default: 10s)")
   private @Nullable String interval;
 
-  @Option(names = "--timeout", order = 4, paramLabel = "DURATION", description = "of a probe [2s]")
+  @Option(
+      names = "--timeout",
+      order = 4,
+      paramLabel = "DURATION",
+      description = "Timeout for each health check probe (default: 2s)")
   private @Nullable String timeout;
 
   @Option(
       names = "--ttl",
       order = 5,
       paramLabel = "DURATION",
-      description = "a check that must be renewed within this time, at /catalogue/v1/renew")
+      description =
+          "Add a TTL check, which must be renewed at /catalogue/v1/renew within this time")
   private @Nullable String ttl;
 
   @Option(
       names = "--remove-after",
       order = 6,
       paramLabel = "DURATION",
-      description = "deregisters the instance when a check has failed for so long [never]")
+      description =
+          "Deregister the instance after a check has been failing for this long (default: never)")
   private @Nullable String removeAfter;
 
   @Option(
       names = "--meta",
       order = 7,
       paramLabel = "KEY=VALUE",
-      description = "an entry of the metadata, such as zone=eu-1 or weight=10; may be repeated")
+      description = "Metadata entry, such as zone=eu-1 or weight=10 (repeatable)")
   private Map<String, String> metadata = new TreeMap<>();
 
   @Option(
       names = "--lease",
       order = 8,
       paramLabel = "ID",
-      description = "the instance ends with this lease, in hexadecimal")
+      description = "Attach the instance to this lease (hexadecimal ID)")
   private @Nullable String lease;
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -105,7 +116,10 @@ public final class RegisterCommand extends ClientCommand {
         CatalogueHttp.post(cluster, "register", body, timeout(CatalogueHttp.QUORUM_TIMEOUT))
             .getJsonObject("instance");
     if (instance == null) {
-      invocation.err().println("mooring: the instance is stored, but the catalogue is full");
+      invocation
+          .err()
+          .println(
+              "mooring: the instance was stored, but is not listed because the catalog is full");
       return 1;
     }
     String line = name + " " + instance.getString("id") + " is " + instance.getString("status");
@@ -116,7 +130,8 @@ public final class RegisterCommand extends ClientCommand {
   private JsonArray checks() {
     if (urls.isEmpty()
         && (interval != null || timeout != null || (removeAfter != null && ttl == null))) {
-      throw UsageException.syntax("--interval, --timeout and --remove-after need a check");
+      throw UsageException.syntax(
+          "--interval and --timeout require --check, and --remove-after requires --check or --ttl");
     }
     JsonArray checks = new JsonArray();
     for (String url : urls) {

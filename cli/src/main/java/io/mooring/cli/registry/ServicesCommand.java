@@ -30,22 +30,27 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "services",
     description = {
-      "Lists the instances in the service registry.",
+      "List the instances in the service registry.",
       "",
-      "They are those of the console, of any framework. A key that does not decode is named on"
-          + " standard error. Only instances with the status UP get traffic. The exit code is 3 if"
-          + " NAME has no instance."
+      "Lists the instances of all supported frameworks, as the console does. Keys that cannot be"
+          + " decoded are reported on standard error. Only instances with the status UP receive"
+          + " traffic. Exits with 3 if NAME has no instances."
     })
 public final class ServicesCommand extends ClientCommand {
 
-  @Parameters(arity = "0..1", paramLabel = "NAME", description = "one service [all]")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NAME",
+      description = "Service name (default: all services)")
   private @Nullable String name;
 
   @Option(
       names = "--catalogue-prefixes",
       order = 10,
       paramLabel = "LIST",
-      description = "further LAYOUT=PREFIX, such as go-zero=user.rpc [those of the member]")
+      description =
+          "Additional LAYOUT=PREFIX entries to read, such as go-zero=user.rpc (default: the"
+              + " member's own)")
   private @Nullable String prefixes;
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -61,7 +66,8 @@ public final class ServicesCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (name != null && (name.isEmpty() || name.chars().anyMatch(Character::isISOControl))) {
-      throw UsageException.invalid("services: a name must not be empty or have control characters");
+      throw UsageException.invalid(
+          "services: the name must not be empty or contain control characters");
     }
     Optional<List<String>> added =
         prefixes == null
@@ -76,14 +82,14 @@ public final class ServicesCommand extends ClientCommand {
       invocation
           .err()
           .println(
-              "mooring: only the default prefixes are read, since the server does not tell its"
+              "mooring: only the default prefixes were read because the server did not report its"
                   + " own; see --catalogue-prefixes");
     }
     warn(catalogue, invocation.err());
     List<Row> rows = rows(catalogue.view());
     if (rows.isEmpty()) {
       String none =
-          name == null ? "no service is registered" : "no such service: " + SafeText.of(name);
+          name == null ? "no services are registered" : "no such service: " + SafeText.of(name);
       invocation.err().println("mooring: " + none);
       return name == null ? 0 : NOT_FOUND;
     }
@@ -109,7 +115,7 @@ public final class ServicesCommand extends ClientCommand {
       if (!defaults.contains(source) && !source.isIn(namespace.get().keys())) {
         invocation.noteIgnored(
             SafeText.of(source.prefix()) + " in --catalogue-prefixes",
-            "a namespace has only the prefixes that begin with /");
+            "only prefixes that start with / apply to a namespace");
       }
     }
   }
@@ -121,7 +127,8 @@ public final class ServicesCommand extends ClientCommand {
     }
     if (!catalogue.denied().isEmpty()) {
       err.println(
-          "mooring: instances or drains may be missing, since the user may not read "
+          "mooring: instances or drains may be missing because the user has no permission to"
+              + " read "
               + SafeText.of(String.join(", ", catalogue.denied())));
     }
   }

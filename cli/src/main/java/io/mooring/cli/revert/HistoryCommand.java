@@ -23,24 +23,27 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "history",
     description = {
-      "Lists the versions of a key that are kept, newest first, and what each changed.",
+      "List the retained versions of a key, newest first, with their changes.",
       "",
-      "It includes deletions, and reaches back to the last compaction. get --rev prints a whole"
-          + " version, and revert brings one back. The exit code is 3 if none is kept."
+      "The list includes deletions and goes back to the last compaction. Use get --rev to print a"
+          + " version in full, and revert to restore it. Exits with 3 if no version is retained."
     })
 public final class HistoryCommand extends ClientCommand {
 
   private static final String COMPACTED =
       "mooring: earlier revisions have been compacted" + KeyChanges.USE_BACKUP;
 
-  @Parameters(index = "0", paramLabel = "KEY", description = "one key, which may be deleted")
+  @Parameters(
+      index = "0",
+      paramLabel = "KEY",
+      description = "Key to inspect, which may already be deleted")
   private String name = "";
 
   @Option(
       names = "--limit",
       order = 1,
       paramLabel = "N",
-      description = "at most so many changes; 0 for all [20]")
+      description = "Maximum number of changes to list, or 0 for all (default: 20)")
   private String limit = "20";
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -58,7 +61,7 @@ public final class HistoryCommand extends ClientCommand {
     }
     for (long shown = 0; change != null; shown++) {
       if (most > 0 && shown == most) {
-        invocation.err().println("mooring: there are older changes; --limit 0 lists all");
+        invocation.err().println("mooring: older changes are not shown; use --limit 0 to list all");
         break;
       }
       KeyValue before;
@@ -101,7 +104,7 @@ public final class HistoryCommand extends ClientCommand {
     }
     Bytes from = before == null ? null : before.value();
     Bytes to = written == null ? null : written.value();
-    text.append(from != null && from.equals(to) ? ", the same value" : ValueDiff.lines(from, to));
+    text.append(from != null && from.equals(to) ? ", value unchanged" : ValueDiff.lines(from, to));
     print(invocation, text.toString(), object);
   }
 }

@@ -49,7 +49,8 @@ final class KeyChanges {
           .build();
 
   /** Ends a sentence about history that is gone. */
-  static final String USE_BACKUP = "; older versions need a backup: mooring revert --from FILE";
+  static final String USE_BACKUP =
+      "; to restore older versions from a backup, use: mooring revert --from FILE";
 
   private final RemoteCluster cluster;
   private final Bytes key;
@@ -108,8 +109,8 @@ final class KeyChanges {
   private NavigableSet<Long> readDeletions(long upTo) {
     if (!tellsWhenAWatchHasCaughtUp()) {
       err.println(
-          "mooring: deletions, and the versions before them, are left out: finding them needs etcd"
-              + " 3.4.31, 3.5.13 or later");
+          "mooring: deletions and the versions before them are omitted; listing them requires"
+              + " etcd 3.4.31, 3.5.13 or later");
       return new TreeSet<>();
     }
     long deadlineNs = System.nanoTime() + cluster.transport().timeout().toNanos();
@@ -163,7 +164,7 @@ final class KeyChanges {
         while (!result.isDone()) {
           if (System.nanoTime() - deadlineNs > 0) {
             throw new StartException(
-                "the search for deletions of the key has timed out; raise --command-timeout");
+                "timed out searching for deletions of the key; increase --command-timeout");
           }
           if (created) {
             stream.send(PROGRESS);
@@ -184,7 +185,7 @@ final class KeyChanges {
       if (response.getCompactRevision() != 0) {
         result.complete(response.getCompactRevision());
       } else if (response.getCanceled()) {
-        fail("the member has cancelled the watch: " + response.getCancelReason());
+        fail("the member canceled the watch: " + response.getCancelReason());
       } else if (response.getCreated()) {
         created = true;
       } else if (response.getEventsCount() > 0) {
@@ -198,7 +199,7 @@ final class KeyChanges {
     @Override
     public void onEnd(@Nullable MooringException error) {
       if (error == null) {
-        fail("the member has closed the watch");
+        fail("the member closed the watch");
       } else {
         result.completeExceptionally(error);
       }

@@ -35,11 +35,11 @@ import picocli.CommandLine.Option;
 @CommandLine.Command(
     name = "revert",
     description = {
-      "Puts keys back to what they were before the last change, at a revision, or in a backup.",
+      "Revert keys to their previous version, to a revision, or to a backup.",
       "",
-      "Without --apply it only shows what it would do. It writes new revisions, so watchers follow."
-          + " Keys with leases or locks, and Mooring's own records, are skipped. The exit code is"
-          + " 1 if another client has written one of the keys meanwhile."
+      "Without --apply, this is a dry run. Reverting writes new revisions, so watchers see the"
+          + " changes. Keys with leases or locks, and Mooring's internal records, are skipped."
+          + " Exits with 1 if another client modifies one of the keys concurrently."
     })
 public final class RevertCommand extends ClientCommand {
 
@@ -48,30 +48,33 @@ public final class RevertCommand extends ClientCommand {
   @Option(
       names = "--previous",
       order = 10,
-      description = "undoes the last change of one key, also its creation or deletion")
+      description = "Undo the last change to a single key, including its creation or deletion")
   private boolean previous;
 
   @Option(
       names = {"--to-revision", "--rev"},
       order = 11,
       paramLabel = "N",
-      description = "the last revision before the mistake")
+      description = "Revert to the state at this revision")
   private @Nullable String toRevision;
 
   @Option(
       names = "--from",
       order = 12,
       paramLabel = "FILE",
-      description = "a backup, which also reaches past a compaction")
+      description = "Revert to the state in this backup, which also works after compaction")
   private @Nullable Path backup;
 
   @Option(
       names = "--delete-newer",
       order = 13,
-      description = "deletes keys that did not exist then")
+      description = "Also delete keys that did not exist in the earlier state")
   private boolean deleteNewer;
 
-  @Option(names = "--apply", order = 14, description = "writes the changes")
+  @Option(
+      names = "--apply",
+      order = 14,
+      description = "Write the changes instead of only showing them")
   private boolean apply;
 
   private int written;
@@ -80,10 +83,11 @@ public final class RevertCommand extends ClientCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     if (Stream.of(previous, toRevision != null, backup != null).filter(on -> on).count() != 1) {
-      throw UsageException.syntax("revert needs one of --previous, --to-revision and --from");
+      throw UsageException.syntax(
+          "revert requires exactly one of --previous, --to-revision and --from");
     }
     if (keys.isEmptyPrefix()) {
-      throw UsageException.invalid("the prefix is empty; for all keys, say '' --from-key");
+      throw UsageException.invalid("the prefix is empty; to select all keys, use '' --from-key");
     }
     KeyRange range = keys.range();
     BlockingClient store = cluster.client().blocking();
@@ -113,7 +117,7 @@ public final class RevertCommand extends ClientCommand {
     deleteNewer = true; // the last change may be the one that created the key
     State earlier = readEarlier(store, range);
     Iterator<Version> earlierKeys = earlier.scan(range);
-    invocation.err().println("mooring: the last change of the key is revision " + last.revision());
+    invocation.err().println("mooring: the key was last changed at revision " + last.revision());
     return revert(store, earlier, earlierKeys, revision, invocation);
   }
 
@@ -135,16 +139,14 @@ public final class RevertCommand extends ClientCommand {
         .forEach(it -> show(invocation, it, it.action().word()));
     noteUntouched(differences, invocation.err());
     if (changes.isEmpty()) {
-      invocation.err().println("mooring: there is nothing to write");
+      invocation.err().println("mooring: nothing to revert");
       if (differences.isEmpty()) {
         keys.suggestPrefix(store, Get::of, invocation);
       }
     } else if (apply) {
       write(store, changes, revision, invocation);
     } else {
-      invocation
-          .err()
-          .println("mooring: nothing is written yet; --apply changes " + count(changes.size()));
+      invocation.err().println("mooring: dry run; add --apply to change " + count(changes.size()));
     }
     return conflicts == 0 ? 0 : 1;
   }
@@ -196,19 +198,20 @@ public final class RevertCommand extends ClientCommand {
       // If the write was applied after all, a second --previous would undo it.
       String how =
           previous
-              ? " with --to-revision " + toRevision + " --delete-newer in place of --previous"
+              ? " with --to-revision " + toRevision + " --delete-newer instead of --previous"
               : "";
       err.printf(
-          "mooring: stopped after %s of %s; the command may be run again%s%n",
+          "mooring: stopped after %s of %s; it is safe to run the command again%s%n",
           written, count(changes.size()), how);
       throw e;
     }
     err.printf(
-        "mooring: reverted %s of %s; the state before is revision %s%n",
+        "mooring: reverted %s of %s; the previous state is at revision %s%n",
         written, count(changes.size()), revision);
     if (conflicts > 0) {
       err.printf(
-          "mooring: others have written %s meanwhile; look again without --apply%n",
+          "mooring: another client modified %s concurrently; run again without --apply to"
+              + " review%n",
           count(conflicts));
     }
   }
@@ -220,12 +223,12 @@ public final class RevertCommand extends ClientCommand {
       String note =
           switch (action) {
             case RESTORE, CHANGE, DELETE -> null;
-            case KEEP -> "keeping " + keys + " that did not exist then; see --delete-newer";
+            case KEEP -> "keeping " + keys + " created since then; see --delete-newer";
             case SKIP_LEASED -> "skipping " + keys + " with a lease";
-            case SKIP_OWN -> "skipping " + keys + " that Mooring manages itself";
-            case SKIP_LOCKED -> "skipping " + keys + " with a lock of Consul, now or then";
+            case SKIP_OWN -> "skipping " + keys + " managed by Mooring";
+            case SKIP_LOCKED -> "skipping " + keys + " with a current or earlier Consul lock";
             case SKIP_UNCHECKED ->
-                "skipping " + keys + " of Consul's KV: only the role root can see their locks";
+                "skipping " + keys + " in Consul KV: checking for locks requires the root role";
           };
       if (note != null && number > 0) {
         err.println("mooring: " + note);
@@ -260,9 +263,9 @@ public final class RevertCommand extends ClientCommand {
       case COMPACTED ->
           backup == null && toRevision != null
               ? "revision " + toRevision + " has been compacted; use a backup: --from FILE"
-              : "a compaction has interrupted the reading; run the command again";
+              : "a compaction interrupted the read; run the command again";
       case FUTURE_REVISION ->
-          "revision %s is in the future; the current one is %s"
+          "revision %s is in the future; the current revision is %s"
               .formatted(toRevision, cluster.await(cluster.client().cluster().status()).revision());
       default -> null;
     };

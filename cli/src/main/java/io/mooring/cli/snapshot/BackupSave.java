@@ -159,10 +159,10 @@ final class BackupSave implements SnapshotDownload.Progress {
     for (int waited = 1; !wait.tryAcquire(activity, sliceNs) && !download.isWriting(); waited++) {
       if (waited % NOTES == 0 && !(preparing && responds())) {
         throw new StartException(
-            "snapshot save: the member has sent nothing for " + silence.toSeconds() + " s");
+            "snapshot save: received no data from the member for " + silence.toSeconds() + " s");
       }
       if (preparing) {
-        err.println("the member prepares the snapshot");
+        err.println("waiting for the member to prepare the backup");
       }
     }
   }
@@ -193,7 +193,7 @@ final class BackupSave implements SnapshotDownload.Progress {
     }
     if (failure instanceof MooringException e) {
       return e.getCause() instanceof DigestException
-          ? "the snapshot arrived incomplete or damaged"
+          ? "the downloaded backup is incomplete or corrupt"
           : String.valueOf(connection.explain(e).getMessage());
     }
     return String.valueOf(failure);

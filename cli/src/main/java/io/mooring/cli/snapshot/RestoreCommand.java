@@ -34,82 +34,92 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "restore",
     description = {
-      "Makes a new data directory out of a snapshot.",
+      "Restore a backup into a new data directory.",
       "",
-      "Each member of a new cluster restores the same file, with its own settings."
+      "Restore the same file on every member of the new cluster, each with its own configuration."
     })
 final class RestoreCommand implements Command {
 
   private static final long PROGRESS_NS = TimeUnit.SECONDS.toNanos(1);
 
-  @Parameters(paramLabel = "FILE", description = "a snapshot of Mooring or etcd")
+  @Parameters(paramLabel = "FILE", description = "Mooring or etcd backup file")
   private Path file = Path.of("");
 
   @Option(
       names = "--config-file",
       paramLabel = "FILE",
-      description = "the member's settings; MOORING_ variables count too, as at a start")
+      description =
+          "Path to the member's configuration file; MOORING_* environment variables also apply")
   private @Nullable String configFile;
 
   @Option(
       names = "--data-dir",
       paramLabel = "DIRECTORY",
-      description = "must hold no member [NAME.mooring]")
+      description =
+          "Data directory to create; must not contain member data (default: NAME.mooring)")
   private @Nullable String dataDir;
 
   @Option(
       names = "--wal-dir",
       paramLabel = "DIRECTORY",
-      description = "for the log, on a disk of its own; must hold no log")
+      description = "Separate directory for the Raft log; must not already contain one")
   private @Nullable String walDir;
 
   @Option(
       names = "--storage-engine",
       paramLabel = "ENGINE",
-      description = "the engine of the new member")
+      description = "Storage engine of the restored member")
   private @Nullable String engine;
 
   @Option(
       names = "--engine-option",
       paramLabel = "NAME=VALUE",
-      description = "a setting of the engine while it loads; may be repeated")
+      description = "Storage engine option to use during the restore (repeatable)")
   private List<String> engineOptions = new ArrayList<>();
 
-  @Option(names = "--name", paramLabel = "NAME", description = "name of this member [default]")
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description = "Name of this member (default: default)")
   private @Nullable String name;
 
   @Option(
       names = "--initial-cluster",
       paramLabel = "NAME=URL,...",
-      description = "all members of the new cluster [this member alone]")
+      description = "Initial members of the new cluster (default: only this member)")
   private @Nullable String cluster;
 
   @Option(
       names = "--initial-cluster-token",
       paramLabel = "TOKEN",
-      description = "a new one for each restore of the same file [etcd-cluster]")
+      description =
+          "Cluster token; use a new one each time you restore the same backup (default:"
+              + " etcd-cluster)")
   private @Nullable String token;
 
   @Option(
       names = "--initial-advertise-peer-urls",
       paramLabel = "URL",
-      description = "of this member [http://localhost:2380]")
+      description = "Peer URLs of this member (default: http://localhost:2380)")
   private @Nullable String peerUrls;
 
   @Option(
       names = "--skip-hash-check",
-      description = "for a database that was copied out of a data directory")
+      description =
+          "Skip the integrity check; required for a database copied from a data directory")
   private boolean skipHashCheck;
 
   @Option(
       names = "--bump-revision",
       paramLabel = "N",
-      description = "raises the revision, above all that clients have seen")
+      description = "Increase the revision by N, so that it exceeds any that clients have seen")
   private String bump = "0";
 
   @Option(
       names = "--mark-compacted",
-      description = "needed with --bump-revision: cancels old watches")
+      description =
+          "Mark the restored history as compacted, which cancels old watches; required with"
+              + " --bump-revision")
   private boolean markCompacted;
 
   /** A flag of etcdutl for a part that Mooring does not have. */
@@ -136,8 +146,8 @@ final class RestoreCommand implements Command {
     if (restore.joinsLater()) {
       out.printf(
           """
-          nothing to restore: %s is no founder, and joins the restored cluster at its start
-          restore on %s; if one of them is gone, correct initial-cluster on all machines first
+          nothing to restore: %s is not an initial member, and joins the restored cluster at startup
+          run the restore on %s; if one of them is lost, first update initial-cluster on all hosts
           """,
           config.name(), String.join(", ", new TreeSet<>(config.cluster().members().keySet())));
       return 0;
@@ -158,19 +168,22 @@ final class RestoreCommand implements Command {
         startFlags(config));
     if (configFile == null && config.cluster().members().size() == 1) {
       err.println(
-          "note: this is a cluster of one; for more, give --config-file or --initial-cluster");
+          "note: this is a single-member cluster; for more members, pass --config-file or"
+              + " --initial-cluster");
     }
     if (token == null) {
-      err.println("note: a second cluster from this file needs another --initial-cluster-token");
+      err.println(
+          "note: to restore a second cluster from this backup, use a different"
+              + " --initial-cluster-token");
     }
     if (restored.loaded().historyDropped()) {
       err.println(
-          "note: the history in this file has gaps, so it is compacted;"
-              + " if a damaged store has written the file, keys may be missing");
+          "note: the history in this backup has gaps and was compacted; if the backup came from a"
+              + " corrupt store, keys may be missing");
     }
     if (restored.loaded().bumped()) {
       err.println(
-          "note: etcd has raised the revision of this store with --bump-revision, so HashKV differs"
+          "note: etcd increased this store's revision with --bump-revision, so HashKV differs"
               + " between etcd and Mooring even though all keys are the same");
     }
     return 0;
@@ -229,8 +242,9 @@ final class RestoreCommand implements Command {
     NodeConfig config = NodeConfig.read(settings, Program.engineNames());
     if (config.cluster().srv() != null || config.cluster().discovery() != null) {
       throw UsageException.invalid(
-          "snapshot restore: a restore discovers no members; name them with --initial-cluster, and"
-              + " set --name, --data-dir and --initial-advertise-peer-urls in place of the file");
+          "snapshot restore: member discovery is not supported; instead of the configuration"
+              + " file, pass --initial-cluster, --name, --data-dir and"
+              + " --initial-advertise-peer-urls");
     }
     return config;
   }

@@ -28,10 +28,11 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "save",
     description = {
-      "Stores a snapshot of a running member of Mooring or etcd.",
+      "Save a backup of a running Mooring or etcd cluster.",
       "",
-      "It has every write that was acknowledged before, or the command says that it may be old."
-          + " With authentication it needs a user with the role root."
+      "The backup contains every write acknowledged before the command started. If no leader can"
+          + " confirm that, the command warns that the backup may be stale. With authentication"
+          + " enabled, it requires the root role."
     })
 final class SaveCommand implements Command {
 
@@ -41,7 +42,8 @@ final class SaveCommand implements Command {
   @Parameters(
       paramLabel = "FILE",
       description =
-          "gets this name when it is complete; or a directory, in which it gets a new name")
+          "Backup file, which appears only once complete; or a directory, in which the file is"
+              + " named automatically")
   private Path target = Path.of("");
 
   @Option(
@@ -49,22 +51,22 @@ final class SaveCommand implements Command {
       order = 1,
       paramLabel = "N",
       description =
-          "then deletes all but this cluster's N newest backups in the directory; on a full disk,"
-              + " old ones go first [all stay]")
+          "Keep only this cluster's N newest backups in the directory; if the disk is full, old"
+              + " ones are deleted before saving (default: keep all)")
   private @Nullable String keepText;
 
   @Option(
       names = "--keep-daily",
       order = 2,
       paramLabel = "N",
-      description = "with --keep, also keeps the last backup of each of N days [0]")
+      description = "With --keep, also keep the last backup of each of N days (default: 0)")
   private String keepDailyText = "0";
 
   @Option(
       names = "--min-free",
       order = 3,
       paramLabel = "PERCENT",
-      description = "with --keep, leaves this share of the disk to others [0]")
+      description = "With --keep, the percentage of the disk to leave free (default: 0)")
   private String minFreeText = "0";
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
@@ -76,7 +78,7 @@ final class SaveCommand implements Command {
         new Retention(keep, Values.number("keep-daily", keepDailyText, 0, Long.MAX_VALUE));
     long minFreePercent = Values.number("min-free", minFreeText, 0, 100);
     if (keep == 0 && (retention.days() > 0 || minFreePercent > 0)) {
-      throw UsageException.syntax("snapshot save: --keep-daily and --min-free need --keep");
+      throw UsageException.syntax("snapshot save: --keep-daily and --min-free require --keep");
     }
     if (target.toString().isEmpty()) {
       throw UsageException.invalid("snapshot save: FILE is empty");
@@ -84,7 +86,7 @@ final class SaveCommand implements Command {
     Path path = target.toAbsolutePath();
     boolean intoDirectory = Files.isDirectory(path);
     if (keep > 0 && !intoDirectory) {
-      throw UsageException.invalid("snapshot save: --keep needs a directory that exists: " + path);
+      throw UsageException.invalid("snapshot save: --keep requires an existing directory: " + path);
     }
     BackupSource source;
     try (RemoteCluster cluster = connection.open(invocation)) {
@@ -113,8 +115,8 @@ final class SaveCommand implements Command {
       invocation
           .err()
           .printf(
-              "mooring: the backup may be old: no leader has confirmed that %s is up to date%s%n",
-              source.endpoint(), keep > 0 ? ". So all older backups stay" : "");
+              "mooring: the backup may be stale: no leader confirmed that %s is up to date%s%n",
+              source.endpoint(), keep > 0 ? "; keeping all older backups" : "");
     } else if (keep > 0) {
       rotation.prune();
     }
@@ -152,27 +154,28 @@ final class SaveCommand implements Command {
         List<Path> displaced = upToDate ? directory.toFree(missingBytes, retention) : List.of();
         if (displaced.isEmpty()) {
           throw new StartException(
-              "the disk of %s lacks %s for a backup of %s%s, and %s"
+              "not enough disk space in %s: %s more is needed for a backup of %s%s, and %s"
                   .formatted(
                       directory.path(),
                       MemberText.size(missingBytes),
                       MemberText.size(fileBytes),
                       minFreePercent > 0 ? " with --min-free " + minFreePercent : "",
                       upToDate
-                          ? "the old backups that may be deleted are too few. Free or enlarge it"
-                          : "without a leader no old backup is deleted"));
+                          ? "deleting old backups would not free enough. Free up space or"
+                              + " enlarge the disk"
+                          : "old backups are not deleted while the cluster has no leader"));
         }
         if (!directory.surplus(retention).containsAll(displaced)) {
           invocation
               .err()
               .printf(
-                  "mooring: the disk of %s is too full for all backups that should stay; the"
-                      + " oldest are deleted%n",
+                  "mooring: not enough disk space in %s for all retained backups; deleting the"
+                      + " oldest%n",
                   directory.path());
         }
         delete(displaced);
       } catch (IOException e) {
-        throw new StartException("cannot make room for the backup: " + e);
+        throw new StartException("cannot free space for the backup: " + e);
       }
     }
 
@@ -200,8 +203,8 @@ final class SaveCommand implements Command {
           invocation
               .err()
               .printf(
-                  "mooring: %s earlier backups have a higher revision than the cluster has now, and"
-                      + " stay. If it has lost its data, restore one of them%n",
+                  "mooring: keeping %s earlier backups that have a higher revision than the"
+                      + " cluster. If the cluster has lost data, restore one of them%n",
                   ahead);
         }
       } catch (IOException e) {

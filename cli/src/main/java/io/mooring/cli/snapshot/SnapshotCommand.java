@@ -8,6 +8,6 @@ import picocli.CommandLine;
  */
 @CommandLine.Command(
     name = "snapshot",
-    description = "Saves, checks and restores backups, those of etcd included.",
+    description = "Save, verify and restore Mooring and etcd backups.",
     subcommands = {SaveCommand.class, StatusCommand.class, RestoreCommand.class})
 public final class SnapshotCommand {}

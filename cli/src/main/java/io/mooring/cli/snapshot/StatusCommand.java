@@ -15,16 +15,16 @@ import picocli.CommandLine.Parameters;
 /** The command {@code mooring snapshot status}. */
 @CommandLine.Command(
     name = "status",
-    description = "Checks a snapshot, and shows its hash, revision, keys, size and version.")
+    description = "Verify a backup, and show its hash, revision, key count, size and version.")
 final class StatusCommand implements Command {
 
-  @Parameters(paramLabel = "FILE", description = "a snapshot of Mooring or etcd")
+  @Parameters(paramLabel = "FILE", description = "Mooring or etcd backup file")
   private Path file = Path.of("");
 
   @Option(
       names = {"-w", "--write-out"},
       paramLabel = "FORMAT",
-      description = "simple, table or json [simple]")
+      description = "Output format: simple, table or json (default: simple)")
   private String format = "simple";
 
   @Override
@@ -34,7 +34,8 @@ final class StatusCommand implements Command {
           case "simple" -> BackupStatus::simple;
           case "table" -> BackupStatus::table;
           case "json" -> BackupStatus::json;
-          default -> throw UsageException.invalid("write-out", format, "simple, table or json");
+          default ->
+              throw UsageException.invalid("write-out", format, "must be simple, table or json");
         };
     try {
       invocation.out().println(text.apply(BackupStatus.read(file)));

@@ -93,14 +93,14 @@ class AdminCommandsTest {
     assertRefused("member add c --peer-urls " + freeUrl(), "first run: mooring member remove");
     assertRefused(
         "member add d --command-timeout 3s --peer-urls " + freeUrl(),
-        "could lose its majority",
+        "loss of quorum",
         "mooring member remove c");
     terminal.output("member remove c");
 
     cluster.stop("b");
     TestCluster.until(() -> cluster.status("a").getLeader() == 0);
     assertThat(terminal.output("member list").lines().skip(1)).hasSize(2);
-    assertThat(terminal.err()).contains("may be old");
+    assertThat(terminal.err()).contains("may be stale");
   }
 
   @Test
@@ -110,8 +110,8 @@ class AdminCommandsTest {
     String second = freeUrl();
     terminal.output("member add b --learner --peer-urls " + first);
     assertRefused("member add c --learner --peer-urls " + second, "--max-learners");
-    assertRefused("member remove b", "there is no member b");
-    assertRefused("member remove a", "the only voter");
+    assertRefused("member remove b", "no such member: b");
+    assertRefused("member remove a", "the only voting member");
     assertRefused("move-leader " + first, "mooring member promote");
 
     terminal.output("member update " + first + " --peer-urls " + second);
@@ -158,7 +158,7 @@ class AdminCommandsTest {
     startFirst();
     terminal.output("put k 1");
     terminal.output("put k 2");
-    assertRefused("compact 9", "the current one is 3");
+    assertRefused("compact 9", "the current revision is 3");
     for (int again = 0; again < 2; again++) {
       assertThat(terminal.output("compact current --physical")).isEqualTo("compacted revision 3\n");
     }
@@ -175,8 +175,8 @@ class AdminCommandsTest {
         .client("a")
         .call("etcdserverpb.Maintenance/Alarm", raise, AlarmResponse.getDefaultInstance())
         .value();
-    assertThat(terminal.output("alarm list")).startsWith("CORRUPT of member a (");
-    assertThat(terminal.output("alarm disarm")).endsWith("is disarmed\n");
+    assertThat(terminal.output("alarm list")).startsWith("CORRUPT on member a (");
+    assertThat(terminal.output("alarm disarm")).endsWith(") disarmed\n");
     assertThat(terminal.output("alarm list")).isEmpty();
     terminal.output("put k 3");
   }

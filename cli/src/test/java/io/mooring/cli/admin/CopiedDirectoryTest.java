@@ -70,8 +70,8 @@ class CopiedDirectoryTest {
       assertThatThrownBy(() -> start(copy, "--wal-dir=" + wal)).hasMessageContaining("is a copy");
     }
     try (TestNode running = start(original)) {
-      assertThat(run("verify", copy)).contains("are sound");
-      assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+      assertThat(run("verify", copy)).contains("are intact");
+      assertThat(run(RECOVER, copy)).contains("is now a single-member cluster");
       assertServes(copy, "--wal-dir=" + temp.resolve("second wal"));
       terminal.output("put other value", endpoint(running));
     }
@@ -83,8 +83,8 @@ class CopiedDirectoryTest {
   void aRenamedDirectoryKeepsItsLog(boolean walDir) throws IOException {
     fill(walDir);
     Files.move(original, copy);
-    assertThat(run("verify", copy)).contains("are sound");
-    assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+    assertThat(run("verify", copy)).contains("are intact");
+    assertThat(run(RECOVER, copy)).contains("is now a single-member cluster");
     assertServes(copy);
   }
 
@@ -97,7 +97,7 @@ class CopiedDirectoryTest {
     FileOps.deleteTree(original);
     FileOps.deleteTree(wal);
     Files.move(newWal, wal);
-    assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+    assertThat(run(RECOVER, copy)).contains("is now a single-member cluster");
     assertServes(copy, "--wal-dir=" + Files.move(wal, newWal));
   }
 
@@ -109,8 +109,8 @@ class CopiedDirectoryTest {
 
     assertThatThrownBy(() -> run("verify", copy)).hasMessageContaining("set wal-dir");
     terminal.environment(Map.of("MOORING_WAL_DIR", newWal.toString()));
-    assertThat(run("verify", copy)).contains("are sound");
-    assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+    assertThat(run("verify", copy)).contains("are intact");
+    assertThat(run(RECOVER, copy)).contains("is now a single-member cluster");
     terminal.environment(Map.of());
     assertServes(copy);
   }
@@ -154,7 +154,7 @@ class CopiedDirectoryTest {
         Files.copy(file, wal.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
     }
-    assertThat(run(RECOVER, original)).contains("is a cluster of one");
+    assertThat(run(RECOVER, original)).contains("is now a single-member cluster");
     assertServes(original);
   }
 
@@ -165,7 +165,7 @@ class CopiedDirectoryTest {
     Path hidden = Files.move(original, temp.resolve("hidden"));
     assertThatThrownBy(() -> run(RECOVER, copy)).hasMessageContaining("is a copy");
     assertServes(copy);
-    assertThat(run(RECOVER, copy)).contains("is a cluster of one");
+    assertThat(run(RECOVER, copy)).contains("is now a single-member cluster");
     assertThatThrownBy(() -> start(hidden)).hasMessageContaining("last started as " + copy);
   }
 
@@ -184,7 +184,7 @@ class CopiedDirectoryTest {
       assertThatThrownBy(() -> start(copy)).hasMessageContaining("has locked its LOG-LOCK");
       assertThatThrownBy(() -> run("verify", copy)).hasMessageContaining("has locked its LOG-LOCK");
     }
-    assertThat(run("verify", copy)).contains("are sound");
+    assertThat(run("verify", copy)).contains("are intact");
     assertServes(original);
     assertRefusedAsCopy();
   }

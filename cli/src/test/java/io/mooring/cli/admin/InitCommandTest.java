@@ -61,7 +61,7 @@ class InitCommandTest {
       assertThatThrownBy(() -> terminal.run("init --initial-cluster a=" + url))
           .hasMessageContaining("a different initial-cluster-token");
       assertThat(terminal.output("init --command-timeout 2m --config-file", file.toString()))
-          .matches("founded cluster [0-9a-f]+ of a\n");
+          .matches("bootstrapped cluster [0-9a-f]+ with members a\n");
       assertThat(starting.join().isRunning()).isTrue();
 
       terminal.environment(Map.of("MOORING_INITIAL_CLUSTER", "a=" + url));

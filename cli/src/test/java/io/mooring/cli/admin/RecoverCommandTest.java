@@ -41,7 +41,8 @@ class RecoverCommandTest {
         .containsPattern("log +term 2, index \\d+\nrevision +2\n")
         .doesNotContain("none")
         .contains("add --confirm a");
-    assertThatThrownBy(() -> recover("--confirm=b")).hasMessageContaining("holds member a, not b");
+    assertThatThrownBy(() -> recover("--confirm=b"))
+        .hasMessageContaining("belongs to member a, not b");
     assertThat(recover()).isEqualTo(shown);
 
     terminal.environment(
@@ -52,7 +53,7 @@ class RecoverCommandTest {
             "rocksdb",
             "MOORING_ENGINE_OPTION",
             "cache-bytes=64MiB"));
-    assertThat(terminal.output("recover --confirm a")).contains("a is a cluster of one");
+    assertThat(terminal.output("recover --confirm a")).contains("a is now a single-member cluster");
     assertThat(recover("--confirm=a")).containsPattern("other members +none");
     assertThat(directory.resolve("member/FORMER-PEERS")).content().contains("http://127.0.0.1:1");
     try (TestNode node = TestNode.start(directory, engine, "--name=a")) {

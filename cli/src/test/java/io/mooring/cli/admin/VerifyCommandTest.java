@@ -39,7 +39,7 @@ class VerifyCommandTest {
       terminal.output("put key " + VALUE, "--endpoints=127.0.0.1:" + node.clientPort());
       assertThatThrownBy(this::verify).hasMessageContaining("in use");
     }
-    assertThat(verify()).contains("are sound, up to revision 2");
+    assertThat(verify()).contains("are intact up to revision 2");
 
     String damaged = VALUE.replace('f', 'g');
     replace(folder, VALUE, damaged);
@@ -58,7 +58,7 @@ class VerifyCommandTest {
           .hasMessageContaining("its files passed verification, but it remains marked");
       terminal.output("recover --confirm default --data-dir " + directory);
     } else {
-      assertThat(verify()).contains("The mark of damage is removed.");
+      assertThat(verify()).contains("Cleared the corruption marker.");
     }
     TestNode.start(directory, "lmdb").close();
   }
@@ -74,7 +74,7 @@ class VerifyCommandTest {
     FileOps.deleteTree(store);
     Files.createDirectory(store);
 
-    assertThat(verify()).contains("are sound, up to revision 2");
+    assertThat(verify()).contains("are intact up to revision 2");
     assertThat(store).isEmptyDirectory();
   }
 

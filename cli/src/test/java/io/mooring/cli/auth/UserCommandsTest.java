@@ -52,7 +52,7 @@ class UserCommandsTest {
   void authenticationIsSetUpWithoutAPasswordInAnyArgument() {
     assertRefused("auth enable", "mooring user add root");
     assertThatThrownBy(() -> terminal().typing("a", "b").run("user add root"))
-        .hasMessageContaining("differ");
+        .hasMessageContaining("do not match");
     terminal().typing("s:1", "s:1").output("user add root");
     terminal().input("p ä\r\nrest".getBytes(UTF_8)).output("user add ann");
     run("role add pay");
@@ -69,9 +69,9 @@ class UserCommandsTest {
     terminal().typing("p ä").output("put /pay/a 1 --user ann");
     terminal().typing("s:1", "new", "new").output("user passwd ann --user root");
     assertRefused("put /other 1 --user ann:new", "permission denied");
-    assertRefused("user list --user ann:new", "the role root");
+    assertRefused("user list --user ann:new", "the root role");
     assertRefused("user delete root --user root:s:1", "must exist");
-    assertThat(run("auth status --user root:s:1")).isEqualTo("authentication is on\n");
+    assertThat(run("auth status --user root:s:1")).isEqualTo("authentication is enabled\n");
     run("auth disable --user root:s:1");
     assertThat(run("user get root --detail")).contains("readwrite on all keys");
   }
@@ -89,22 +89,22 @@ class UserCommandsTest {
     assertThat(run("user get it's --detail"))
         .isEqualTo(
             """
-            the user it's has the roles pay
-            the role pay has:
-              read on the key "a\\x1b"
-              write on the keys from b to before d
-              readwrite on the prefix e/
+            user it's has roles: pay
+            role pay has:
+              read on key "a\\x1b"
+              write on keys from b up to but excluding d
+              readwrite on prefix e/
               read on all keys from x
             """);
 
     assertRefused("user add it's:other", "mooring user passwd 'it'\\''s'");
     assertRefused("user get its", "did you mean it's?");
     assertRefused("user grant-role it's pai", "did you mean pay?", "mooring role add pai");
-    assertRefused("role revoke-permission pay e/", "readwrite on the prefix e/");
+    assertRefused("role revoke-permission pay e/", "readwrite on prefix e/");
     run("role revoke-permission pay e/ --prefix");
     assertThat(run("role get pay -w json")).contains("\"key\":\"b\"").doesNotContain("e/");
     run("user revoke-role it's pay");
-    assertRefused("user revoke-role it's pay", "does not have the role pay");
+    assertRefused("user revoke-role it's pay", "does not have role pay");
     run("role delete pay");
     run("user delete it's");
     assertThat(run("role list") + run("user list")).isEqualTo("cert:only\n");

@@ -36,12 +36,12 @@ class CertCommandTest {
 
   @Test
   void aClientGetsANewCaOnlyOnRequest() {
-    assertThat(cert("certs", "member", "a=10.0.0.1")).contains("made a new CA");
+    assertThat(cert("certs", "member", "a=10.0.0.1")).contains("created a new CA");
     assertThat(cert("certs", "client", "ann")).doesNotContain("new CA");
     assertThatThrownBy(() -> cert("elsewhere", "client", "bob"))
-        .hasMessageContainingAll("there is no CA in " + temp.resolve("elsewhere"), "--ca-dir");
+        .hasMessageContainingAll("no CA found in " + temp.resolve("elsewhere"), "--ca-dir");
     assertThat(temp.resolve("elsewhere")).doesNotExist();
-    assertThat(cert("elsewhere", "client", "bob", "--new-ca")).contains("made a new CA");
+    assertThat(cert("elsewhere", "client", "bob", "--new-ca")).contains("created a new CA");
     cert("elsewhere", "member", "b=10.0.0.2");
     assertThat(read("elsewhere/b/client-ca.crt"))
         .isEqualTo(read("elsewhere/clients/bob/client-ca.crt"));

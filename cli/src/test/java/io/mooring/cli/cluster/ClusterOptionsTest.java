@@ -80,7 +80,7 @@ class ClusterOptionsTest {
         "cluster stop --nodes 2 --storage-engine memory --dir " + directory, "--", "--name=a");
     assertThat(other.err())
         .contains("this is a cluster of 1 members")
-        .contains("--storage-engine has no effect", "what follows -- has no effect");
+        .contains("--storage-engine has no effect", "the text after -- has no effect");
   }
 
   @Test
@@ -90,9 +90,9 @@ class ClusterOptionsTest {
     cluster.save();
     String restart = "cluster restart infra1 --dir " + directory;
     assertThatThrownBy(() -> new Terminal().run(restart, "--port-offset=7"))
-        .hasMessageContaining("holds one with --port-offset 100, not 7");
+        .hasMessageContaining("contains a cluster with --port-offset 100, not 7");
     assertThatThrownBy(() -> new Terminal().run(restart, "--", "--name=a"))
-        .hasMessageContaining("all members have the same flags");
+        .hasMessageContaining("all members share the same flags");
     assertThatThrownBy(() -> new Terminal().run(restart, "--storage-engine=rocksdb"))
         .hasMessageContaining("all members have the flag --storage-engine memory");
     assertThat(LocalCluster.load(directory)).isEqualTo(cluster);
@@ -186,7 +186,7 @@ class ClusterOptionsTest {
     words.addAll(List.of(arguments));
     assertThatThrownBy(() -> new Terminal().run("cluster", words))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining(directory + " holds one " + what);
+        .hasMessageContaining(directory + " contains a cluster " + what);
   }
 
   @Test

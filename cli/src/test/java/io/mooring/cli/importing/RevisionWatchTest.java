@@ -67,7 +67,7 @@ class RevisionWatchTest {
     try (RevisionWatch watch = new RevisionWatch(source, first)) {
       assertThatThrownBy(() -> next(watch))
           .isExactlyInstanceOf(StartException.class)
-          .hasMessageContainingAll("compacted", "" + (first + 1), "Begin again with a new backup");
+          .hasMessageContainingAll("compacted", "" + (first + 1), "Start over with a new backup");
     }
   }
 }

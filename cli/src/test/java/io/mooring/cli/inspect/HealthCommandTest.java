@@ -63,7 +63,7 @@ class HealthCommandTest {
     member.stop(0);
     assertThatThrownBy(() -> run(url))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining(url + "/health does not answer: Connection refused");
+        .hasMessageContaining(url + "/health is unreachable: Connection refused");
     assertThatThrownBy(() -> run("ftp://localhost"))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("must be http://HOST:PORT");

@@ -102,11 +102,11 @@ class StatusCommandTest {
     Files.writeString(directory.resolve("c/member/log/CLEAN"), "noise");
     assertThatThrownBy(() -> cluster.start("c")).hasMessageContaining("cannot safely vote");
 
-    awaitStatus(" damaged");
+    awaitStatus(" corrupt");
     Terminal terminal = terminal();
     assertThat(terminal.run("status -w json")).isEqualTo(1);
     assertThat(terminal.out()).contains("\"damage\":\"stopped\"", "\"verified\":\"20");
-    assertThat(terminal.err()).contains("member " + id + " is damaged (stopped)");
+    assertThat(terminal.err()).contains("member " + id + " has corrupt data (stopped)");
   }
 
   private Terminal terminal() {

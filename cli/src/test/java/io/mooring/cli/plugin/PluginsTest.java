@@ -119,13 +119,13 @@ class PluginsTest {
   void aJarThatWasCutOffIsRefused() throws IOException {
     Path jar = jar(current.engine("Good"));
     Files.write(jar, Arrays.copyOf(Files.readAllBytes(jar), 300));
-    assertRefused(jar, "is damaged, or no jar");
+    assertRefused(jar, "is corrupt or not a JAR file");
   }
 
   @Test
   void aJarWithoutItsDeclarationOrItsClassIsRefused() throws IOException {
     assertRefused(jar(current.library("Good")), "declares no engine in META-INF/services/");
-    assertRefused(jar(current.engine("Absent")), "lacks the class acme.Absent");
+    assertRefused(jar(current.engine("Absent")), "is missing the class acme.Absent");
     assertRefused(jar(current.engine("Library")), "acme.Library does not implement");
   }
 
@@ -133,19 +133,19 @@ class PluginsTest {
   void aProviderThatCannotBeCreatedIsRefused() throws IOException {
     assertRefused(jar(current.engine("Shy")), "acme.Shy must be a public class with a public");
     assertRefused(jar(current.engine("Failing")), "cannot be loaded: java.lang.NumberFormat");
-    assertRefused(jar(current.engine("Odd")), "the engine name \"My,Engine?\" must have");
+    assertRefused(jar(current.engine("Odd")), "the engine name \"My,Engine?\" must consist of");
   }
 
   @Test
   void aJarForANewerJavaIsRefused() throws IOException {
     Map<String, byte[]> files = current.engine("Good");
     files.get("acme/Good.class")[7] = (byte) (99 + 44);
-    assertRefused(jar(files), "is built for Java 99, and this is Java ");
+    assertRefused(jar(files), "was built for Java 99, but is running on Java ");
   }
 
   @Test
   void aJarForAnotherSpiIsRefusedBeforeItsCodeRuns() throws IOException {
-    String reason = "is built for another release of the storage SPI: ";
+    String reason = "was built for a different version of the storage SPI: ";
     assertRefused(jar(otherSpi.engine("Method")), reason + "it uses cacheBytes of");
     assertRefused(jar(otherSpi.engine("Type")), reason + "it uses io.mooring.api.storage.Future,");
     assertRefused(jar(otherSpi.engine("Short")), reason + "acme.Short does not implement open");

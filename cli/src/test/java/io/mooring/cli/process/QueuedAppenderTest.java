@@ -58,7 +58,7 @@ class QueuedAppenderTest {
 
     resumed.complete(null);
     queued.stop();
-    assertThat(written.remove(1)).startsWith("7 lines were left out");
+    assertThat(written.remove(1)).startsWith("7 log messages were dropped");
     assertThat(written.remove(kept)).isEqualTo("stopped");
     assertThat(written).isEqualTo(IntStream.range(0, kept).mapToObj(i -> "line " + i).toList());
     assertThat(output.isStopped()).isTrue();

@@ -54,7 +54,7 @@ class HistoryCommandTest {
             """
             revision %s: delete
               - "3\\n"
-            revision %s: change, version 2, the same value
+            revision %s: change, version 2, value unchanged
             revision %s: create, version 1
               + "3\\n"
             revision %s: delete
@@ -79,7 +79,7 @@ class HistoryCommandTest {
                     + " "
                     + it.getString("value"))
         .containsExactly("6 delete null", "5 change 3\n");
-    assertThat(terminal.err()).contains("there are older changes");
+    assertThat(terminal.err()).contains("older changes are not shown");
   }
 
   @Test
@@ -93,7 +93,7 @@ class HistoryCommandTest {
     assertThat(terminal.output("history b"))
         .isEqualTo(
             "revision %s: delete\n  - 2\nrevision %s: change, version 2\n  + 2\n", kept + 2, kept);
-    assertThat(terminal.err()).contains("earlier revisions have been compacted", "need a backup");
+    assertThat(terminal.err()).contains("earlier revisions have been compacted", "from a backup");
   }
 
   @Test
@@ -104,11 +104,11 @@ class HistoryCommandTest {
     store.compact(oldest);
     for (String command : new String[] {"history lost", "revert lost --previous"}) {
       assertThat(terminal.run(command)).isEqualTo(3);
-      assertThat(terminal.err()).contains("begins at revision " + oldest, "need a backup");
+      assertThat(terminal.err()).contains("begins at revision " + oldest, "from a backup");
     }
     store.put("lost", "2");
     assertThat(terminal.output("history lost")).contains("create");
-    assertThat(terminal.err()).contains("need a backup");
+    assertThat(terminal.err()).contains("from a backup");
   }
 
   @Test

@@ -77,7 +77,8 @@ class ProtectedKeysTest {
         String output = terminal.output("revert --delete-newer --apply --prefix " + prefix, source);
         assertThat(output.lines().filter(line -> !line.matches("(skip| ) .*")))
             .containsExactly("change /consul/kv/setting");
-        assertThat(terminal.err()).contains("skipping 4 keys with a lock of Consul");
+        assertThat(terminal.err())
+            .contains("skipping 4 keys with a current or earlier Consul lock");
       }
     }
     JsonArray lock = new JsonArray(consul.send("GET /v1/kv/taken-over", "").body());
@@ -124,7 +125,7 @@ class ProtectedKeysTest {
     Terminal ann = terminal();
     assertThat(ann.output("revert --user ann:p --prefix /consul/kv/ --apply --to-revision " + good))
         .isEqualTo("skip /consul/kv/a\n");
-    assertThat(ann.err()).contains("only the role root can see their locks");
+    assertThat(ann.err()).contains("checking for locks requires the root role");
     assertThat(terminal().output("revert --user ann:p --prefix /config/ --to-revision " + good))
         .startsWith("change /config/a");
   }

@@ -147,7 +147,7 @@ class BackupRestoreTest {
 
     assertThat(restore("memory", "--config-file=" + file))
         .contains(ids + "; start it with --config-file")
-        .doesNotContain("cluster of one");
+        .doesNotContain("single-member cluster");
     assertThat(data.resolve("member")).isDirectory();
   }
 
@@ -164,7 +164,7 @@ class BackupRestoreTest {
                     "MOORING_INITIAL_ADVERTISE_PEER_URLS", "http://127.0.0.1:2",
                     "MOORING_INITIAL_CLUSTER", "a=http://127.0.0.1:1,b=http://127.0.0.1:2"));
     assertThat(pod.output("snapshot restore " + backup)).contains(data + " --name b");
-    assertThat(pod.err()).doesNotContain("cluster of one");
+    assertThat(pod.err()).doesNotContain("single-member cluster");
 
     Terminal script = new Terminal().environment(Map.of("ETCD_NAME", "b"));
     assertThat(script.output("snapshot restore " + backup, "--data-dir=" + data + "2"))
@@ -198,7 +198,7 @@ class BackupRestoreTest {
   void aMemberThatWasRestoredAloneDoesNotStartWithTheSettingsOfACluster() {
     Path data = directory.resolve("data");
     String cluster = "--initial-cluster=default=http://127.0.0.1:1,b=http://127.0.0.1:2";
-    assertThat(restore("memory", "--data-dir=" + data)).contains("cluster of one");
+    assertThat(restore("memory", "--data-dir=" + data)).contains("single-member cluster");
     for (int again = 0; again < 2; again++) {
       assertThatThrownBy(() -> TestNode.start(data, "memory", cluster).close())
           .hasMessageContainingAll("single-member cluster", "--config-file", "--force-new-cluster");
@@ -272,8 +272,8 @@ class BackupRestoreTest {
     bucket("key").remove(revision(303, ""));
     store(backup, false);
     String data = "--data-dir=" + directory.resolve("data");
-    assertThat(restore("memory", data)).contains("has gaps, so it is compacted");
-    assertThat(new Terminal().output("verify", data)).contains("sound, up to revision 304");
+    assertThat(restore("memory", data)).contains("has gaps and was compacted");
+    assertThat(new Terminal().output("verify", data)).contains("intact up to revision 304");
   }
 
   @Test
@@ -282,7 +282,7 @@ class BackupRestoreTest {
     store(backup, false);
     String data = "--data-dir=" + directory.resolve("data");
     assertThat(restore("memory", data)).doesNotContain("has gaps");
-    assertThat(new Terminal().output("verify", data)).contains("are sound");
+    assertThat(new Terminal().output("verify", data)).contains("are intact");
   }
 
   @Test

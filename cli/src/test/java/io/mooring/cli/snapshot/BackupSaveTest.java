@@ -114,7 +114,7 @@ class BackupSaveTest {
     vanished = true;
     assertThatThrownBy(() -> saved.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(StartException.class)
-        .hasMessageContaining("the member has sent nothing for ");
+        .hasMessageContaining("received no data from the member for ");
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -124,7 +124,7 @@ class BackupSaveTest {
     snapshots.poll(20, TimeUnit.SECONDS).sendPages();
     assertThatThrownBy(() -> saved.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(StartException.class)
-        .hasMessageContaining("the member has sent nothing for ");
+        .hasMessageContaining("received no data from the member for ");
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -137,7 +137,7 @@ class BackupSaveTest {
     snapshot.finish();
     assertThatThrownBy(() -> saved.get(20, TimeUnit.SECONDS))
         .hasCauseInstanceOf(StartException.class)
-        .hasMessageEndingWith("snapshot save: the snapshot arrived incomplete or damaged");
+        .hasMessageEndingWith("snapshot save: the downloaded backup is incomplete or corrupt");
     assertThat(directory).isEmptyDirectory();
   }
 

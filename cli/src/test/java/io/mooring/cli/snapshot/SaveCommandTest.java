@@ -97,10 +97,10 @@ class SaveCommandTest {
             copy,
             own + "20300101T060000Z-r2.db",
             own + "20300101T010000Z-r2.db");
-    assertThat(terminal.err()).contains("higher revision").doesNotContain("may be old");
+    assertThat(terminal.err()).contains("higher revision").doesNotContain("may be stale");
     assertThat(lastBackupMetric()).isGreaterThanOrEqualTo(began);
     assertThatThrownBy(() -> terminal.run("snapshot save --keep 2", backups + "/absent"))
-        .hasMessageContaining("needs a directory");
+        .hasMessageContaining("requires an existing directory");
   }
 
   @Test
@@ -127,7 +127,7 @@ class SaveCommandTest {
 
     assertThatThrownBy(
             () -> terminal.run("snapshot save --keep 1 --min-free 100", backups.toString()))
-        .hasMessageContainingAll("the disk of " + backups + " lacks ", "--min-free 100");
+        .hasMessageContainingAll("not enough disk space in " + backups, "--min-free 100");
 
     assertThat(names()).containsExactlyInAnyOrderElementsOf(before);
   }
@@ -147,7 +147,7 @@ class SaveCommandTest {
 
       terminal.output("snapshot save --keep 1", backups.toString());
 
-      assertThat(terminal.err()).contains("may be old");
+      assertThat(terminal.err()).contains("may be stale");
       assertThat(names()).hasSize(2);
     } finally {
       vertx.close().await();
@@ -189,7 +189,7 @@ class SaveCommandTest {
 
     save(2, 1);
 
-    assertThat(terminal.err()).contains("may be old");
+    assertThat(terminal.err()).contains("may be stale");
     assertThat(names()).hasSize(2);
     assertThat(lastBackupMetric()).isEqualTo(metric);
   }

@@ -69,8 +69,8 @@ class ReadOnlyChecksIT {
     Files.writeString(data.resolve("member/engine-1/left.tmp"), "half");
     Files.writeString(data.resolve("member/log/prepared-99.tmp"), "half");
 
-    assertOnlyReads("sound, up to revision 3", "verify", "--data-dir=" + data);
-    assertOnlyReads("Nothing is changed", "recover", "--data-dir=" + data);
+    assertOnlyReads("intact up to revision 3", "verify", "--data-dir=" + data);
+    assertOnlyReads("No changes were made", "recover", "--data-dir=" + data);
   }
 
   @Test

@@ -69,7 +69,8 @@ class BadDiskIT {
               });
       assertThat(disk.hits()).isOne();
       assertThat(cluster.awaitEnd(FAILING)).isEqualTo(2);
-      assertThat(cluster.output(FAILING)).containsPattern("the member stops: Raft log \\w+\\.seg");
+      assertThat(cluster.output(FAILING))
+          .containsPattern("stopping member after a fatal error: Raft log \\w+\\.seg");
 
       cluster.restart(FAILING);
       RangeResponse all =

@@ -88,7 +88,7 @@ class EngineFilesIT {
       try (ServerProcess verify =
           ServerProcess.bare(Map.of(), List.of("verify", "--data-dir=" + dataDir))) {
         assertThat(verify.awaitEnd(120)).as(verify.output()).isZero();
-        assertThat(verify.output()).contains("The mark of damage is removed");
+        assertThat(verify.output()).contains("Cleared the corruption marker");
       }
     }
     try (ServerProcess member = ServerProcess.mooring(dataDir, port, flags(engine));

@@ -87,7 +87,7 @@ class FullDiskIT {
       List<String> lines = server.output().strip().lines().toList();
       assertThat(lines.get(lines.size() - 1))
           .as(server.output())
-          .contains("ERROR", "the member stops: ", "No space left on device")
+          .contains("ERROR", "stopping member after a fatal error: ", "No space left on device")
           .doesNotContain("EIO", "Exception");
     }
   }

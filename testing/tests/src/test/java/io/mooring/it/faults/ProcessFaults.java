@@ -321,7 +321,7 @@ abstract class ProcessFaults {
   void assertStops(int member, String reason) {
     assertThat(cluster.awaitEnd(member)).as(cluster.output(member)).isEqualTo(FAILED);
     assertThat(cluster.output(member))
-        .containsPattern("the member stops: .*" + Pattern.quote(reason));
+        .containsPattern("stopping member after a fatal error: .*" + Pattern.quote(reason));
   }
 
   /** Repeats a write through a member until it succeeds, and returns its revision. */

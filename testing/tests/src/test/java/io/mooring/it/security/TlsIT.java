@@ -61,7 +61,7 @@ class TlsIT {
       made = command.output();
     }
     assertThatThrownBy(() -> cert("member", "m2=a", "m1=127.0.0.1"))
-        .hasMessageContaining("m1 exists already");
+        .hasMessageContaining("m1 already exists");
     assertThat(temp.resolve("certs/m2")).doesNotExist();
     try (Stream<Path> files = Files.walk(temp.resolve("certs"))) {
       for (Path file : files.toList()) {

@@ -135,7 +135,7 @@ class StopIT {
       Files.move(member.resolve("engine-1"), member.resolve("gone"));
       server.sigterm();
       assertThat(server.awaitEnd()).isEqualTo(FATAL_STATUS);
-      assertThat(server.output()).contains("the member stops");
+      assertThat(server.output()).contains("stopping member after a fatal error");
     }
   }
 

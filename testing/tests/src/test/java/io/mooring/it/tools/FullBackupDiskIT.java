@@ -52,7 +52,7 @@ class FullBackupDiskIT {
       String output = new String(saves.getInputStream().readAllBytes(), UTF_8);
 
       assertThat(saves.waitFor()).as(output).isZero();
-      assertThat(output).contains("too full for all backups");
+      assertThat(output).contains("for all retained backups");
       assertThat(output.substring(output.indexOf("left:")))
           .contains("20200103T000000Z-r1.db", "-r2.db", "other")
           .doesNotContain("20200101", ".part");

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class ImportIT {
 
-  private static final String FOLLOWS = "the target follows from there";
+  private static final String FOLLOWS = "replicating new changes to the target";
   private static final int CHANGES = 300;
 
   @TempDir Path directory;
@@ -65,12 +65,12 @@ class ImportIT {
         try (first) {
           move.awaitOutput(FOLLOWS);
           load.begin();
-          move.awaitOutput("revisions a second");
+          move.awaitOutput("revisions per second");
           first.kill9();
           move.awaitOutput("waiting: http://127.0.0.1:" + port);
         }
         mooring = ServerProcess.mooring(data, port);
-        move.awaitOutput("connected again");
+        move.awaitOutput("reconnected at");
         load.end();
         awaitEqual(move, etcd.clientPort(), port);
       }
@@ -90,7 +90,7 @@ class ImportIT {
         move.awaitOutput("waiting: "); // a call outlasts a quick restart, and nothing is printed
       }
       try (ServerProcess second = ServerProcess.mooring(data, port)) {
-        move.awaitOutput("connected again");
+        move.awaitOutput("reconnected at");
         load.change(CHANGES);
         awaitEqual(move, second.clientPort(), etcdPort);
       }
@@ -116,7 +116,7 @@ class ImportIT {
   private void awaitEqual(ServerProcess move, int sourcePort, int targetPort) {
     move.sigterm();
     assertThat(move.awaitEnd()).as(move.output()).isZero();
-    assertThat(move.output()).contains(ImportCommand.SWITCHING, "equal at revision");
+    assertThat(move.output()).contains(ImportCommand.SWITCHING, "start the clients");
     try (RawClient source = new RawClient(sourcePort);
         RawClient target = new RawClient(targetPort)) {
       HashKVResponse expected = hash(source);

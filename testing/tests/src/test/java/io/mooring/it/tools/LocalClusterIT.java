@@ -113,12 +113,12 @@ class LocalClusterIT {
 
     assertThat(cluster(0, "kill", "2")).contains("infra2 killed", "mooring cluster restart 2");
     assertThat(cluster(1, "status")).containsPattern("infra2 +- +stopped");
-    assertThat(cluster(1, "kill", "2")).contains("infra2 does not run");
+    assertThat(cluster(1, "kill", "2")).contains("infra2 is not running");
     put(32379 + offset, "without");
     Terminal status = new Terminal();
     assertThat(status.run("status --endpoints 127.0.0.1:" + (2379 + offset))).isEqualTo(1);
     assertThat(status.out())
-        .containsPattern("infra2 .* no answer")
+        .containsPattern("infra2 .* unreachable")
         .containsPattern("infra3 .* MiB");
     String endpoints = "--endpoints=127.0.0.1:" + (2379 + offset);
     new Terminal().output("user add root:secret", endpoints);
@@ -130,18 +130,18 @@ class LocalClusterIT {
     assertThat(get(22379 + offset, "without")).isEqualTo(1);
 
     assertThat(cluster(1, "start", "--storage-engine=lmdb"))
-        .contains("infra1 runs with memory", "restart 1 --storage-engine lmdb");
+        .contains("infra1 is running with the memory engine", "restart 1 --storage-engine lmdb");
     assertThat(cluster(0, "restart", "1", "--storage-engine=lmdb"))
         .containsPattern("infra1 .*lmdb");
     assertThat(directory().resolve("infra1.log")).content().contains("from memory to lmdb");
     assertThat(get(2379 + offset, "before")).isEqualTo(1);
 
-    assertThat(cluster(0, "start", offsetFlag)).contains("infra1 runs already as process");
-    assertThat(cluster(1, "start", "--nodes=5")).contains("holds one of 3 members");
+    assertThat(cluster(0, "start", offsetFlag)).contains("infra1 is already running as process");
+    assertThat(cluster(1, "start", "--nodes=5")).contains("contains a cluster of 3 members");
     assertThat(cluster(1, "start", "--", "--pre-vote=false")).contains("mooring cluster stop");
     assertThat(cluster(0, "stop")).contains("stopped 3 of 3 members");
     assertThat(cluster(1, "status")).containsPattern("infra1 +- +stopped");
-    assertThat(cluster(1, "restart", "1")).contains("no majority", "mooring cluster start");
+    assertThat(cluster(1, "restart", "1")).contains("no quorum", "mooring cluster start");
   }
 
   @Test
@@ -158,13 +158,13 @@ class LocalClusterIT {
   void aFailedStartDoesNotSpoilTheNext() {
     String offsetFlag = "--port-offset=" + offset;
     assertThat(cluster(1, "start", "--nodes=2", offsetFlag, "--", "--engine-option=first=1"))
-        .contains("has ended; its log says:", "first");
+        .contains("exited; its log ends with:", "first");
     cluster(0, "start", "--nodes=1", offsetFlag);
     put(2379 + offset, "kept");
     cluster(0, "stop");
 
     assertThat(cluster(1, "start", "--", "--engine-option=second=2"))
-        .contains("infra1 has ended; its log says:", "second")
+        .contains("infra1 exited; its log ends with:", "second")
         .doesNotContain("stopping");
     assertThat(cluster(0, "start", "--storage-engine=memory")).containsPattern("infra1 .*memory");
     assertThat(get(2379 + offset, "kept")).isOne();
@@ -202,7 +202,7 @@ class LocalClusterIT {
     command.addAll(List.of("demo", "--port-offset=" + offset));
     command.addAll(List.of("--", "--listen-dns", "127.0.0.1:" + (DNS_PORT + offset)));
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
-      demo.awaitOutput("nothing is left behind");
+      demo.awaitOutput("Press Ctrl-C");
       assertThat(demo.output()).contains("127.0.0.1:" + (DNS_PORT + offset + 2));
       assertThat(new Terminal().output("status --endpoints 127.0.0.1:" + (2379 + offset)))
           .containsPattern("infra1 .*lmdb")
