@@ -91,7 +91,7 @@ public final class Benchmark {
     if (observed != null) {
       out.printf(
           Locale.ROOT,
-          "%s has served %,d operations since its start, in this mix:%n",
+          "%s has served %,d operations since startup. Equivalent workload:%n",
           plan.run.like(),
           observed.operations());
       out.printf("%n    mooring bench %s%n%n%s%n%n", observed.mix(), ObservedMix.LIMITS);
@@ -107,10 +107,10 @@ public final class Benchmark {
             ? Math.round(seconds / 5) * 5 + " seconds"
             : Math.round(seconds / 60) + " minutes";
     out.printf(
-        "Measures %s under %s%s. Ctrl-C ends it, and keeps the results so far.%n",
+        "Benchmarking %s with %s%s. Press Ctrl-C to stop and keep the results so far.%n",
         count(plan.targetCount(), "target"),
-        count(plan.steps.get(0).workloads().size(), "load"),
-        Double.isNaN(seconds) ? "" : " in about " + time);
+        count(plan.steps.get(0).workloads().size(), "workload"),
+        Double.isNaN(seconds) ? "" : "; this takes about " + time);
   }
 
   private static String count(int number, String noun) {
@@ -119,7 +119,7 @@ public final class Benchmark {
 
   /** Warms up the load generator, and measures the most that it can do on this machine. */
   private void measureCeiling(Connector connector) throws IOException {
-    progress.step("load generator alone");
+    progress.step("calibrating the load generator");
     Setup setup = plan.steps.get(0).setup();
     Mix put = Mix.parse("put", setup.space());
     double half = CEILING_SECONDS / 2;

@@ -25,11 +25,10 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "catalogue",
-    header = "DNS answers a second, and what the catalogue costs",
+    header = "DNS throughput and the overhead of the catalog",
     description =
-        "Measures DNS answers a second, the time from a change to DNS and to the JSON API, "
-            + "and what the catalogue costs in heap and puts. It runs on lmdb, unless --engines "
-            + "names others.")
+        "Measures DNS throughput, how long a change takes to reach DNS and the JSON API, and the"
+            + " catalog's cost in heap and put throughput. Uses lmdb unless --engines is set.")
 final class CatalogueBench extends Workload {
 
   private static final int LOADING_SECONDS = 300;
@@ -37,29 +36,34 @@ final class CatalogueBench extends Workload {
   /** The loops of DNS and of the catalogue are small, and soon compiled. */
   private static final int SHORT_WARM_UP_SECONDS = 2;
 
-  @Option(names = "--instances", description = "in services of 100 [100000]")
+  @Option(names = "--instances", description = "Number of instances, 100 per service [100000]")
   private int instanceCount = 100_000;
 
-  @Option(names = "--seconds", description = "of each phase of a turn [3s]")
+  @Option(names = "--seconds", description = "Duration of each phase of a round [3s]")
   private int seconds = 3;
 
-  private final Latencies latenciesToDns = new Latencies("Changes, until DNS has them");
+  private final Latencies latenciesToDns = new Latencies("Change propagation to DNS");
 
   private final Metric addresses =
-      Metric.rate("DNS answers, A", "each with all addresses of a service");
+      Metric.rate("DNS answers, A", "each response lists all addresses of a service");
   private final Metric services =
-      Metric.rate("DNS answers, SRV", "with the addresses of the targets");
-  private final Metric gets = Metric.rate("Gets", "of the same member, in turns with DNS");
-  private final Metric toDns = slowest("Change to DNS", "until an answer has it");
-  private final Metric toStream = slowest("Change to stream", "until the JSON API's watch has it");
+      Metric.rate("DNS answers, SRV", "including the addresses of the targets");
+  private final Metric gets =
+      Metric.rate("Gets", "on the same member, alternating with DNS queries");
+  private final Metric toDns = slowest("Change to DNS", "until a DNS response includes it");
+  private final Metric toStream = slowest("Change to stream", "until a JSON API watch delivers it");
   private final Metric heap =
       Metric.bytes(
           "Heap for an instance",
-          "live objects beyond those of the member without a catalogue, DNS records included");
-  private final Metric putsOn = Metric.rate("Puts with catalogue", "to keys outside its prefixes");
-  private final Metric putsOff = Metric.rate("Puts without catalogue", "in turns with those");
+          "extra live heap compared with a member without a catalog, including DNS records");
+  private final Metric putsOn =
+      Metric.rate("Puts with catalogue", "to keys outside the catalog's prefixes");
+  private final Metric putsOff =
+      Metric.rate("Puts without catalogue", "alternating with the puts that have a catalog");
   private final Metric putsKept =
-      new Metric("Puts with it, in %", "of those without it in the same round", Unit.COUNT, true);
+      new Metric(
+          "Puts with it, in %",
+          "as a percentage of the puts without a catalog in the same round", Unit.COUNT, true);
 
   CatalogueBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS);
@@ -77,7 +81,7 @@ final class CatalogueBench extends Workload {
   @Override
   void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
-    progress.step(target + " starts with and without the catalogue");
+    progress.step(target + ": starting with and without the catalog");
     InetSocketAddress address = LocalServers.freeDnsAddress();
     try (Subject on = start(subject, "on", DnsLoad.serverFlags(address));
         Subject off = start(subject, "off", List.of("--catalogue=false"));
@@ -94,9 +98,10 @@ final class CatalogueBench extends Workload {
   Section report() {
     String description =
         Text.format(
-            "%,d instances in %,d services on one member. DNS over UDP with %d queries at a time"
-                + " and no rate limit; gets and puts from %s, to %s; %d changes a second, one at a"
-                + " time, with no other load.",
+            "One member holds %,d instances of %,d services. DNS is queried over UDP with %d"
+                + " concurrent queries and no rate limit. Gets and puts come from %s and use %s."
+                + " Propagation is measured with %d sequential changes per second and no other"
+                + " load.",
             instanceCount,
             instances().services(),
             DnsLoad.WINDOW,
@@ -126,7 +131,7 @@ final class CatalogueBench extends Workload {
     List<Subject> both = List.of(on, off);
     for (Subject subject : both) {
       // Both for the same time: a store with more history is slower.
-      progress.step(subject.name() + " warms up");
+      progress.step(subject.name() + ": warming up");
       subject.put(warmUp.mostSeconds(), Load.Progress.NONE);
       subject.compactionWarnings(); // those of a warm-up do not count
     }
@@ -179,7 +184,8 @@ final class CatalogueBench extends Workload {
     DnsLoad.Outcome outcome = dns.run(type, seconds);
     if (outcome.failed() > 0) {
       warnings.add(
-          Text.format("%s: %,d DNS queries got no whole answer.", target, outcome.failed()));
+          Text.format(
+              "%s: %,d DNS queries got an incomplete response or none.", target, outcome.failed()));
     }
     return outcome.perSecond();
   }

@@ -19,16 +19,18 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "catch-up",
-    header = "puts beside a watcher that lags far behind, and without it",
+    header = "Put throughput while a lagging watcher catches up",
     description =
-        "Measures what writers lose to a watcher that reads the history as fast as the server"
-            + " sends it.")
+        "Measures how much put throughput drops while a watcher reads history as fast as the server"
+            + " can send it.")
 final class CatchUpBench extends RoundsWorkload {
 
-  @Option(names = "--behind", description = "revisions by which the watcher lags [500000]")
+  @Option(
+      names = "--behind",
+      description = "Number of revisions the watcher starts behind [500000]")
   private int behind = 500_000;
 
-  @Option(names = "--seconds", description = "of each of the two phases of a turn [3s]")
+  @Option(names = "--seconds", description = "Duration of each of the two phases of a round [3s]")
   private int seconds = 3;
 
   private final Metric disturbed = Metric.rate("Puts beside the watcher", "");
@@ -45,11 +47,11 @@ final class CatchUpBench extends RoundsWorkload {
   void warmUp(Subject subject) throws IOException {
     String target = subject.name();
     long firstRevision = subject.revision();
-    progress.step(target + " gets its history");
+    progress.step(target + ": writing history");
     while (subject.revision() - firstRevision < behind) {
       Recorder puts = put(subject, seconds, Load.Progress.NONE);
       if (puts.succeededCalls() == 0) {
-        throw new IOException(target + " takes no puts: " + puts.failures().keySet());
+        throw new IOException(target + " rejected all puts: " + puts.failures().keySet());
       }
     }
     // Without the watcher here, its code would be compiled during the rounds and count as its cost.
@@ -77,7 +79,7 @@ final class CatchUpBench extends RoundsWorkload {
   Section report() {
     String description =
         Text.format(
-            "%s put to %s, and a watcher begins %,d revisions back.%s",
+            "%s write to %s while a watcher starts %,d revisions behind.%s",
             clients.describe(), store.data().describe(), behind, cluster.describe());
     return section(description, List.of(disturbed, alone, kept, events))
         .withCurves(warmUp.curves());

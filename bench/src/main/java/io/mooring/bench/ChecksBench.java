@@ -19,25 +19,29 @@ import picocli.CommandLine.Option;
 /** What health checks cost a cluster of three, and how soon a dead instance leaves DNS. */
 @Command(
     name = "checks",
-    header = "the CPU time of health checks, and the time from a death to DNS",
+    header = "CPU cost of health checks, and failure detection time",
     description =
-        "Three members probe instances over HTTP. It measures their CPU time, and how soon a "
-            + "dead instance leaves DNS. It runs on lmdb, unless --engines names others.")
+        "Three members run HTTP health checks on the instances. Measures their CPU time and how"
+            + " quickly a failed instance is removed from DNS. Uses lmdb unless --engines is set.")
 final class ChecksBench extends Workload {
 
   private static final int MEMBERS = 3;
   private static final int MORTALS = 10;
 
-  @Option(names = "--instances", description = "each with a check [10000]")
+  @Option(
+      names = "--instances",
+      description = "Number of instances, each with one health check [10000]")
   private int instanceCount = 10_000;
 
-  @Option(names = "--warm-up", description = "of probes before the first round [15s]")
+  @Option(
+      names = "--warm-up",
+      description = "Time to run health checks before the first round [15s]")
   private int warmUpSeconds = 15;
 
-  private final Metric probes = Metric.rate("Probes", "as the instances count them");
-  private final Metric cpu = Metric.count("CPU time, in % of a core", "of all members together");
+  private final Metric probes = Metric.rate("Probes", "as counted by the instances");
+  private final Metric cpu = Metric.count("CPU time, in % of a core", "all members combined");
   private final Metric toDns =
-      Metric.time("Death to DNS", "the slowest of those that die right after a probe");
+      Metric.time("Death to DNS", "worst case among instances that fail right after a check");
 
   ChecksBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS);
@@ -60,7 +64,7 @@ final class ChecksBench extends Workload {
 
   private void measure(String target, List<Long> members, CheckedInstances instances)
       throws IOException {
-    progress.step("checks: the instances register, " + target);
+    progress.step("checks: registering instances, " + target);
     instances.register(instanceCount);
     Waits.pause(1_000L * warmUpSeconds);
     for (int round = 0; round < turns.rounds(); round++) {
@@ -73,7 +77,7 @@ final class ChecksBench extends Workload {
           (ProcessUsage.of(members).cpuMs() - cpuMs) / 10.0 / CheckedInstances.INTERVAL_SECONDS);
       probes.add(target, (double) (instances.probes() - count) / CheckedInstances.INTERVAL_SECONDS);
     }
-    progress.step("checks: instances die, " + target);
+    progress.step("checks: failing instances, " + target);
     toDns.add(target, (double) instances.kill(MORTALS));
   }
 
@@ -81,8 +85,8 @@ final class ChecksBench extends Workload {
   Section report() {
     String description =
         Text.format(
-            "%,d instances on three members, each with an HTTP check every %d s over a new"
-                + " connection.",
+            "Three members check %,d instances over HTTP every %d s, using a new connection for"
+                + " each check.",
             instanceCount, CheckedInstances.INTERVAL_SECONDS);
     return section(description, List.of(probes, cpu, toDns));
   }

@@ -16,22 +16,22 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "cold",
-    header = "puts in the first ten seconds of new processes",
+    header = "Put throughput in the first ten seconds after startup",
     description =
-        "Starts new members on empty directories, and sends puts from the moment at which all"
-            + " serve, while a JVM still compiles the program.")
+        "Starts members with empty data directories and sends puts as soon as all are ready, while"
+            + " the JIT compiler is still warming up.")
 final class ColdBench extends RoundsWorkload {
   private static final int FIRST_SECONDS = 10;
 
   /** How long the puts of one round last. */
   private static final int ROUND_SECONDS = FIRST_SECONDS + 2;
 
-  @Option(names = "--seconds", description = "of puts that warm up the load generator [3s]")
+  @Option(names = "--seconds", description = "Time spent warming up the load generator [3s]")
   private int seconds = 3;
 
   private final Metric first = Metric.rate("First ten seconds", "puts");
   private final Metric start = Metric.rate("First two seconds", "puts");
-  private final Metric then = Metric.rate("After ten seconds", "puts in the next two");
+  private final Metric then = Metric.rate("After ten seconds", "puts in the following two seconds");
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
 
   ColdBench(Setup setup) {
@@ -62,7 +62,7 @@ final class ColdBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        "New members on empty directories get puts from %s, to %s.%s"
+        "New members with empty data directories receive puts from %s, on %s.%s"
             .formatted(clients.describe(), store.data().describe(), cluster.describe());
     return section(description, List.of(first, start, then))
         .withCurves(new Section.Curves(curves, List.of(), WarmUp.STEP_MS));

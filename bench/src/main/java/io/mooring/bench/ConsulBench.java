@@ -19,12 +19,12 @@ import picocli.CommandLine.Option;
 /** Heartbeats, lists, blocking queries, puts and sessions in Consul's protocol. */
 @Command(
     name = "consul",
-    header = "heartbeats, lists, blocking queries, puts and sessions in Consul's protocol",
+    header = "Consul API: heartbeats, lists, blocking queries, puts and sessions",
     description =
-        "Measures one member in Consul's protocol, beside a real server if --peer names that "
-            + "program. The job lists includes the time from a change to all blocking queries, and "
-            + "writes the time from the end of many sessions to free locks. It runs on lmdb, unless"
-            + " --engines names another.")
+        "Measures one member through the Consul API. To compare with Consul, pass its executable as"
+            + " --peer. The lists job also measures how long a change takes to reach all blocking"
+            + " queries, and the writes job how long locks take to be released after many sessions"
+            + " expire. Uses lmdb unless --engines is set.")
 final class ConsulBench extends DialectBench {
 
   private static final OtherRegistry CONSUL = OtherRegistry.CONSUL;
@@ -33,23 +33,25 @@ final class ConsulBench extends DialectBench {
   /** The time in which the server takes in the blocking queries. */
   private static final int SETTLE_MS = 2_000;
 
-  @Option(names = "--watchers", description = "blocking queries that wait for one service [10000]")
+  @Option(
+      names = "--watchers",
+      description = "Number of blocking queries waiting on one service [10000]")
   private int queries = 10_000;
 
   private final Metric toQueries =
       Metric.time(
           "Change to the last blocking query",
-          "from sending a registration until all that wait for its service have their answer");
+          "from sending a registration until all blocking queries on its service return");
   private final Metric puts =
       Metric.rate(
           "KV puts",
           Text.format(
-              "of %d bytes to %,d keys, from 64 connections",
+              "%d-byte values, %,d keys, 64 connections",
               DialectWrites.VALUE_BYTES, DialectWrites.KEYS));
   private final Metric lastLock =
       Metric.time(
           "Last lock free",
-          "after a session with a lock for each instance has expired, all together");
+          "after one lock-holding session per instance has expired, all at the same time");
 
   ConsulBench(Setup setup) {
     super(CONSUL, setup);
@@ -90,7 +92,7 @@ final class ConsulBench extends DialectBench {
           connections.send(query);
         }
         if (connections.receive(SETTLE_MS) > 0) {
-          throw new IOException("a blocking query has ended before the change");
+          throw new IOException("a blocking query returned before the change was made");
         }
         Call change = CONSUL.register(server.port(), number, 2 * TTL_SECONDS + round);
         long startNs = System.nanoTime();
@@ -130,7 +132,8 @@ final class ConsulBench extends DialectBench {
   @Override
   Section report() {
     return report(
-        Text.format("A list is one service, and %,d blocking queries wait in the end.", queries),
+        Text.format(
+            "Each list returns one service. The final phase has %,d blocking queries.", queries),
         List.of(toQueries, puts, writeCpu, lastLock));
   }
 }

@@ -65,14 +65,14 @@ final class Cost {
   private final RunOptions run;
   private final Metric cpu;
   private final Metric memory =
-      Metric.bytes("Resident memory", "cached files of the store included");
+      Metric.bytes("Resident memory", "including cached pages of the database files");
   private final Metric ownMemory =
-      Metric.bytes("Memory of its own", "the part that no cached file takes")
+      Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .answering(Need.MEMORY);
   private final Metric busiestThread =
       new Metric(
               "Busiest thread",
-              "its share of a member's CPU time: with 25 %, more than four cores do not help",
+              "share of its member's CPU time; at 25%, more than four cores won't help",
               Unit.PERCENT,
               false)
           .unranked();
@@ -90,12 +90,13 @@ final class Cost {
    */
   Cost(String unit, RunOptions run) {
     this.run = run;
-    this.cpu = Metric.time("CPU time for each " + unit, "of all cores, under full load");
+    this.cpu = Metric.time("CPU time for each " + unit, "all cores, under full load");
     this.busiestTime = Metric.time("Its time for each " + unit, "CPU time of the busiest thread");
     this.ceiling =
         Metric.rate(
-            "Ceiling, estimated", "with enough cores: the rate at which that thread fills one");
-    this.written = Metric.bytes("Written to disk", "by the whole machine, for each " + unit);
+            "Ceiling, estimated",
+            "given enough cores: the rate at which the busiest thread saturates one core");
+    this.written = Metric.bytes("Written to disk", "whole machine, per " + unit);
   }
 
   /**
@@ -175,7 +176,7 @@ final class Cost {
     return others <= BUSY_SHARE
         ? List.of()
         : List.of(
-            "Other programs used %s %% of the machine meanwhile. Repeat this when it is quiet."
+            "Other processes used %s%% of the CPU during the run. Rerun on an idle machine."
                 .formatted(Math.round(100 * others)));
   }
 
@@ -183,7 +184,9 @@ final class Cost {
   Map<Doubt, String> doubts(int rounds) {
     Map<Doubt, String> doubts = new EnumMap<>(Doubt.class);
     if (rounds == 1) {
-      doubts.put(Doubt.ONE_ROUND, "One round cannot tell a difference from noise. Raise --rounds.");
+      doubts.put(
+          Doubt.ONE_ROUND,
+          "One round is not enough to tell a difference from noise. Increase --rounds.");
     }
     otherWork().forEach(warning -> doubts.put(Doubt.BUSY_MACHINE, warning));
     return doubts;
@@ -192,8 +195,7 @@ final class Cost {
   /** Returns a warning if the load generator was the limit. */
   List<String> warnings() {
     String warning =
-        "The load generator was the limit for %s, which could be faster. --threads %s helps where"
-            + " cores are free.";
+        "The load generator was the bottleneck for %s. If there are idle cores, try --threads %s.";
     return generatorWasLimit.isEmpty()
         ? List.of()
         : List.of(warning.formatted(String.join(", ", generatorWasLimit), run.threads() + 1));

@@ -52,30 +52,30 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     }
   }
 
-  @Option(names = "--instances", description = "that stay registered [1000]")
+  @Option(names = "--instances", description = "Number of registered instances [1000]")
   int instances = 1_000;
 
-  @Option(names = "--seconds", description = "of each job in a turn [3s]")
+  @Option(names = "--seconds", description = "Duration of each job in a round [3s]")
   int seconds = 3;
 
   @Option(
       names = "--jobs",
       paramLabel = "A,B",
       split = ",",
-      description = "what is measured: heartbeats, lists or writes [all]")
+      description = "Jobs to run: heartbeats, lists or writes [all]")
   private List<Job> jobs = new ArrayList<>();
 
   @Option(
       names = "--peer",
-      description = "a real server beside it: the jar of Eureka, or the program consul")
+      description = "Server to compare with: a Eureka server jar or the consul executable")
   private @Nullable Path peerProgram;
 
-  final Metric writeCpu = Metric.time("CPU time of a write", "in the warm server");
+  final Metric writeCpu = Metric.time("CPU time of a write", "on a warm server");
 
   private final OtherRegistry protocol;
-  private final Metric heartbeats = Metric.rate("Heartbeats", "from 64 connections");
-  private final Metric lists = Metric.rate("Lists", "from 64 connections, which accept gzip");
-  private final Metric memory = Metric.bytes("Memory", "after each round, without files");
+  private final Metric heartbeats = Metric.rate("Heartbeats", "64 connections");
+  private final Metric lists = Metric.rate("Lists", "64 connections, accepting gzip");
+  private final Metric memory = Metric.bytes("Memory", "after each round");
 
   DialectBench(OtherRegistry protocol, Setup setup) {
     super(setup, Scope.OWN_MEMBERS_OF_ONE_ENGINE);
@@ -109,10 +109,10 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
       servers.add(new Server(subject.name(), port, member.target.processes()));
       if (peer != null) {
         servers.add(serverOf(peer));
-        peers.add(new Report.TargetFacts(protocol.word(), peer.name(), "its defaults"));
+        peers.add(new Report.TargetFacts(protocol.word(), peer.name(), "default settings"));
       }
       for (Server server : servers) {
-        progress.step(protocol.word() + ": the instances register, " + server.name);
+        progress.step(protocol.word() + ": registering instances, " + server.name);
         fill(calls, server.port);
       }
       if (has(Job.HEARTBEATS) || has(Job.LISTS)) {
@@ -130,7 +130,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   final Section report(String ownDescription, List<Metric> ownMetrics) {
     String description =
         Text.format(
-            "%,d instances in services of %d, on one server. %s",
+            "One server holds %,d instances, %d per service. %s",
             instances, OtherRegistry.PER_SERVICE, ownDescription);
     List<Metric> metrics = new ArrayList<>(List.of(heartbeats, lists, memory));
     metrics.addAll(ownMetrics);
@@ -205,7 +205,8 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
     Waits.Condition answers =
         () ->
             calls.run(() -> calls.expect(call).map(it -> wanted.test(it.body())).otherwise(false));
-    Waits.until(answers, POLL_MS, READY_SECONDS, call.path() + " lacks the expected answer");
+    Waits.until(
+        answers, POLL_MS, READY_SECONDS, call.path() + " did not return the expected response");
   }
 
   private void warmUp(Server server, String what, IntFunction<Call> call) throws IOException {

@@ -14,10 +14,10 @@ import picocli.CommandLine.Command;
 /** Heartbeats, lists and registrations in Eureka's protocol. */
 @Command(
     name = "eureka",
-    header = "heartbeats, lists, memory and registrations in Eureka's protocol",
+    header = "Eureka API: heartbeats, lists, registrations and memory",
     description =
-        "Measures one member in Eureka's protocol, beside a real server if --peer names its "
-            + "jar. That one needs --warm-up 90s. It runs on lmdb, unless --engines names another.")
+        "Measures one member through the Eureka API. To compare with Eureka, pass its server jar as"
+            + " --peer and set --warm-up 90s. Uses lmdb unless --engines is set.")
 final class EurekaBench extends DialectBench {
 
   private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
@@ -26,9 +26,9 @@ final class EurekaBench extends DialectBench {
   private static final int BATCH_FACTOR = 10;
 
   private final Metric firstRegistrations =
-      Metric.rate("First registrations", "on a new server, from 64 connections");
+      Metric.rate("First registrations", "on a new server, 64 connections");
   private final Metric registrations =
-      Metric.rate("Registrations", "of new instances on a warm server");
+      Metric.rate("Registrations", "new instances, on a warm server");
 
   EurekaBench(Setup setup) {
     super(EUREKA, setup);
@@ -117,7 +117,8 @@ final class EurekaBench extends DialectBench {
   Section report() {
     return report(
         Text.format(
-            "A list is the whole registry. Registrations come in batches of %,d.", batchSize()),
+            "Each list returns the whole registry. Instances register in batches of %,d.",
+            batchSize()),
         List.of(firstRegistrations, registrations, writeCpu));
   }
 }

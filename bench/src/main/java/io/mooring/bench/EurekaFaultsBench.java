@@ -20,10 +20,10 @@ import picocli.CommandLine.Option;
 /** Many Eureka instances keep renewing on three members while the leader is killed. */
 @Command(
     name = "eureka-faults",
-    header = "Eureka's instances renew on three members while the leader is killed",
+    header = "Eureka API: heartbeats during a leader failure",
     description =
-        "Many instances register and renew in Eureka's protocol on three members. The leader "
-            + "is killed, and no instance may be lost.")
+        "Registers and renews many instances on three members through the Eureka API, kills the"
+            + " leader, and checks that no instance is lost.")
 final class EurekaFaultsBench extends Workload {
 
   private static final OtherRegistry EUREKA = OtherRegistry.EUREKA;
@@ -33,16 +33,19 @@ final class EurekaFaultsBench extends Workload {
   private static final int TTL_SECONDS = 90;
   private static final int RETRY_MS = 100;
 
-  @Option(names = "--instances", description = "that register [100000]")
+  @Option(names = "--instances", description = "Number of instances [100000]")
   private int instances = 100_000;
 
-  @Option(names = "--seconds", description = "after the kill; longer than a lease lasts [120s]")
+  @Option(
+      names = "--seconds",
+      description = "Time to keep running after the kill; should exceed the lease TTL [120s]")
   private int seconds = 120;
 
-  private final Metric registration = Metric.time("Registration", "of all instances");
+  private final Metric registration = Metric.time("Registration", "all instances");
   private final Metric refused = Metric.count("Heartbeats answered with 404", "");
-  private final Metric missing = Metric.count("Missing in the end", "from the whole list");
-  private final Metric memory = Metric.bytes("Memory", "of the two that are left, without files");
+  private final Metric missing =
+      Metric.count("Missing in the end", "from the full registry listing");
+  private final Metric memory = Metric.bytes("Memory", "the two remaining members");
   private final List<Integer> ports = new ArrayList<>();
   private final AtomicInteger registered = new AtomicInteger();
   private final AtomicInteger unknown = new AtomicInteger();
@@ -70,13 +73,13 @@ final class EurekaFaultsBench extends Workload {
   Section report() {
     String description =
         Text.format(
-            "%,d Eureka instances on three members renew every 30 s, while the leader is killed.",
+            "%,d Eureka instances renew every 30 s on three members, and the leader is killed.",
             instances);
     return section(description, List.of(registration, refused, missing, memory));
   }
 
   private void run(String target, Subject cluster, HttpCalls calls) throws IOException {
-    progress.step(name() + ": the instances register");
+    progress.step(name() + ": registering instances");
     long startNs = System.nanoTime();
     Future<Void> renewals =
         calls.start(() -> calls.repeat(1, round -> !ended, round -> renewAll(calls)));
@@ -87,7 +90,7 @@ final class EurekaFaultsBench extends Workload {
             anywhere(calls, i, port -> EUREKA.register(port, i, TTL_SECONDS))
                 .onSuccess(status -> registered.incrementAndGet()));
     registration.add(target, (System.nanoTime() - startNs) / 1e3);
-    progress.step(name() + ": the leader is killed");
+    progress.step(name() + ": killing the leader");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
     Waits.pause(1_000L * seconds);

@@ -16,21 +16,21 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "failover",
-    header = "kill -9 of the leader to the first answered put, and the speed after it",
+    header = "Write downtime after the leader is killed",
     description =
-        "Kills the leader of a cluster, waits until another member answers a put, and "
-            + "measures how fast the new leader is at first. It needs --members 3.")
+        "Kills the leader with SIGKILL, measures the time until another member accepts a put, and"
+            + " then measures the new leader's initial throughput. Requires --members 3.")
 final class FailoverBench extends RoundsWorkload {
   private static final int AFTER_SECONDS = 2;
 
-  @Option(names = "--warm-up", description = "of puts before each kill [15s]")
+  @Option(names = "--warm-up", description = "Time to send puts before each kill [15s]")
   private int warmUpSeconds = 15;
 
   private final Metric outage =
-      Metric.time("Without writes", "from kill -9 to the first answered put");
+      Metric.time("Without writes", "from SIGKILL to the first successful put");
   private final Metric before = Metric.rate("Old leader", "puts");
   private final Metric after =
-      Metric.rate("New leader", "puts from one to two seconds after its first");
+      Metric.rate("New leader", "puts, one to two seconds after the first successful put");
 
   FailoverBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
@@ -45,8 +45,8 @@ final class FailoverBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        ("The leader is killed after %s s of puts from %s, to %s.%s The new leader has one"
-                + " follower less to share the machine with.")
+        ("The leader is killed after %s s of puts from %s, on %s.%s The new leader shares the"
+                + " machine with one fewer follower.")
             .formatted(
                 warmUpSeconds, clients.describe(), store.data().describe(), cluster.describe());
     return section(description, List.of(outage, before, after));

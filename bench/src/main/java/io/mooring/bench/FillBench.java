@@ -13,13 +13,13 @@ import picocli.CommandLine.Command;
 /** Starts new members on empty directories, and measures how fast they take all keys. */
 @Command(
     name = "fill",
-    header = "new members take all keys",
+    header = "Bulk loading into an empty cluster",
     description =
-        "Starts new members on empty directories, and measures how fast they take all keys, "
-            + "by transactions of up to 100 puts.")
+        "Starts members with empty data directories and measures how fast they load all keys, in"
+            + " transactions of up to 100 puts.")
 final class FillBench extends RoundsWorkload {
 
-  private final Metric rate = Metric.rate("Keys loaded", "by new members").answering(Need.SPEED);
+  private final Metric rate = Metric.rate("Keys loaded", "into new members").answering(Need.SPEED);
   private final Cost cost = new Cost("key", setup.run());
 
   FillBench(Setup setup) {
@@ -48,8 +48,8 @@ final class FillBench extends RoundsWorkload {
   Section report() {
     String description =
         Text.format(
-            "%s are put in %s order, by transactions of up to 100 puts, 16 at a time."
-                + " %,d clients are connected.%s",
+            "%s are loaded in %s order, in transactions of up to 100 puts, 16 at a time. %,d"
+                + " clients are connected.%s",
             store.data().describe(), store.order(), clients.count(), cluster.describe());
     return section(description, List.of(rate));
   }

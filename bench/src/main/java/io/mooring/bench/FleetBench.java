@@ -26,11 +26,13 @@ import picocli.CommandLine.Option;
 /** A registry's own work: many connections that come and go, and changes with many watchers. */
 @Command(
     name = "fleet",
-    header = "a registry's own work: connections, registration, a deploy, lists, starts",
+    header = "A registry with 1,000 clients, at saturation or under normal load",
     description =
-        "Starts new members for each round. Clients with a connection each watch five services "
-            + "and register their instances. Then instances are replaced, services are listed, "
-            + "and programs come and go. Add --production for TLS and a login.")
+        "Simulates a fleet of clients that each have their own connection, register ten instances"
+            + " and watch five services. By default, measures peak throughput for connecting,"
+            + " registering, replacing instances, listing services and client startup. With"
+            + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
+            + " round starts new members. Add --production for TLS and authentication.")
 final class FleetBench extends RoundsWorkload {
   private static final int USUAL_SECONDS = 5;
   private static final int PATIENCE_SECONDS = 600;
@@ -38,7 +40,7 @@ final class FleetBench extends RoundsWorkload {
   private static final int CONNECTING_AT_ONCE = 32;
   private static final int MOST_WARM_UP_PASSES = 3;
 
-  @Option(names = "--instances", description = "ten for each client [10000]")
+  @Option(names = "--instances", description = "Number of instances, ten per client [10000]")
   private int instances = 10_000;
 
   @Option(
@@ -50,17 +52,19 @@ final class FleetBench extends RoundsWorkload {
   private boolean rehearsed;
 
   private final Job firstClients = new Job("Connections, new members", "each with five watches");
-  private final Job registration = new Job("Registrations, new members", "with all their events");
-  private final Job deploy = new Job("Instances replaced", "with all their events");
+  private final Job registration =
+      new Job("Registrations, new members", "including event delivery");
+  private final Job deploy = new Job("Instances replaced", "including event delivery");
   private final Job lists = new Job("Lists of a service", "linearizable");
   private final Job laterClients = new Job("Connections, warm members", "each with five watches");
-  private final Job starts = new Job("Programs started", "a connection, a login, lists, watches");
+  private final Job starts =
+      new Job("Programs started", "connect, authenticate, list and watch five services");
 
   private record Job(Metric rate, Metric cpuTime) {
     Job(String title, String explanation) {
       this(
           Metric.rate(title, explanation),
-          Metric.time(title + ": CPU time", "of all members, for each"));
+          Metric.time(title + ": CPU time", "all members, per operation"));
     }
   }
 
@@ -184,9 +188,10 @@ final class FleetBench extends RoundsWorkload {
     }
     String description =
         Text.format(
-            "%,d clients with one connection each watch %d services, and keep %,d instances of %,d"
-                + " services, with records of %d bytes. %d jobs are under way, or %d where they"
-                + " connect. A replacement is a revocation, a grant and a put of a new key.",
+            "%,d clients with one connection each watch %d services and register %,d instances of"
+                + " %,d services, with %d-byte records. %d operations run concurrently, or %d in"
+                + " the phases that open connections. Replacing an instance takes a lease revoke, a"
+                + " lease grant and a put of a new key.",
             shape.clients(),
             Programs.SERVICES,
             instances,

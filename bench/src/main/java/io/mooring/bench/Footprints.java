@@ -29,9 +29,14 @@ final class Footprints {
     private final double[] peakByThird = new double[3];
 
     Footprint(String title, Unit unit) {
-      timeline = new Metric(title, "of one member", unit, false);
-      last = new Metric(title + ", last third", "the highest value", unit, false);
-      growth = new Metric(title + ", level", "last third, in % of the second", Unit.PERCENT, false);
+      timeline = new Metric(title, "one member", unit, false);
+      last = new Metric(title + ", last third", "highest value", unit, false);
+      growth =
+          new Metric(
+              title + ", level",
+              "last third of the run, as a percentage of the middle third",
+              Unit.PERCENT,
+              false);
     }
 
     void add(int third, double value, int points) {

@@ -114,7 +114,7 @@ final class FullHistory {
    * so a round would have all of one or nothing.
    */
   List<Double> bestRates(int seconds) throws IOException {
-    progress.now("the best rate");
+    progress.now("measuring peak throughput");
     double mostInstances = fullest().limitBytes / ROUND_PART / shape.valueBytes();
     List<Double> rates = new ArrayList<>();
     while (rates.size() < WARM_UP_ROUNDS + ROUNDS) {
@@ -126,7 +126,7 @@ final class FullHistory {
       }
       double rate = replaced * 1e9 / (System.nanoTime() - beganNs);
       rates.add(rate);
-      progress.now(Text.format("the best rate, %,.0f/s in round %d", rate, rates.size()));
+      progress.now(Text.format("peak throughput %,.0f/s in round %d", rate, rates.size()));
     }
     // The fill's compaction must not pass a watcher.
     registry.outcome();

@@ -17,23 +17,29 @@ import picocli.CommandLine.Option;
 /** What it costs to bound the history by space instead of by age. */
 @Command(
     name = "history",
-    header = "the best rate while history is dropped for space, and for age",
+    header = "Peak throughput under size-based and age-based compaction",
     description =
-        "The cluster and the clients of soak replace instances as fast as they can: once in a "
-            + "small quota, and once in a large one with a short retention.")
+        "Replaces instances as fast as possible, with the same cluster and clients as soak: once"
+            + " with a small quota, and once with a large quota and a short retention period.")
 final class HistoryBench extends RoundsWorkload {
 
   private static final int RETENTION_SECONDS = 10;
 
-  @Option(names = "--instances", description = "each with a lease [10000]")
+  @Option(
+      names = "--instances",
+      description = "Number of instances, each with its own lease [10000]")
   private int instances = 10_000;
 
-  @Option(names = "--seconds", description = "of the warm-up, and again of the measurement [60s]")
+  @Option(
+      names = "--seconds",
+      description = "Duration of the warm-up, and of the measurement [60s]")
   private int seconds = 60;
 
-  private final Metric replaced = Metric.rate("Instances replaced", "a delete, a lease and a put");
+  private final Metric replaced = Metric.rate("Instances replaced", "delete, lease grant and put");
   private final Metric kept =
-      Metric.percent("By space, in %", "of the rate by age in the same round");
+      Metric.percent(
+          "By space, in %",
+          "as a percentage of the rate with age-based compaction in the same round");
 
   private int round;
 
@@ -84,9 +90,9 @@ final class HistoryBench extends RoundsWorkload {
     String description =
         ProductionRegistry.describe(shape())
             + Text.format(
-                " Each member has another engine. Instances are replaced at full speed for %d s,"
-                    + " after a warm-up of that length. By space, the quota is %s; by age, the"
-                    + " retention is %d s.",
+                " Each member uses a different engine. Instances are replaced at full speed for %d"
+                    + " s, after a warm-up of the same length. \"By space\" compacts to stay within"
+                    + " a quota of %s; \"by age\" retains %d s of history.",
                 seconds, Unit.BYTES.format((double) shape().smallQuotaBytes()), RETENTION_SECONDS);
     return section(description, List.of(replaced, kept));
   }

@@ -24,15 +24,14 @@ import picocli.CommandLine.Option;
 @Command(
     description =
         """
-        A load is an operation, or a mix of operations with their shares, as in put=1,get=9:
-          put            a new value for a key; compare-and-put if the key exists
-          get            one key, linearizable; get-serializable asks one member only
-          range-N        N neighbouring keys at once; range-N-paged by pages of 500,
-                         range-N-streamed in parts, range-N-counted with the count of all keys
-          txn            a counter that many clients change: read, compare and write until it works
-          delete         a new key and its deletion
-          lease          a lease granted and revoked
-          renew          a lease renewed on a stream that stays open; renew-each on a new one\
+        put            Write a key; compare-and-put writes only if the key exists
+        get            Read a key (linearizable); get-serializable reads from one member only
+        range-N        Read N adjacent keys; range-N-paged in pages of 500, range-N-streamed as a
+                       stream, range-N-counted with the total key count
+        txn            Increment a contended counter: read, compare and write until it succeeds
+        delete         Put a new key and delete it
+        lease          Grant a lease and revoke it
+        renew          Renew a lease on a long-lived stream; renew-each opens one per renewal\
         """)
 final class MixBench extends TwoPhaseWorkload {
 
@@ -50,9 +49,9 @@ final class MixBench extends TwoPhaseWorkload {
   @Option(
       names = "--rate",
       description =
-          "requests a second that your clients send: the latencies are taken at it, and the advice"
-              + " names the cheapest engine that carries twice as many [for the latencies, half of"
-              + " what the slowest target can]")
+          "Request rate of your clients, per second. Latency is measured at this rate, and the"
+              + " report recommends the cheapest engine that sustains twice as much [half the"
+              + " slowest target's throughput, with no recommendation by rate]")
   private int rate;
 
   private final String operations;
@@ -64,7 +63,9 @@ final class MixBench extends TwoPhaseWorkload {
   private final Metric slowest = latency("99th percentile").answering(Need.LATENCY);
   private final Metric tail = latency("99.9th percentile");
   private final Metric engineFiles =
-      Metric.bytes("Engine's files", "without the log, after loading; memory: 3 × the data or more")
+      Metric.bytes(
+              "Engine's files",
+              "after loading, excluding the Raft log; at least 3× the data for the memory engine")
           .answering(Need.DISK);
   private final Map<String, Metric> details = new LinkedHashMap<>();
   private final Latencies latencies = new Latencies("Requests at the fixed rate");
@@ -82,7 +83,7 @@ final class MixBench extends TwoPhaseWorkload {
   }
 
   private static Metric latency(String title) {
-    return Metric.time(title, "at the same rate for all");
+    return Metric.time(title, "at the same request rate for all targets");
   }
 
   @Override
@@ -134,7 +135,8 @@ final class MixBench extends TwoPhaseWorkload {
       throughput.add(target, cost.rate(subject, all, seconds, mix().writes(), full));
     }
     if (subject.followLeader()) {
-      warnings.add(target + " changed its leader under load, so some requests went elsewhere.");
+      warnings.add(
+          target + " changed leader under load, so some requests went to the wrong member.");
     }
     @Nullable DiskUse files = subject.loadedFiles;
     if (files != null && engineFiles.values(target).isEmpty()) {
@@ -165,7 +167,7 @@ final class MixBench extends TwoPhaseWorkload {
     }
     if (planned < FEWEST_SAMPLES) {
       warnings.add(
-          "A round has only %s samples, too few for high percentiles. Raise --seconds or --rate."
+          "A round has only %s samples, too few for high percentiles. Increase --seconds or --rate."
               .formatted(Unit.COUNT.format(planned)));
     }
   }
@@ -197,10 +199,11 @@ final class MixBench extends TwoPhaseWorkload {
   Section report() {
     Mix mix = mix();
     String registry =
-        Text.format(" under %,d leases, %,d watchers", setup.space().leases(), watchers());
+        Text.format(
+            ", attached to %,d leases, with %,d watchers", setup.space().leases(), watchers());
     String description =
-        ("%s. %s, and %s, each of which sends its next request when it has an answer. Latencies are"
-                + " taken at %s for all.%s")
+        ("%s. The store holds %s. Throughput is measured with %s, each with one request in flight,"
+                + " and latency at %s for all targets.%s")
             .formatted(
                 mix.describe(),
                 store.data().describe() + (setup.isRegistry() ? registry : ""),

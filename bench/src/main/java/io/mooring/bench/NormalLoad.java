@@ -57,7 +57,9 @@ final class NormalLoad {
 
   @Option(
       names = "--restart-member",
-      description = "With --normal-load, finally restart a follower and measure one more period")
+      description =
+          "With --normal-load, restart a follower after the warm period and measure one more"
+              + " period")
   private boolean restartsMember;
 
   private final Workload workload;
@@ -88,8 +90,8 @@ final class NormalLoad {
   @Option(
       names = "--normal-load",
       description =
-          "Measure CPU time and latency at a fixed request rate instead of peak throughput. The"
-              + " default is then one round")
+          "Measure CPU time and latency at a fixed request rate instead of peak throughput. Runs"
+              + " one round by default")
   void enable(boolean given) {
     enabled = given;
     if (given) {

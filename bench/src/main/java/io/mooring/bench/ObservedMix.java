@@ -21,11 +21,11 @@ import java.util.regex.Pattern;
 record ObservedMix(String mix, long operations, double perSecond, String engine) {
 
   static final String LIMITS =
-      "Metrics cannot tell how many keys a read returns, what a transaction does, or which keys are"
-          + " hot. So each read counts as a get, and each transaction as a put; range-N and"
-          + " --distribution correct that. Watches, calls to other members and requests in other"
-          + " protocols than gRPC are left out. The rate is that member's mean since its start;"
-          + " give the peak of your cluster with --rate.";
+      "Metrics don't show how many keys a read returns, what a transaction does, or which keys are"
+          + " hot, so every read is modeled as a get and every transaction as a put. Use range-N"
+          + " and --distribution to refine this. Watches, non-gRPC requests and requests to other"
+          + " members are not included. The rate is this member's average since startup; set --rate"
+          + " to your cluster's peak.";
 
   private static final String CALLS = "grpc_server_started_total";
   private static final String MESSAGES = "grpc_server_msg_received_total";
@@ -44,7 +44,7 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
    */
   static ObservedMix of(String metrics, Instant now) throws IOException {
     if (!metrics.contains("etcd_server_")) {
-      throw new IOException("its page /metrics is not that of Mooring or etcd");
+      throw new IOException("the /metrics output is not from Mooring or etcd");
     }
     double deletes = sum(metrics, CALLS, "DeleteRange");
     double renewals = sum(metrics, MESSAGES, "LeaseKeepAlive");
@@ -61,8 +61,8 @@ record ObservedMix(String mix, long operations, double perSecond, String engine)
     double total = counts.values().stream().mapToDouble(count -> count).sum();
     if (total == 0) {
       throw new IOException(
-          "it has served no read, write or renewal over gRPC since its start; name a member that"
-              + " clients use");
+          "the member has served no gRPC reads, writes or lease renewals since startup; choose a"
+              + " member that clients use");
     }
     StringJoiner mix = new StringJoiner(",");
     counts.forEach(

@@ -20,10 +20,11 @@ import picocli.CommandLine.Option;
 /** Offers a cluster twice the puts that it can take, while instances renew their leases. */
 @Command(
     name = "overload",
-    header = "twice the puts that a cluster can take, from clients that time out and retry",
+    header = "Behavior at twice the cluster's capacity, with clients that retry",
     description =
-        "Measures the best throughput, offers twice as much, and then half. A put without "
-            + "an answer after a second is sent again, twice. 1,000 leases of 5 s are renewed.")
+        "Measures peak put throughput, then offers twice that rate, and finally half. A put that"
+            + " gets no response within one second is retried up to twice. Meanwhile, 1,000 leases"
+            + " with a TTL of 5 s are kept alive.")
 final class OverloadBench extends RoundsWorkload {
 
   private static final int SATURATING_CLIENTS = 4_096;
@@ -34,18 +35,22 @@ final class OverloadBench extends RoundsWorkload {
 
   @Option(
       names = "--seconds",
-      description = "of full load, of which half is a warm-up, and of overload [20s]")
+      description = "Duration of the peak phase (half of it is warm-up), and of the overload [20s]")
   private int seconds = 20;
 
-  @Option(names = "--retry-refused", description = "also repeat refused puts, after a second")
+  @Option(names = "--retry-refused", description = "Also retry rejected puts, after one second")
   private boolean retriesRefused;
 
-  private final Metric best = Metric.rate("Best throughput", "of 4,096 clients");
+  private final Metric best = Metric.rate("Best throughput", "4,096 clients");
   private final Metric offered =
       Metric.percent(
-          "Offered", "with retries, of the best; below 200 % the generator was the limit");
-  private final Metric kept = Metric.percent("Under overload", "answered in time, of the best");
-  private final Metric recovery = Metric.time("Recovery", "until no put fails any more");
+          "Offered",
+          "as a percentage of peak, including retries; below 200%, the load generator was the"
+              + " bottleneck");
+  private final Metric kept =
+      Metric.percent(
+          "Under overload", "puts completed within the deadline, as a percentage of peak");
+  private final Metric recovery = Metric.time("Recovery", "until puts stop failing");
   private final Metric elections = Metric.count("Elections", "must be 0");
   private final Metric expired = Metric.count("Expired leases", "must be 0");
 
@@ -115,7 +120,7 @@ final class OverloadBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        "Twice the best rate of puts for %s s, and then half of it for %s s, to %s.%s"
+        "Puts are sent at twice the peak rate for %s s and then at half of it for %s s, on %s.%s"
             .formatted(seconds, RECOVERY_SECONDS, store.data().describe(), cluster.describe());
     return section(description, List.of(best, offered, kept, recovery, elections, expired));
   }

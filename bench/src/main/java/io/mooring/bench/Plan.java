@@ -74,6 +74,11 @@ final class Plan {
     this.arguments = arguments;
     this.program = program;
     arguments.applyTo(run);
+    if (program.commit().equals(Program.UNKNOWN_COMMIT)) {
+      warnings.add(
+          "This build does not know its commit, so the report cannot name it. To publish results,"
+              + " build Mooring from a Git checkout with git on the PATH.");
+    }
     boolean logsIn = !run.endpoints().isEmpty();
     credentials = logsIn || run.like() != null ? login.credentials(logsIn) : Credentials.NONE;
     loads = new ArrayList<>(named);
@@ -111,7 +116,7 @@ final class Plan {
       if (loads.isEmpty()) {
         throw new IllegalArgumentException(cause, e);
       }
-      warnings.add(cause + ". Only the other loads are measured.");
+      warnings.add(cause + ". Running only the other workloads.");
     }
   }
 
@@ -131,21 +136,21 @@ final class Plan {
     }
     if (setup.cluster().recipients() == Recipients.FOLLOWERS && setup.cluster().size() == 1) {
       throw new IllegalArgumentException(
-          "--to followers needs a cluster: --members 3, or several --endpoints");
+          "--to followers requires a cluster; use --members 3 or several --endpoints");
     }
     return new Step(ofStep, setup, workloads);
   }
 
   private void checkScope(Workload load, Setup setup) {
     if (run.isProduction() && !load.suitsProduction) {
-      throw new IllegalArgumentException(load.name() + " cannot run with --production");
+      throw new IllegalArgumentException(load.name() + " does not support --production");
     }
     boolean hasRunningServer = !run.endpoints().isEmpty();
     if (load.scope.startsOwnMembers()
         && (hasRunningServer || run.etcd() != null || setup.cluster().size() > 1)) {
       throw new IllegalArgumentException(
           load.name()
-              + " starts its own members of Mooring: leave out --endpoints, --against and"
+              + " starts its own Mooring members and cannot be used with --endpoints, --against or"
               + " --members");
     }
     if (hasRunningServer) {
@@ -159,7 +164,9 @@ final class Plan {
       }
       if (!unfit.isEmpty()) {
         throw new IllegalArgumentException(
-            unfit.get(0) + " needs servers that the benchmark starts, not --endpoints");
+            unfit.get(0)
+                + " cannot be used with --endpoints, because it requires members that the benchmark"
+                + " starts");
       }
     }
   }
@@ -168,12 +175,12 @@ final class Plan {
     List<EngineChoice> chosen =
         run.engines().isEmpty() ? usualEngines() : run.engines().stream().distinct().toList();
     if (chosen.size() < run.engines().size()) {
-      ignored.put("a repeated entry of --engines", "each is measured once");
+      ignored.put("a duplicate entry in --engines", "each engine is measured once");
     }
     for (EngineChoice choice : chosen) {
       if (!program.engines().contains(choice.engine())) {
         throw new IllegalArgumentException(
-            "--engines: %s is none of %s"
+            "--engines: unknown engine %s; available engines: %s"
                 .formatted(choice.engine(), String.join(", ", program.engines())));
       }
       // Finds a wrong one now, and not when the servers of other engines have started.
@@ -182,7 +189,8 @@ final class Plan {
     if (isGiven("--engines")
         && chosen.size() > 1
         && allLoads(scope -> scope == Scope.OWN_MEMBERS_OF_ONE_ENGINE)) {
-      throw new IllegalArgumentException("--engines: name only one for " + anyLoad());
+      throw new IllegalArgumentException(
+          "--engines: only one engine can be used with " + anyLoad());
     }
     return chosen;
   }
@@ -216,7 +224,7 @@ final class Plan {
       }
     }
     if (steps.get(0).setup().store().keys().isFromBackup()) {
-      KeyOptions.OF_GENERATED_DATA.forEach(option -> ignore(option, "the data is that of --from"));
+      KeyOptions.OF_GENERATED_DATA.forEach(option -> ignore(option, "the data comes from --from"));
     }
   }
 
@@ -228,19 +236,19 @@ final class Plan {
       }
     }
     if (run.endpoints().isEmpty()) {
-      Login.USER_OPTIONS.forEach(option -> ignore(option, "it is for --endpoints"));
+      Login.USER_OPTIONS.forEach(option -> ignore(option, "it applies only to --endpoints"));
     }
     if (Stream.concat(run.endpoints().stream(), Stream.ofNullable(run.like()))
         .noneMatch(Endpoint::tls)) {
       for (String option : Login.TLS_OPTIONS) {
-        ignore(option, "no URL of --endpoints or --like begins with https://");
+        ignore(option, "no URL in --endpoints or --like uses https");
       }
     }
   }
 
   private void findUnusedEngineOptions() {
     if (engines.isEmpty()) {
-      ignore("--engine-option", "no engine is started; see --engines");
+      ignore("--engine-option", "no engine is being benchmarked; see --engines");
       return;
     }
     List<String> entries =
@@ -251,7 +259,8 @@ final class Plan {
     for (String engine : program.engines()) {
       if (engines.stream().noneMatch(choice -> choice.engine().equals(engine))
           && entries.stream().anyMatch(entry -> entry.startsWith(engine + "."))) {
-        ignored.put("--engine-option for " + engine, "that engine is not started; see --engines");
+        ignored.put(
+            "--engine-option for " + engine, "that engine is not being benchmarked; see --engines");
       }
     }
   }

@@ -71,9 +71,9 @@ final class ProductionRegistry implements AutoCloseable {
   /** Returns the sentence of a report about the members and their clients. */
   static String describe(RegistryShape shape) {
     return Text.format(
-        "Three members with the settings of the production guide, and heaps of %,d MiB. %,d clients"
-            + " with one connection each keep %,d instances of %,d services, with records of %d"
-            + " bytes and leases of %d s, and %,d watchers of one service each.",
+        "Three members use the production guide's settings and a %,d MiB heap each. %,d clients"
+            + " with one connection each keep %,d instances of %,d services registered, with"
+            + " %d-byte records and a lease TTL of %d s. %,d watchers follow one service each.",
         Runtime.getRuntime().maxMemory() >> 20,
         shape.clients(),
         shape.instances(),

@@ -25,24 +25,26 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "purge",
-    header = "puts beside a delete of all keys, and beside their compaction",
+    header = "Put latency during a delete of all keys and the following compaction",
     description =
-        "Measures how long puts wait while one request deletes all keys, and while a "
-            + "compaction removes them.")
+        "Measures put latency while one request deletes all keys, and while a compaction removes"
+            + " them.")
 final class PurgeBench extends RoundsWorkload {
   private static final int DEFAULT_RATE = 1_000;
   private static final int LONGEST_SECONDS = 300;
 
-  @Option(names = "--rate", description = "puts a second [1000]")
+  @Option(names = "--rate", description = "Puts per second [1000]")
   private int rate;
 
-  @Option(names = "--seconds", description = "of puts alone, and after each answer [3s]")
+  @Option(
+      names = "--seconds",
+      description = "Duration of the baseline, and of the measurement after each operation [3s]")
   private int seconds = 3;
 
-  @Option(names = "--warm-up", description = "of puts before the first round [15s]")
+  @Option(names = "--warm-up", description = "Time to send puts before the first round [15s]")
   private int warmUpSeconds = 15;
 
-  private final Latencies latencies = new Latencies("Puts beside the delete and the compaction");
+  private final Latencies latencies = new Latencies("Puts during the delete and the compaction");
   private final Metric alone = Metric.time("Slowest put alone", "");
   private final Phase delete = Phase.of("delete");
   private final Phase compact = Phase.of("compaction");
@@ -51,9 +53,10 @@ final class PurgeBench extends RoundsWorkload {
     static Phase of(String name) {
       return new Phase(
           name,
-          Metric.time("Slowest put, " + name, "during it, and some seconds after its answer"),
-          Metric.time("Median put, " + name, "in the same time"),
-          Metric.time("The " + name + " itself", "until its answer"));
+          Metric.time(
+              "Slowest put, " + name, "during the operation and for a few seconds afterward"),
+          Metric.time("Median put, " + name, "over the same period"),
+          Metric.time("The " + name + " itself", "from request to response"));
     }
   }
 
@@ -88,8 +91,8 @@ final class PurgeBench extends RoundsWorkload {
   Section report() {
     String description =
         Text.format(
-            "One request deletes %s, and another compacts the store. Meanwhile %s send %,d puts a"
-                + " second to the same keys.%s",
+            "One request deletes %s, and another compacts the store. Meanwhile, %s send %,d puts"
+                + " per second to the same keys.%s",
             store.data().describe(), clients.describe(), putsPerSecond(), cluster.describe());
     List<Metric> metrics =
         List.of(
@@ -116,7 +119,7 @@ final class PurgeBench extends RoundsWorkload {
     if (call.succeeded) {
       phase.duration.add(target, (call.answeredNs - call.sentNs) / 1_000.0);
     } else {
-      warnings.add("%s: the %s has failed or timed out.".formatted(target, phase.name));
+      warnings.add("%s: the %s failed or timed out.".formatted(target, phase.name));
     }
   }
 

@@ -30,20 +30,20 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "quiet",
-    header = "a registry as it really runs: many clients that each say little",
+    header = "Resource use of a mostly idle registry with many clients",
     description =
-        "New members idle, take the registration of all instances, and then serve renewals, "
-            + "restarts of instances and watchers, far below saturation. It measures CPU time, "
-            + "wake-ups, memory and latency over time.")
+        "Starts new members, lets them idle, registers all instances, and then runs lease renewals,"
+            + " instance restarts and watches far below saturation. Measures CPU time, wakeups,"
+            + " memory and latency over time.")
 sealed class QuietBench extends RoundsWorkload {
 
   /** The same load, in which the leader is killed and all clients connect again. */
   @Command(
       name = "quiet-faults",
-      header = "quiet, with a killed leader and all clients connecting again",
+      header = "The quiet workload with a leader failure and a mass reconnect",
       description =
-          "Runs the load quiet. After a third of its time the leader is killed and started "
-              + "again, and after two thirds all clients connect again at once.")
+          "Runs the quiet workload. The leader is killed and restarted a third of the way through,"
+              + " and all clients reconnect at the same time after two thirds.")
   static final class WithFaults extends QuietBench {
     WithFaults(Setup setup) {
       super(setup);
@@ -71,33 +71,37 @@ sealed class QuietBench extends RoundsWorkload {
   private static final int EARLY_END_SECONDS = 40;
   private static final double GENERATOR_LIMIT_PERCENT = 90;
 
-  @Option(names = "--clients", description = "which share the instances and watchers [500]")
+  @Option(
+      names = "--clients",
+      description = "Number of clients, which share the instances and watchers [500]")
   private int clientCount = 500;
 
   @Option(
       names = "--library",
       paramLabel = "NAME",
-      description = "the client that they imitate: go or java [go]")
+      description = "Client library to imitate: go or java [go]")
   private Library library = Library.GO;
 
-  @Option(names = "--instances", description = "each with a lease [5000]")
+  @Option(
+      names = "--instances",
+      description = "Number of instances, each with its own lease [5000]")
   private int instances = 5_000;
 
-  @Option(names = "--watchers", description = "ten for each service [2000]")
+  @Option(names = "--watchers", description = "Number of watchers, ten per service [2000]")
   private int watchers = 2_000;
 
-  @Option(names = "--rate", description = "instances that register anew in a second [50]")
+  @Option(names = "--rate", description = "Instance restarts per second [50]")
   private int rate;
 
-  @Option(names = "--idle", description = "for which the members have no clients at first [60s]")
+  @Option(names = "--idle", description = "Time the members idle before clients connect [60s]")
   private int idleSeconds = 60;
 
-  @Option(names = "--seconds", description = "of renewals and changes [180s]")
+  @Option(names = "--seconds", description = "Duration of the renewals and restarts [180s]")
   private int seconds = 180;
 
   private final boolean hasFaults = this instanceof WithFaults;
   private final Cost cost = new Cost("run", setup.run());
-  private final Latencies allLatencies = new Latencies("Changes, until each watcher");
+  private final Latencies allLatencies = new Latencies("Event delivery to each watcher");
 
   // By title, in the order of the report.
   private final Map<String, Metric> metrics = new LinkedHashMap<>();
@@ -178,10 +182,10 @@ sealed class QuietBench extends RoundsWorkload {
     RegistryShape shape = shape();
     Schedule schedule = Schedule.of(seconds);
     return Text.format(
-        "New members idle for %d s. Then %,d clients like %s register %,d instances of %,d"
-            + " services with leases of %d s, and start %,d watchers of one service each. For %d s"
-            + " they renew, and %,d instances a second register anew.%s \"Early\" is %d to %d s"
-            + " into that time, and \"late\" its last %d s.",
+        "New members idle for %d s. Then %,d clients that imitate %s register %,d instances of %,d"
+            + " services with a lease TTL of %d s, and start %,d watchers of one service each. For"
+            + " %d s they renew their leases while %,d instances per second restart.%s \"Early\" is"
+            + " %d to %d s into that period, and \"late\" is its last %d s.",
         idleSeconds,
         shape.clients(),
         shape.style() == RegistryShape.Style.GO
@@ -194,8 +198,8 @@ sealed class QuietBench extends RoundsWorkload {
         schedule.seconds(),
         restartsPerSecond(),
         hasFaults
-            ? " After a third of it the leader is killed and started again; after two thirds"
-                + " all clients connect again at once."
+            ? " The leader is killed and restarted a third of the way through, and all clients"
+                + " reconnect after two thirds."
             : "",
         (schedule.earlyEnd - schedule.windowSteps) * schedule.stepSeconds,
         schedule.earlyEnd * schedule.stepSeconds,
@@ -223,16 +227,20 @@ sealed class QuietBench extends RoundsWorkload {
     }
     reportLoad(target, load, leader);
     reportIdle(target, idle);
-    metric(metrics, "Registration, new members", "of all instances", Unit.MICROSECONDS)
+    metric(metrics, "Registration, new members", "all instances", Unit.MICROSECONDS)
         .add(target, firstUs);
     metric(metrics, "Missed events", "must be 0", Unit.COUNT)
         .add(target, (double) outcome.missed());
-    metric(metrics, "Vanished instances", "although renewed; must be 0", Unit.COUNT)
+    metric(metrics, "Vanished instances", "expired despite renewals; must be 0", Unit.COUNT)
         .add(target, (double) outcome.expired());
     warnings.addAll(outcome.warnings(target));
     try (Registry again = new Registry(subject.connector, subject.target.endpoints(), shape())) {
       double warmUs = register(again);
-      metric(metrics, "Registration, warm members", "once more after the load", Unit.MICROSECONDS)
+      metric(
+              metrics,
+              "Registration, warm members",
+              "repeated after the workload",
+              Unit.MICROSECONDS)
           .add(target, warmUs);
     }
   }
@@ -316,13 +324,14 @@ sealed class QuietBench extends RoundsWorkload {
       }
     }
     if (percent(load, step -> totalMs(step.generator())) > GENERATOR_LIMIT_PERCENT) {
-      warnings.add("The load generator took a whole core for %s, and sent late.".formatted(target));
+      warnings.add(
+          "The load generator saturated a core for %s and fell behind schedule.".formatted(target));
     }
   }
 
   private List<Quantity> quantities(int leader) {
     List<Quantity> all = new ArrayList<>();
-    all.add(cpu("CPU time", "of all members", true, step -> totalMs(step.members())));
+    all.add(cpu("CPU time", "all members", true, step -> totalMs(step.members())));
     all.add(
         cpu(
             "Without compilers",
@@ -332,38 +341,39 @@ sealed class QuietBench extends RoundsWorkload {
     all.add(
         new Quantity(
             "Wake-ups",
-            "of the threads of all members",
+            "threads of all members",
             Unit.PER_SECOND,
             true,
             run -> rate(run, step -> step.members().wakeUps())));
     all.add(
         new Quantity(
             "Memory",
-            "of all members, without files",
+            "all members",
             Unit.BYTES,
             true,
             run -> run.get(run.size() - 1).members().privateKib() * 1_024.0));
     all.add(latency("Change to watcher", "median", true, 50));
-    all.add(latency("Slowest 1 % of changes", "until a watcher has them", false, 99));
+    all.add(latency("Slowest 1 % of changes", "until a watcher receives the event", false, 99));
     for (int i = 0; i < members.count(); i++) {
       int member = (leader + i) % members.count();
       all.add(
           cpu(
               i == 0 ? "CPU time of the leader" : "CPU time of follower " + i,
-              "by its role at the end",
+              "by role at the end of the run",
               false,
               step -> step.members().cpuMs().get(member)));
     }
-    all.add(cpu("Load generator", "its CPU time", false, step -> totalMs(step.generator())));
+    all.add(
+        cpu("Load generator", "the benchmark itself", false, step -> totalMs(step.generator())));
     all.add(
         new Quantity(
-            "Renewals", "answered", Unit.PER_SECOND, false, run -> rate(run, Step::renewals)));
+            "Renewals", "successful", Unit.PER_SECOND, false, run -> rate(run, Step::renewals)));
     return all;
   }
 
   private static Quantity cpu(String title, String of, boolean leading, ToDoubleFunction<Step> ms) {
     return new Quantity(
-        title, of + ", in % of a core", Unit.PERCENT, leading, run -> percent(run, ms));
+        title, of + ", in % of one core", Unit.PERCENT, leading, run -> percent(run, ms));
   }
 
   /** A run in which no event arrives counts with its length, and not as the fastest. */
@@ -386,7 +396,7 @@ sealed class QuietBench extends RoundsWorkload {
       String when = i == 0 ? "at first" : "at last";
       String explanation =
           Text.format(
-              "of all members, in the %s %.0f s without clients",
+              "all members, in the %s %.0f s without clients",
               i == 0 ? "first" : "last", used.seconds());
       metric(metrics, "Idle CPU time " + when, explanation, Unit.PERCENT)
           .add(target, totalMs(used) / used.seconds() / 10);

@@ -16,27 +16,29 @@ import picocli.CommandLine.Option;
 /** The first seconds of a registry on new members: instances register while watchers look on. */
 @Command(
     name = "register",
-    header = "on new members, instances register beside their watchers",
+    header = "Registration time on new members, with watchers",
     description =
-        "Starts new members for each round. The instances of up to 100 services register "
-            + "beside their watchers, and then change now and then.")
+        "Starts new members for each round, registers the instances of up to 100 watched services,"
+            + " and then updates them at a low rate.")
 final class RegisterBench extends RoundsWorkload {
 
   private static final int CHANGES_PER_SECOND = 50;
   private static final int PATIENCE_SECONDS = 300;
 
-  @Option(names = "--instances", description = "of all services [1000]")
+  @Option(names = "--instances", description = "Total number of instances [1000]")
   private int instances = 1_000;
 
-  @Option(names = "--watchers", description = "of one service each [200]")
+  @Option(
+      names = "--watchers",
+      description = "Number of watchers, each following one service [200]")
   private int watchers = 200;
 
-  @Option(names = "--seconds", description = "of changes after the registration [3s]")
+  @Option(names = "--seconds", description = "Duration of the updates after registration [3s]")
   private int seconds = 3;
 
-  private final Latencies latencies = new Latencies("Changes, until the last watcher");
+  private final Latencies latencies = new Latencies("Event delivery to the last watcher");
   private final Metric register =
-      Metric.time("All instances register", "until all watchers have them");
+      Metric.time("All instances register", "until all watchers have received them");
   private final Metric change = Metric.time("Change to last watcher", "median");
 
   RegisterBench(Setup setup) {
@@ -52,8 +54,9 @@ final class RegisterBench extends RoundsWorkload {
   Section report() {
     String description =
         Text.format(
-            "On new members, %,d instances of %d services register with a lease and a key each,"
-                + " beside %,d watchers of one service each. Then there are %d changes a second.",
+            "On new members, %,d instances of %d services register with one lease and one key each,"
+                + " while %,d watchers follow one service each. Then %d instances per second are"
+                + " updated.",
             instances, shape().services(), watchers, CHANGES_PER_SECOND);
     return section(description, List.of(register, change)).withLatencies(latencies);
   }

@@ -24,11 +24,12 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "registry",
-    header = "a day of a service registry in some seconds",
+    header = "Registration, updates, a deploy and lease expiry for one service",
     description =
-        "Instances with leases register and change while watchers look on, a release changes "
-            + "a fifth of them at once, and a tenth dies. With --members 3 the leader is killed in "
-            + "the middle. It counts missed events and late expiries, and always uses all members.")
+        "Instances of one watched service register and are updated, a deploy changes a fifth of"
+            + " them at once, and then a tenth stop renewing. With --members 3, the leader is"
+            + " killed halfway through. Counts missed events and late expirations. Clients always"
+            + " use all members.")
 final class RegistryBench extends RoundsWorkload {
 
   private static final int CHANGES_PER_SECOND = 50;
@@ -40,24 +41,26 @@ final class RegistryBench extends RoundsWorkload {
   private static final int PATIENCE_SECONDS = 30;
   private static final int REGISTER_SECONDS = 300;
 
-  @Option(names = "--instances", description = "of the one service [1000]")
+  @Option(names = "--instances", description = "Number of instances in the service [1000]")
   private int instances = 1_000;
 
-  @Option(names = "--watchers", description = "that each see all instances [200]")
+  @Option(
+      names = "--watchers",
+      description = "Number of watchers, each following all instances [200]")
   private int watchers = 200;
 
-  private final Latencies latencies = new Latencies("Changes, until the last watcher");
+  private final Latencies latencies = new Latencies("Event delivery to the last watcher");
   private final Metric last = Metric.time("Change to last watcher", "median");
   private final Metric slowest =
-      Metric.time("Slowest 1 % of changes", "until the last watcher has them");
+      Metric.time("Slowest 1 % of changes", "until the last watcher receives the event");
   private final Metric register =
-      Metric.time("All instances register", "with a lease and a key each");
-  private final Metric renewals = Metric.rate("Renewals", "answered from the release on");
+      Metric.time("All instances register", "one lease and one key each");
+  private final Metric renewals = Metric.rate("Renewals", "successful, from the deploy onward");
   private final Metric late =
       Metric.time(
           "Slowest 1 % of expiries",
-          "from the end of the TTL of a dead instance to the first watcher");
-  private final Metric cpu = Metric.time("CPU time", "of all members, for the whole day");
+          "from the end of a dead instance's TTL until the first watcher is notified");
+  private final Metric cpu = Metric.time("CPU time", "all members, for the whole scenario");
   private final Metric missed = Metric.count("Events that a watcher missed", "");
   private final Metric expired = Metric.count("Instances that vanished although renewed", "");
 
@@ -71,15 +74,15 @@ final class RegistryBench extends RoundsWorkload {
     List<Metric> metrics = List.of(last, slowest, register, renewals, late, cpu);
     String description =
         Text.format(
-            "%,d instances with leases of %d s, %,d watchers that each see all of them,"
-                + " %d changes a second and a release that changes %,d at once%s."
-                + " In the end %,d die. The store also has %s.%s",
+            "%,d instances have a lease TTL of %d s, and %,d watchers follow all of them. There are"
+                + " %d updates per second, and a deploy changes %,d instances at once%s. Finally,"
+                + " %,d instances stop renewing. The store also holds %s.%s",
             instances,
             ttlSeconds(),
             watchers,
             CHANGES_PER_SECOND,
             released(),
-            members.count() > 2 ? ". The leader is killed in the middle" : "",
+            members.count() > 2 ? ". The leader is killed halfway through" : "",
             dying(),
             store.data().describe(),
             Recipients.ALL.describe(cluster.size()));

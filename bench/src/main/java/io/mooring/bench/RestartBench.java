@@ -13,19 +13,19 @@ import picocli.CommandLine.Option;
 /** Ends all members of a target at once, starts them again, and waits until a put is answered. */
 @Command(
     name = "restart",
-    header = "kill -9 to the first answered put",
+    header = "Recovery time after all members are killed",
     description =
-        "Kills all members right after a time of puts, starts them again, and waits until a "
-            + "put is answered. Then it does so once more, at rest.")
+        "Kills all members with SIGKILL right after a period of puts, restarts them, and measures"
+            + " the time until a put succeeds. Then repeats this with idle members.")
 final class RestartBench extends RoundsWorkload {
 
-  @Option(names = "--seconds", description = "of puts before the kill [3s]")
+  @Option(names = "--seconds", description = "Time to send puts before the kill [3s]")
   private int seconds = 3;
 
   private final Metric killed =
       Metric.time(
-          "Back after a crash", "from the new start behind kill -9 to the first answered put");
-  private final Metric rested = Metric.time("The same at rest", "killed again some seconds later");
+          "Back after a crash", "from the restart after SIGKILL to the first successful put");
+  private final Metric rested = Metric.time("The same at rest", "killed again a few seconds later");
 
   RestartBench(Setup setup) {
     super(setup, Scope.STARTED_SERVERS);
@@ -49,7 +49,7 @@ final class RestartBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        "Every member was killed right after %s s of puts from %s. The store has %s.%s"
+        "All members were killed right after %s s of puts from %s. The store holds %s.%s"
             .formatted(seconds, clients.describe(), store.data().describe(), cluster.describe());
     return section(description, List.of(killed, rested));
   }

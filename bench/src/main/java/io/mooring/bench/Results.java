@@ -64,11 +64,12 @@ final class Results {
     this.warnings = new ArrayList<>(plan.warnings);
     @Nullable ObservedMix observed = plan.observed;
     if (observed != null) {
-      warnings.add("The last load is the mix of --like. " + ObservedMix.LIMITS);
+      warnings.add("The last workload is the mix from --like. " + ObservedMix.LIMITS);
     }
     if (Machine.isInMemory(directory)) {
       warnings.add(
-          "The data was in memory (%s), where syncing costs nothing. Name a disk with --data-dir."
+          ("The data directory (%s) is on a RAM disk, where fsync is free. Use"
+                  + " --data-dir to choose a real disk.")
               .formatted(directory));
     }
     String current = observed == null ? EngineChoice.DEFAULT_ENGINE : observed.engine();
@@ -89,7 +90,7 @@ final class Results {
     if (Targets.isEngine(target) && !cause.startsWith(Targets.TOO_LARGE)) {
       doubts.add(Doubt.LOST_CANDIDATE);
     }
-    warnings.add("%s failed, and lacks results from then on: %s".formatted(target, cause));
+    warnings.add("%s failed, so its results are incomplete: %s".formatted(target, cause));
   }
 
   /** Notes the load whose {@link Workload#report} grows from now on. */
@@ -135,7 +136,8 @@ final class Results {
     }
     if (!complete) {
       allDoubts.add(Doubt.INTERRUPTED);
-      allWarnings.add(0, "The run was interrupted, so loads, rounds or targets are missing.");
+      allWarnings.add(
+          0, "The run was interrupted, so some workloads, rounds or targets are missing.");
     }
     @Nullable String growing = plan.arguments.growing();
     List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();

@@ -17,23 +17,26 @@ import picocli.CommandLine.Option;
 /** Restarts one member after the other, while the cluster has half of the load that it can take. */
 @Command(
     name = "rolling",
-    header = "a rolling restart under half of the best rate",
+    header = "A rolling restart at half of peak throughput",
     description =
-        "Measures the best rate of each target, offers half of it, and restarts one member after "
-            + "the other. When a member serves again, it gets its share of the clients at once.")
+        "Measures each target's peak throughput, then sends half that rate while restarting the"
+            + " members one at a time. Each member gets its share of the clients back as soon as it"
+            + " is ready.")
 final class RollingBench extends RoundsWorkload {
   private static final String CALLS = "put=3,compare-and-put=1,get=4,renew-each=2";
   private static final int PAUSE_SECONDS = 4;
   private static final int LONGEST_SECONDS = 600;
 
-  @Option(names = "--warm-up", description = "of full load, whose second half gives the rate [16s]")
+  @Option(
+      names = "--warm-up",
+      description = "Time under full load; its second half determines peak throughput [16s]")
   private int fullSeconds = 16;
 
   private final Metric slowest = Metric.rate("Slowest second", "requests");
-  private final Metric offered = Metric.rate("Offered", "half of the best rate");
-  private final Metric failed = Metric.count("Failed requests", "they are not repeated");
-  private final Metric duration = Metric.time("All restarts", "with the pauses");
-  private final Metric timeline = Metric.rate("Requests", "answered");
+  private final Metric offered = Metric.rate("Offered", "half of peak throughput");
+  private final Metric failed = Metric.count("Failed requests", "not retried");
+  private final Metric duration = Metric.time("All restarts", "including the pauses");
+  private final Metric timeline = Metric.rate("Requests", "successful");
 
   RollingBench(Setup setup) {
     super(setup, Scope.DISPOSABLE_SERVERS);
@@ -94,7 +97,7 @@ final class RollingBench extends RoundsWorkload {
   @Override
   Section report() {
     String description =
-        "%s send %s to %s. Each member stops %s s after the one before serves again."
+        "%s send %s, on %s. Each member is stopped %s s after the previous one is ready again."
             .formatted(clients.describe(), CALLS, store.data().describe(), PAUSE_SECONDS);
     return section(description, List.of(slowest, offered, failed, duration))
         .withCurves(new Section.Curves(Map.of(), List.of(timeline), 1_000));

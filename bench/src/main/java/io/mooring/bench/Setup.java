@@ -77,7 +77,7 @@ record Setup(
     try {
       Dataset data = new BackupData(each -> program.readBackup(file, each), run.dataDirectory());
       if (data.count() == 0) {
-        throw new IllegalArgumentException("--from: the backup " + file + " has no keys");
+        throw new IllegalArgumentException("--from: the backup " + file + " contains no keys");
       }
       return data;
     } catch (UncheckedIOException e) {

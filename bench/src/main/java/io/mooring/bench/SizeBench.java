@@ -15,27 +15,29 @@ import picocli.CommandLine.Command;
 /** Measures what the loaded keys take in memory and on the disk. */
 @Command(
     name = "size",
-    header = "memory and disk for the keys",
+    header = "Memory and disk usage",
     description =
-        "Measures the memory of the members, their engine's files and their log, some seconds"
-            + " after the last write. Name it before loads that write, since their history counts, "
-            + "too.")
+        "Measures the members' memory, database files and Raft log a few seconds after the last"
+            + " write. List it before any workload that writes, or that workload's history is"
+            + " counted too.")
 final class SizeBench extends Workload {
 
   static final int SETTLE_MS = 4_000;
 
   private final Metric resident =
-      Metric.bytes("Resident memory", "resident, cached files of the store included");
+      Metric.bytes("Resident memory", "including cached pages of the database files");
   private final Metric own =
-      Metric.bytes("Memory of its own", "the part that no cached file takes")
+      Metric.bytes("Memory of its own", "resident memory, excluding file-backed pages")
           .answering(Need.MEMORY);
-  private final Metric disk = Metric.bytes("Disk", "all files, the log included");
-  private final Metric perKey = Metric.bytes("Disk for a key", "all files by the number of keys");
+  private final Metric disk = Metric.bytes("Disk", "all files, including the Raft log");
+  private final Metric perKey =
+      Metric.bytes("Disk for a key", "all files, divided by the number of keys");
   private final Metric engine =
-      Metric.bytes("Engine's files", "the store without the log; memory: 3 × the data or more")
+      Metric.bytes(
+              "Engine's files",
+              "excluding the Raft log; at least 3× the data for the memory engine")
           .answering(Need.DISK);
-  private final Metric log =
-      Metric.bytes("Log", "of Raft, which is cut from time to time").unranked();
+  private final Metric log = Metric.bytes("Log", "truncated periodically").unranked();
 
   SizeBench(Setup setup) {
     super(setup, Scope.STARTED_SERVERS);
@@ -50,7 +52,7 @@ final class SizeBench extends Workload {
 
   @Override
   void measure(List<Subject> subjects) throws IOException {
-    progress.step("the stores settle");
+    progress.step("waiting for background writes to finish");
     Waits.pause(SETTLE_MS);
     super.measure(subjects);
   }
@@ -75,11 +77,11 @@ final class SizeBench extends Workload {
   Section report() {
     String description =
         Text.format(
-            "%s, and %,d leases, %d s after the last write.%s",
+            "%s and %,d leases, measured %d s after the last write.%s",
             store.data().describe(),
             store.leases(clients.count()),
             SETTLE_MS / 1_000,
-            members.count() > 1 ? " The figures are those of all members together." : "");
+            members.count() > 1 ? " Figures are totals for all members." : "");
     return section(description, List.of(resident, own, disk, perKey, engine, log));
   }
 }

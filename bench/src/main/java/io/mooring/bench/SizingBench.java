@@ -20,32 +20,38 @@ import picocli.CommandLine.Option;
 /** What a member of a registry needs for a number of instances. */
 @Command(
     name = "sizing",
-    header = "heap, memory, disk and best rate of a registry with so many instances",
+    header = "Heap, memory, disk and peak throughput for a given number of instances",
     description =
-        "Three members of one engine, with the settings of the production guide, take the "
-            + "instances, their connections and their watchers. Then instances are replaced as "
-            + "fast as possible. It warns if the heap is too small; MOORING_JAVA_OPTS sets that.")
+        "Starts three members with the production guide's settings, registers the instances with"
+            + " their connections and watchers, and then replaces instances as fast as possible."
+            + " Warns if the heap is too small; set its size with MOORING_JAVA_OPTS.")
 final class SizingBench extends RoundsWorkload {
 
   private static final int MEMBERS = 3;
 
-  @Option(names = "--instances", description = "each with a lease [10000]")
+  @Option(
+      names = "--instances",
+      description = "Number of instances, each with its own lease [10000]")
   private int instances = 10_000;
 
-  @Option(names = "--seconds", description = "of the warm-up, and again of the measurement [30s]")
+  @Option(
+      names = "--seconds",
+      description = "Duration of the warm-up, and of the measurement [30s]")
   private int seconds = 30;
 
   private final Metric heap =
-      Metric.bytes("Live heap", "with all clients, before there is any history");
+      Metric.bytes("Live heap", "with all clients connected, before there is any history");
   private final Metric catalogue =
-      Metric.bytes("Catalogue", "its own estimate; by default it may take an eighth of the heap");
+      Metric.bytes(
+          "Catalogue", "the catalog's own estimate; limited to an eighth of the heap by default");
   private final Metric diskAtRest = Metric.bytes("Disk, at first", "before there is any history");
-  private final Metric replaced = Metric.rate("Instances replaced", "a delete, a lease and a put");
-  private final Metric memory = Metric.bytes("Memory", "without mapped files, after the load");
-  private final Metric disk = Metric.bytes("Disk, after the load", "with the log");
+  private final Metric replaced = Metric.rate("Instances replaced", "delete, lease grant and put");
+  private final Metric memory = Metric.bytes("Memory", "after the workload");
+  private final Metric disk = Metric.bytes("Disk, after the load", "including the Raft log");
   private final Metric data =
       Metric.bytes(
-          "Quota used, after the load", "keys, values and history; for memory, their heap");
+          "Quota used, after the load",
+          "keys, values and history; for the memory engine, the heap they use");
 
   SizingBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS);
@@ -69,7 +75,7 @@ final class SizingBench extends RoundsWorkload {
       if (listed < instances) {
         warnings.add(
             Text.format(
-                "%s: the heap is too small; the catalogue has only %,.0f instances.",
+                "%s: the heap is too small; the catalog holds only %,.0f instances.",
                 target, listed));
       }
       heap.add(
@@ -110,8 +116,8 @@ final class SizingBench extends RoundsWorkload {
     String description =
         ProductionRegistry.describe(shape())
             + Text.format(
-                " Instances are then replaced at full speed for %d s, after a warm-up of that"
-                    + " length. Sizes are those of the largest member.",
+                " Instances are then replaced at full speed for %d s, after a warm-up of the same"
+                    + " length. Sizes are for the largest member.",
                 seconds);
     return section(description, List.of(heap, catalogue, memory, diskAtRest, disk, replaced))
         .withDetails(List.of(data));

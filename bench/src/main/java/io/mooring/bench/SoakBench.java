@@ -26,12 +26,12 @@ import picocli.CommandLine.Option;
 /** A busy registry whose history has filled its quota, and the routine work on it. */
 @Command(
     name = "soak",
-    header = "an hour of a busy registry with a full history, and routine work on it",
+    header = "One hour of sustained load at the storage quota, then maintenance",
     description =
-        "Three members with the settings of the production guide fill their quota with history. "
-            + "Instances then renew and are replaced while watchers look on: first without a "
-            + "restart, and then during an operator's work. It counts what is refused or lost, and "
-            + "whether disk and memory stay level.")
+        "Fills the quota of three members with history, using the production guide's settings."
+            + " Watched instances are then renewed and replaced, first without restarts and then"
+            + " during maintenance operations. Counts rejected requests, lost instances and missed"
+            + " events, and checks that disk and memory usage stay flat.")
 final class SoakBench extends RoundsWorkload {
 
   private static final String TARGET = "cluster";
@@ -42,36 +42,45 @@ final class SoakBench extends RoundsWorkload {
   private static final int MOST_SAMPLES = 720;
   private static final int MOST_BEST_RATE_SECONDS = 20;
 
-  @Option(names = "--instances", description = "each with a lease [10000]")
+  @Option(
+      names = "--instances",
+      description = "Number of instances, each with its own lease [10000]")
   private int instances = 10_000;
 
-  @Option(names = "--rate", description = "instances that are replaced in a second [500]")
+  @Option(names = "--rate", description = "Instances replaced per second [500]")
   private int rate;
 
-  @Option(names = "--seconds", description = "of the load without a restart [1h]")
+  @Option(names = "--seconds", description = "Duration of the phase without restarts [1h]")
   private int seconds = 3_600;
 
-  @Option(names = "--quota", description = "of each member [2GiB]")
+  @Option(names = "--quota", description = "Storage quota of each member [2GiB]")
   private long quotaBytes = 2L << 30;
 
   @Option(
       names = "--member-engines",
       paramLabel = "A,B,C",
-      description = "one for each member [lmdb,rocksdb,memory]")
+      description = "Storage engine of each of the three members [lmdb,rocksdb,memory]")
   private String memberEngines = String.join(",", EACH_ENGINE);
 
-  private final Metric refused = Metric.count("Refused calls", "for space or load; must be 0");
-  private final Metric expired = Metric.count("Vanished instances", "although renewed; must be 0");
+  private final Metric refused =
+      Metric.count("Refused calls", "because of the quota or overload; must be 0");
+  private final Metric expired =
+      Metric.count("Vanished instances", "expired despite renewals; must be 0");
   private final Metric missed = Metric.count("Missed events", "must be 0");
   private final Metric failedBackups = Metric.count("Failed backups", "must be 0");
   private final Metric written =
-      new Metric("Quotas written", "the records, divided by the quota", Unit.COUNT, true);
+      new Metric(
+          "Quotas written", "bytes of records written, divided by the quota", Unit.COUNT, true);
   private final Metric reach =
       new Metric(
-          "History", "how far back it reaches before the routine work", Unit.MICROSECONDS, true);
+          "History",
+          "age of the oldest revision before the maintenance phase",
+          Unit.MICROSECONDS,
+          true);
   private final Metric newRate = Metric.rate("Best rate, new store", "instances replaced");
   private final Metric fullRate =
-      Metric.rate("Best rate, full history", "with the time to drop as much history");
+      Metric.rate(
+          "Best rate, full history", "including the time to compact the same amount of history");
   private final Map<String, Metric> times = new LinkedHashMap<>();
   private final List<Footprints> footprints = new ArrayList<>();
 
@@ -89,7 +98,7 @@ final class SoakBench extends RoundsWorkload {
   void check() {
     if (engines().size() != MEMBERS || !EACH_ENGINE.containsAll(engines())) {
       throw new IllegalArgumentException(
-          "--member-engines: name three, each one of " + EACH_ENGINE);
+          "--member-engines: must list three engines, each one of " + EACH_ENGINE);
     }
   }
 
@@ -185,7 +194,9 @@ final class SoakBench extends RoundsWorkload {
     long replaced = await(instanceClients.calls(), PATIENCE_SECONDS).reregistered() - before;
     double reached = replaced * 1e9 / (System.nanoTime() - beganNs);
     if (reached < 0.95 * perSecond()) {
-      warnings.add(Text.format("The cluster lagged behind the rate, at %,.0f a second.", reached));
+      warnings.add(
+          Text.format(
+              "The cluster could not sustain --rate; it reached %,.0f per second.", reached));
     }
   }
 
@@ -265,7 +276,7 @@ final class SoakBench extends RoundsWorkload {
 
   private void addTime(String title, double microseconds) {
     times
-        .computeIfAbsent(title, first -> Metric.time(title, "at a full history"))
+        .computeIfAbsent(title, first -> Metric.time(title, "with the quota full of history"))
         .add(TARGET, microseconds);
   }
 
@@ -274,10 +285,10 @@ final class SoakBench extends RoundsWorkload {
     String description =
         ProductionRegistry.describe(shape())
             + Text.format(
-                " The engines are %s. History first fills the quota of %s, or the heap's limit of"
-                    + " memory. Then %,d instances a second are replaced, while half of them only"
-                    + " renew: for %,d s with backups, and during the routine work. Memory is"
-                    + " without mapped files.",
+                " The engines are %s. History first fills the quota of %s, or the heap limit of the"
+                    + " memory engine. Then %,d instances per second are replaced, while half of"
+                    + " all instances only renew. This runs for %,d s with periodic backups, and"
+                    + " continues during maintenance.",
                 String.join(", ", engines()),
                 Unit.BYTES.format((double) quota()),
                 perSecond(),

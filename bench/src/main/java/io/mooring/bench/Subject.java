@@ -152,7 +152,7 @@ final class Subject implements AutoCloseable {
   void checkAlive() throws IOException {
     @Nullable String log = target instanceof LocalServers servers ? servers.failure() : null;
     if (log != null) {
-      throw new IOException(target.name() + " has ended by itself:\n" + log);
+      throw new IOException(target.name() + " exited unexpectedly:\n" + log);
     }
   }
 
@@ -237,7 +237,7 @@ final class Subject implements AutoCloseable {
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }
-    throw new IOException(target.name() + " takes no writes after " + WRITE_SECONDS + " s");
+    throw new IOException(target.name() + " accepted no writes within " + WRITE_SECONDS + " s");
   }
 
   /** Connects the clients anew, as if the cluster had only these members. */
@@ -292,7 +292,7 @@ final class Subject implements AutoCloseable {
   /** Waits until all members serve. */
   void awaitReady(long seconds, boolean isEmpty) throws IOException {
     Set<Endpoint> serving = new HashSet<>(); // not asked again, since a login is costly
-    Waits.until(() -> allServe(serving, isEmpty), POLL_MS, seconds, name() + " does not serve");
+    Waits.until(() -> allServe(serving, isEmpty), POLL_MS, seconds, name() + " is still not ready");
   }
 
   private boolean allServe(Set<Endpoint> serving, boolean isEmpty) throws IOException {

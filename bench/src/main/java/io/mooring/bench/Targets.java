@@ -149,9 +149,9 @@ final class Targets implements AutoCloseable {
     interruption.add(
         () -> {
           servers.close();
-          return name + ": stopped, and its data deleted";
+          return name + ": stopped and deleted its data";
         });
-    setup.progress().step(name + " starts");
+    setup.progress().step(name + ": starting");
     try {
       if (plan.run.isProduction()) {
         servers.secure(program::makeCertificates);
@@ -185,7 +185,7 @@ final class Targets implements AutoCloseable {
           try (Connector own = new Connector(1, plan.credentials)) {
             own.logIn(first);
             Load.clean(own, first, setup.space());
-            return first + ": the keys of the benchmark deleted";
+            return first + ": deleted the benchmark's keys";
           } catch (IOException e) {
             return keysLeft(first, e);
           }
@@ -244,21 +244,21 @@ final class Targets implements AutoCloseable {
       return tooLargeForDisk();
     }
     if (refused || evidence.contains("OutOfMemoryError")) {
-      return ("%s: %s. The engine memory needs a larger heap, as with MOORING_JAVA_OPTS=-Xmx8g;"
-              + " lmdb is limited by its option map-bytes.")
+      return ("%s: %s. For the memory engine, increase the heap (for example,"
+              + " MOORING_JAVA_OPTS=-Xmx8g); for lmdb, increase its map-bytes option.")
           .formatted(TOO_LARGE, describeStore());
     }
     return message;
   }
 
   private String tooLargeForDisk() {
-    return ("the store is too large for the disk: %s, and %s has %s free. Name another disk with"
+    return ("the store is too large for the disk: %s, and %s has %s free. Choose another disk with"
             + " --data-dir, or fewer targets with --engines.")
         .formatted(describeStore(), dataDirectory, Unit.BYTES.format((double) freeBytes()));
   }
 
   private String describeStore() {
-    return "each member gets %s of keys and values"
+    return "each member must hold %s of keys and values"
         .formatted(Unit.BYTES.format((double) setup.store().totalBytes()));
   }
 
@@ -275,7 +275,7 @@ final class Targets implements AutoCloseable {
   }
 
   private static String keysLeft(Endpoint server, IOException cause) {
-    return server + ": keys of the benchmark may be left: " + cause.getMessage();
+    return server + ": could not delete the benchmark's keys: " + cause.getMessage();
   }
 
   private void close(Subject subject) {

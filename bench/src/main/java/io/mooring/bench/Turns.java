@@ -18,7 +18,9 @@ final class Turns {
     void run(T target) throws IOException;
   }
 
-  @Option(names = "--rounds", description = "turns of each target [${DEFAULT-VALUE}]")
+  @Option(
+      names = "--rounds",
+      description = "Number of times each target is measured [${DEFAULT-VALUE}]")
   private int rounds = 3;
 
   private final Progress progress;

@@ -28,10 +28,15 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   private static final int FEWEST_ROUNDS = 3;
   private static final int MOST_REHEARSALS = 4;
 
-  @Option(names = "--seconds", description = "of each of the two phases of a turn [1s or less]")
+  @Option(
+      names = "--seconds",
+      description = "Duration of each of the two phases of a round [1s or less]")
   int seconds = 1;
 
-  @Option(names = "--rounds", description = "turns of each target [what fits a minute; at least 3]")
+  @Option(
+      names = "--rounds",
+      description =
+          "Number of times each target is measured [as many as fit in a minute; at least 3]")
   private @Nullable Integer rounds;
 
   /** Whether the rehearsals are over. */
@@ -82,7 +87,7 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     leftSeconds = Math.max(LEAST_SECONDS, Math.min(USUAL_SECONDS, leftSeconds));
     boolean compiling = true;
     for (int i = 0; i < rehearsals && compiling; i++) {
-      progress.step("a round that does not count");
+      progress.step("warm-up round");
       long startNs = System.nanoTime();
       Turns.once(subjects, subject -> turn(subject, subjects));
       double turnSeconds = (System.nanoTime() - startNs) / 1e9 / subjects.size();

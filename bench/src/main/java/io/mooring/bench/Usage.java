@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.options.Arguments;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.options.RunOptions;
+import io.mooring.bench.support.Text;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -11,7 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -27,6 +28,30 @@ public final class Usage {
   /** What the other commands call these options. A load knows an option by its first name. */
   private static final Map<String, String> SYNONYMS =
       Map.of("--members", "--nodes", "--engines", "--storage-engine");
+
+  /** A word that begins with an operation. */
+  private static final Pattern OPERATION =
+      Pattern.compile("(put|get|compare-and-put|range|txn|delete|lease|renew)([-=,].*)?");
+
+  private static final String INTRODUCTION =
+      """
+      Benchmark the storage engines, or any server with the etcd v3 API, on this machine and \
+      write an HTML report. The default workload is the request mix of a service registry.
+
+      Compare the storage engines (about five minutes):
+        mooring bench
+      Compare with etcd, on one member or with production settings under normal load:
+        mooring bench --against etcd
+        mooring bench fleet --normal-load --production --engines lmdb --against etcd
+      Use your own data from a backup, and the request mix of a running member:
+        mooring bench --from backup.db --like http://localhost:2379
+      """;
+
+  private static final String MIX =
+      "Measures the throughput and latency of an operation or a mix of operations. The default"
+          + " workload is "
+          + MixBench.REGISTRY_CALLS
+          + ", on keys that have leases and watchers.";
 
   private final Program program;
   private final Arguments none;
@@ -44,61 +69,82 @@ public final class Usage {
     this.others = Workloads.all(defaults);
   }
 
-  /** Adds the options and the list of loads to the model of the command. */
+  /** Adds the options of all workloads to the model that parses the command. */
   public void declare(CommandSpec command) {
-    List<String> help = new ArrayList<>(List.of(command.usageMessage().description()));
-    help.add("");
-    help.addAll(List.of(annotation(mix).description()));
-    help.addAll(List.of("", "Other loads, whose options `mooring bench LOAD --help` explains:"));
-    for (Workload load : others) {
-      help.add("  %-15s%s".formatted(load.name(), annotation(load).header()[0]));
-    }
-    command.usageMessage().description(help.toArray(String[]::new));
-    command
-        .usageMessage()
-        .footer(
-            "Growth curves: give several values, such as 10,100,1000, to one of "
-                + String.join(", ", Arguments.GROWING)
-                + ". Each value gets new servers. Set --rate, so that all latencies are taken at"
-                + " the same rate.");
-
-    Workloads.optionsOf(mix, none).forEach(option -> command.addOption(asText(option).build()));
-    none.declaredBy(new RunOptions()).forEach(option -> command.addOption(asText(option).build()));
-    declareOptionsOfOthers(command);
-  }
-
-  /** What such an option means depends on the load, so the help only names those that take it. */
-  private void declareOptionsOfOthers(CommandSpec command) {
-    Map<String, OptionSpec> options = new LinkedHashMap<>();
-    Map<String, List<String>> takers = new LinkedHashMap<>();
-    for (Workload load : others) {
-      for (OptionSpec option : Workloads.optionsOf(load, none)) {
-        options.putIfAbsent(option.longestName(), option);
-        takers.computeIfAbsent(option.longestName(), name -> new ArrayList<>()).add(load.name());
+    List<OptionSpec> options = new ArrayList<>(runOptions());
+    options.addAll(Workloads.optionsOf(mix, none));
+    others.forEach(load -> options.addAll(Workloads.optionsOf(load, none)));
+    for (OptionSpec option : options) {
+      if (command.findOption(option.longestName()) == null) {
+        command.addOption(asText(option).build());
       }
     }
-    options.keySet().removeIf(name -> command.findOption(name) != null);
-    for (OptionSpec option : options.values()) {
-      String loads = String.join(", ", takers.getOrDefault(option.longestName(), List.of()));
-      command.addOption(asText(option).description("of " + loads).build());
-    }
   }
 
-  /** Returns a model for the help of the first load that the words name; null if there is none. */
-  public @Nullable CommandSpec helpOfLoad(List<String> words) {
+  /**
+   * Returns a model for the help of the first workload among the words, or else for the overview.
+   */
+  public CommandSpec help(List<String> words) {
     for (String word : words) {
       for (Workload load : others) {
         if (load.name().equals(word)) {
-          CommandSpec help = CommandSpec.create().name("mooring bench " + word);
-          help.usageMessage()
-              .description(annotation(load).description())
-              .footer("`mooring bench --help` has the options that choose targets and files.");
-          Workloads.optionsOf(load, none).forEach(option -> help.addOption(asText(option).build()));
-          return help;
+          return helpOf(load, word, List.of(annotation(load).description()));
         }
       }
+      if (OPERATION.matcher(word).matches()) {
+        return helpOf(mix, "[OPERATION[=WEIGHT],...]", List.of(MIX, "", operations()));
+      }
     }
-    return null;
+    return overview();
+  }
+
+  private CommandSpec overview() {
+    List<String> text = new ArrayList<>(List.of(INTRODUCTION, operations(), "", "Scenarios:"));
+    for (Workload load : others) {
+      text.add("  %-15s%s".formatted(load.name(), annotation(load).header()[0]));
+    }
+    CommandSpec help = CommandSpec.create().name("mooring bench");
+    help.usageMessage()
+        .customSynopsis("mooring bench [OPTIONS] [WORKLOAD...]")
+        .description(text.toArray(String[]::new))
+        .footer(
+            "Each workload has its own options: see `mooring help bench WORKLOAD`. For the default"
+                + " workload, see `mooring help bench put`. --endpoints and --like accept the same"
+                + " TLS and authentication options as other commands (see `mooring help get`).");
+    runOptions().forEach(option -> help.addOption(asText(option).build()));
+    return help;
+  }
+
+  private CommandSpec helpOf(Workload load, String name, List<String> description) {
+    CommandSpec help = CommandSpec.create().name("mooring bench " + name);
+    Workloads.optionsOf(load, none).forEach(option -> help.addOption(asText(option).build()));
+    List<String> growing =
+        Arguments.GROWING.stream().filter(option -> help.findOption(option) != null).toList();
+    List<String> footer = new ArrayList<>();
+    if (!growing.isEmpty()) {
+      footer.add(
+          ("To see how results scale, give a list of values such as 100,1000 to"
+                  + " %s. Each value gets new members.%s")
+              .formatted(
+                  Text.join(growing, "or"),
+                  load instanceof TwoPhaseWorkload
+                      ? " Set --rate to measure latency at the same rate for all values."
+                      : ""));
+    }
+    footer.add("See `mooring help bench` for the options that select targets and output files.");
+    help.usageMessage()
+        .description(description.toArray(String[]::new))
+        .footer(footer.toArray(String[]::new));
+    return help;
+  }
+
+  private String operations() {
+    return "Operations, which can be combined with weights, as in put=1,get=9:\n"
+        + annotation(mix).description()[0].indent(2).stripTrailing();
+  }
+
+  private List<OptionSpec> runOptions() {
+    return none.declaredBy(new RunOptions());
   }
 
   /** Returns the options of a command line that was parsed with the {@link #declare}d model. */

@@ -50,7 +50,8 @@ final class WarmUp {
 
   @Option(
       names = "--warm-up",
-      description = "at most; it ends when the rate no longer rises [${DEFAULT-VALUE}s]")
+      description =
+          "Maximum warm-up time; ends early once throughput stops rising [${DEFAULT-VALUE}s]")
   private int mostSeconds = 24;
 
   private final Progress progress;
@@ -92,7 +93,7 @@ final class WarmUp {
   }
 
   private void follow(String target, Trend trend, FullLoad load) throws IOException {
-    progress.step(target + " warms up");
+    progress.step(target + ": warming up");
     load.run(trend);
     curves.put(target, trend.curve);
     rates.put(target, trend.lastRate());
@@ -184,7 +185,9 @@ final class WarmUp {
   }
 
   List<String> warnings() {
-    String warning = "Still getting faster after the warm-up: %s. --warm-up %s shows their speed.";
+    String warning =
+        "Still getting faster after the warm-up: %s. Try --warm-up %s to measure steady-state"
+            + " speed.";
     return stillRising().isEmpty()
         ? List.of()
         : List.of(warning.formatted(String.join(", ", stillRising()), mostSeconds * 4));

@@ -17,31 +17,32 @@ import picocli.CommandLine.Option;
 /** Measures how fast changes reach many watchers of one prefix. */
 @Command(
     name = "watch",
-    header = "many watchers of one prefix that all see every change",
+    header = "Event fan-out to many watchers of one prefix",
     description =
-        "Measures the events that a server delivers in a second, the latency to the first and"
-            + " to the last watcher, and the events that are missed.")
+        "Measures events delivered per second, latency to the first and last watcher, and missed"
+            + " events.")
 final class WatchBench extends TwoPhaseWorkload {
 
-  @Option(names = "--watchers", description = "of the prefix [1000]")
+  @Option(names = "--watchers", description = "Number of watchers [1000]")
   private int watchers = 1_000;
 
   @Option(
       names = "--rate",
-      description = "changes a second for the latencies [half of what the slowest target can]")
+      description =
+          "Changes per second while measuring latency [half the slowest target's throughput]")
   private int rate;
 
   private final Metric first = Metric.time("Change to first watcher", "median");
   private final Metric last = Metric.time("Change to last watcher", "median");
   private final Metric slowest =
-      Metric.time("Slowest 1 % of changes", "until the last watcher has them")
+      Metric.time("Slowest 1 % of changes", "until the last watcher receives the event")
           .answering(Need.LATENCY);
   private final Latencies latencies =
-      new Latencies("Changes at the fixed rate, until the last watcher");
+      new Latencies("Event delivery to the last watcher at the fixed rate");
   private final Metric missed = Metric.count("Events that a watcher missed", "");
 
   WatchBench(Setup setup) {
-    super(setup, Metric.rate("Events delivered", "to all watchers together"), "event");
+    super(setup, Metric.rate("Events delivered", "all watchers combined"), "event");
   }
 
   /** The watchers last for one turn, so that they cost the other targets and loads nothing. */
@@ -89,9 +90,9 @@ final class WatchBench extends TwoPhaseWorkload {
 
   private String describe() {
     return Text.format(
-        "%,d watchers on %,d connections each see every change of %s. Under full load %d"
-            + " changes are under way, and the next one starts when all watchers have one of them."
-            + " Latencies are taken at %s changes a second for all.%s",
+        "%,d watchers on %,d connections each receive every change to %s. Under full load, %d"
+            + " changes are in flight, and a new one starts when one has reached all watchers."
+            + " Latency is measured at %s changes per second for all targets.%s",
         watchers,
         FanOut.connections(watchers),
         store.data().describe(),
@@ -114,10 +115,11 @@ final class WatchBench extends TwoPhaseWorkload {
     if (outcome.missed() > 0) {
       warnings.add(
           Text.format(
-              "%s: watchers still missed %,d events after ten seconds.", target, outcome.missed()));
+              "%s: %,d events had not reached their watchers after ten seconds.",
+              target, outcome.missed()));
     }
     if (!outcome.failure().isEmpty()) {
-      warnings.add("%s: puts failed and were repeated: %s".formatted(target, outcome.failure()));
+      warnings.add("%s: puts failed and were retried: %s".formatted(target, outcome.failure()));
     }
     return outcome;
   }

@@ -64,8 +64,8 @@ class ObservedMixTest {
   @Test
   void saysWhyAPageHasNoMix() {
     assertThatThrownBy(() -> ObservedMix.of("<html>", NOW))
-        .hasMessageContaining("not that of Mooring or etcd");
+        .hasMessageContaining("not from Mooring or etcd");
     assertThatThrownBy(() -> ObservedMix.of(IDLE + series("started", "Put", "0"), NOW))
-        .hasMessageContaining("name a member that clients use");
+        .hasMessageContaining("choose a member that clients use");
   }
 }

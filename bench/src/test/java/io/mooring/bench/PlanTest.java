@@ -45,6 +45,12 @@ class PlanTest {
 
   /** Has three engines that take any option, a backup of 20 keys, and a server named busy. */
   private static final class FakeProgram implements Program {
+    private final String commit;
+
+    FakeProgram(String commit) {
+      this.commit = commit;
+    }
+
     @Override
     public String version() {
       return "1";
@@ -52,7 +58,7 @@ class PlanTest {
 
     @Override
     public String commit() {
-      return "unknown";
+      return commit;
     }
 
     @Override
@@ -96,7 +102,7 @@ class PlanTest {
     }
   }
 
-  private static final Program PROGRAM = new FakeProgram();
+  private static final Program PROGRAM = new FakeProgram("0a1b2c3d");
   private static final Usage USAGE = new Usage(PROGRAM);
   private static final CommandLine COMMAND = command();
 
@@ -111,6 +117,10 @@ class PlanTest {
   }
 
   private static Plan parse(String line) {
+    return parse(line, PROGRAM);
+  }
+
+  private static Plan parse(String line, Program program) {
     ParseResult parsed = COMMAND.parseArgs(line.isEmpty() ? new String[0] : line.split(" ", -1));
     List<String> loads = List.of(parsed.matchedPositionalValue(0, new String[0]));
     PrintStream nowhere =
@@ -119,7 +129,7 @@ class PlanTest {
         loads,
         USAGE.arguments(parsed),
         withUser -> Credentials.NONE,
-        PROGRAM,
+        program,
         new Progress(nowhere));
   }
 
@@ -211,6 +221,15 @@ class PlanTest {
     assertThat(sections(parse("--watchers 70 watch --seconds 2m registry quiet --idle 5s")))
         .allMatch(section -> section.description().contains("70 watchers"))
         .anyMatch(section -> section.description().matches(".*idle for 5 s.*For 120 s.*"));
+  }
+
+  @Test
+  void warnsBeforeTheRunIfTheBuildHasNoCommit() {
+    assertThat(parse("put").warnings).isEmpty();
+    assertThat(parse("put", new FakeProgram(Program.UNKNOWN_COMMIT)).warnings)
+        .singleElement()
+        .asString()
+        .contains("Git checkout");
   }
 
   @Test
@@ -315,37 +334,37 @@ class PlanTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "--keys=                | --keys needs a value",
-        "--keys many            | --keys: many is not a whole number from 10 to 100000000",
-        "--members 9            | --members: 9 is not a whole number from 1 to 7",
-        "--engines lmdb,foo     | --engines: foo is none of lmdb, memory, rocksdb",
-        "--against redis        | --against: write etcd or etcd=/path/of/etcd, not redis",
-        "--against etcd=/none   | --against: no program /none",
-        "--keys 10,many         | --keys: many is not a whole number",
-        "--keys 10,000          | commas separate values; write 10000",
-        "--keys 10,20 --members 1,3 | only one option may have several values",
-        "failover               | failover needs a cluster",
-        "cold --endpoints a     | cold needs servers that the benchmark starts",
-        "quiet --endpoints a    | quiet needs servers that the benchmark starts",
-        "--leases 5 --endpoints a | --leases needs servers that the benchmark starts",
-        "--members 3 --endpoints a | --members needs servers that the benchmark starts",
-        "--production --endpoints a | --production needs servers that the benchmark starts",
-        "--compaction 2s --endpoints a | --compaction needs servers that the benchmark starts",
-        "restart --production   | restart cannot run with --production",
-        "checks --members 3     | checks starts its own members of Mooring",
-        "--engines rocksdb:zstd | --engines: write settings as in rocksdb:compression=zstd",
-        "--seconds 1.5s         | --seconds: 1.5s is not a time of whole seconds",
-        "--value-size 2MiB      | --value-size: 2MiB must be from 10 to 1MiB",
-        "--values text          | --values: write random or records, not text",
-        "range-21 --from pom.xml | needs at least as many: the backup has 20",
+        "--keys=                | --keys requires a value",
+        "--keys many            | --keys: must be an integer from 10 to 100000000",
+        "--members 9            | --members: must be an integer from 1 to 7",
+        "--engines lmdb,foo     | --engines: unknown engine foo; available engines: lmdb, memory",
+        "--against redis        | --against: must be etcd or etcd=/path/to/etcd",
+        "--against etcd=/none   | --against: /none is not an executable file",
+        "--keys 10,many         | --keys: must be an integer",
+        "--keys 10,000          | commas separate multiple values; use 10000",
+        "--keys 10,20 --members 1,3 | only one option can have multiple values",
+        "failover               | failover requires a cluster",
+        "cold --endpoints a     | cold cannot be used with --endpoints",
+        "quiet --endpoints a    | quiet cannot be used with --endpoints",
+        "--leases 5 --endpoints a | --leases cannot be used with --endpoints",
+        "--members 3 --endpoints a | --members cannot be used with --endpoints",
+        "--production --endpoints a | --production cannot be used with --endpoints",
+        "--compaction 2s --endpoints a | --compaction cannot be used with --endpoints",
+        "restart --production   | restart does not support --production",
+        "checks --members 3     | checks starts its own Mooring members",
+        "--engines rocksdb:zstd | --engines: settings must have the form NAME=VALUE",
+        "--seconds 1.5s         | --seconds: must be a whole number of seconds",
+        "--value-size 2MiB      | --value-size: must be from 10 to 1MiB",
+        "--values text          | --values: must be random or records",
+        "range-21 --from pom.xml | at least that many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
-        "quiet-faults --members 1 | quiet-faults needs a cluster",
-        "quiet --library rust   | --library: write go or java, not rust",
-        "--data-dir /none      | --data-dir: no directory to write to: /none",
+        "quiet-faults --members 1 | quiet-faults requires a cluster",
+        "quiet --library rust   | --library: must be go or java",
+        "--data-dir /none      | --data-dir: /none is not a writable directory",
         "--output /none/a.html | --output: cannot write /none/a.html",
-        "--to somebody         | --to: write leader, followers or all, not somebody",
-        "--to followers        | --to followers needs a cluster: --members 3",
-        "--endpoints ftp://x    | not an address like http://127.0.0.1:2379: ftp://x",
+        "--to somebody         | --to: must be leader, followers or all",
+        "--to followers        | --to followers requires a cluster; use --members 3",
+        "--endpoints ftp://x    | --endpoints: not an address",
       })
   void namesWhatIsWrong(String line, String message) {
     assertThatThrownBy(() -> parse(line)).hasMessageContaining(message);
@@ -355,11 +374,11 @@ class PlanTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "fly        | unknown operation fly",
-        "put=0      | put=0: a share is a whole number",
-        "put,       | unknown operation",
-        "range-0    | a range has 1 to 1000000 keys",
-        "range-101  | a range of 101 keys needs at least as many: --keys 101",
+        "fly        | unknown workload or operation",
+        "put=0      | the weight of an operation must be an integer",
+        "put,       | unknown workload or operation",
+        "range-0    | N must be from 1 to 1000000",
+        "range-101  | a range of 101 keys needs a store with at least that many: use --keys 101",
       })
   void namesTheWrongPartOfALoad(String load, String message) {
     assertThatThrownBy(() -> Mix.parse(load, KeySpace.of(100, 256, 8)))
@@ -400,7 +419,7 @@ class PlanTest {
           cold --order sorted                 | --order
           put --from pom.xml --keys 50        | --keys
           --like https://busy --cacert pom.xml | ''
-          --engines lmdb,lmdb                 | a repeated entry of --engines
+          --engines lmdb,lmdb                 | a duplicate entry in --engines
           put eureka --engines lmdb,memory    | ''
           """)
   void namesTheOptionsWithoutEffect(String line, String options) {
@@ -415,8 +434,8 @@ class PlanTest {
           put --watchers 10,100        | --watchers has no effect: it is not used by put
           size --endpoints a           | --endpoints has no effect: it is not used by size
           quiet --from pom.xml         | --from has no effect: it is not used by quiet
-          --from pom.xml --keys 10,20  | --keys has no effect: the data is that of --from
-          eureka --engines lmdb,memory | --engines: name only one for eureka
+          --from pom.xml --keys 10,20  | --keys has no effect: the data comes from --from
+          eureka --engines lmdb,memory | --engines: only one engine can be used with eureka
           """)
   void refusesARunThatWouldNotShowWhatIsAskedFor(String line, String message) {
     assertThatThrownBy(() -> ignored(line)).hasMessage(message);
@@ -443,7 +462,7 @@ class PlanTest {
   @Test
   void describesTheSharesOfALoad() {
     Mix mix = Mix.parse("put=1,get=3", KeySpace.of(100, 256, 8));
-    assertThat(mix.describe()).isEqualTo("25 % put, 75 % get");
+    assertThat(mix.describe()).isEqualTo("25% put, 75% get");
     assertThat(mix.writes()).isTrue();
   }
 }

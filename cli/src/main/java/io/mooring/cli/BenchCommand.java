@@ -29,19 +29,7 @@ import picocli.CommandLine.Spec;
 @CommandLine.Command(
     name = "bench",
     exitCodeOnInvalidInput = 1,
-    description = {
-      "Compares storage engines, or any servers that speak etcd's API.",
-      "",
-      """
-      It runs on this machine, says which engine wins at what, and writes one HTML page. Without a \
-      load and options it compares all engines under the calls of a service registry, within five \
-      minutes. For example:
-        mooring bench --from backup.db --like http://localhost:2379
-        mooring bench size put get --values records --engines lmdb,rocksdb:compression=zstd
-        mooring bench put=1,get=9 --distribution zipfian --against etcd
-        mooring bench put get --keys 10000,100000,1000000 --rate 5000\
-      """
-    })
+    description = "Benchmark the storage engines, or any server with the etcd v3 API.")
 final class BenchCommand implements Command {
 
   private final BenchProgram program = new BenchProgram();
@@ -51,10 +39,10 @@ final class BenchCommand implements Command {
   /** ETCDCTL_ENDPOINTS is left out: a variable must not aim a benchmark at a running cluster. */
   @Mixin private final LoginOptions login = new LoginOptions();
 
-  @Parameters(paramLabel = "LOAD", description = "see above [the calls of a service registry]")
+  @Parameters(paramLabel = "WORKLOAD", description = "Workloads to run, in order")
   private List<String> loads = new ArrayList<>();
 
-  /** The options and most of the help come from the loads. */
+  /** The options come from the workloads. */
   @Spec
   void declareOptions(CommandSpec model) {
     spec = model;
@@ -63,8 +51,7 @@ final class BenchCommand implements Command {
 
   @Override
   public CommandLine helpTopic(CommandLine model, List<String> words) {
-    @Nullable CommandSpec ofLoad = usage.helpOfLoad(words);
-    return ofLoad == null ? model : Parser.model(ofLoad, List.of());
+    return Parser.model(usage.help(words), List.of());
   }
 
   @Override
@@ -104,7 +91,7 @@ final class BenchCommand implements Command {
   private static @Nullable Path file(Map<String, String> values, String name) {
     String path = values.get(name);
     if (path != null && !Files.isReadable(Path.of(path))) {
-      throw UsageException.invalid(name, path, "is no readable file");
+      throw UsageException.invalid(name, path, "is not a readable file");
     }
     return path == null ? null : Path.of(path);
   }

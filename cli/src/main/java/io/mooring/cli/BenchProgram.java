@@ -96,7 +96,7 @@ final class BenchProgram implements io.mooring.bench.options.Program {
           MemberHttp.open(cluster, server + "/metrics", (int) METRICS_TIMEOUT.toMillis());
       if (request.getResponseCode() != HttpURLConnection.HTTP_OK) {
         throw new IOException(
-            "/metrics has the status %s; name a client URL, or one of listen-metrics-urls"
+            "/metrics returned HTTP %s; use a client URL or one from --listen-metrics-urls"
                 .formatted(request.getResponseCode()));
       }
       return MemberHttp.text(request);

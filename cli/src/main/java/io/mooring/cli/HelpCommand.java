@@ -36,6 +36,10 @@ final class HelpCommand implements Command {
             "help", name, "is not a subcommand of " + command.getCommandSpec().qualifiedName());
       }
       command = next;
+      if (command.getCommand() instanceof BenchCommand bench) {
+        command = bench.helpTopic(command, names); // the remaining names are workloads
+        break;
+      }
     }
     invocation.out().print(Parser.help(command));
     return 0;

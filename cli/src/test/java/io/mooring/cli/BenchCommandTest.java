@@ -10,10 +10,10 @@ class BenchCommandTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--cacert, ETCDCTL_CACERT, /none, is no readable file",
+    "--cacert, ETCDCTL_CACERT, /none, is not a readable file",
     "--certs-dir, ETCDCTL_CERTS_DIR, /none, has no readable client-ca.crt",
     "--user, ETCDCTL_USER, root, --user has no password",
-    "--cert, ETCDCTL_CERT, pom.xml, --cert and --key belong together",
+    "--cert, ETCDCTL_CERT, pom.xml, --cert and --key must be used together",
   })
   void theLoginHasTheOptionsAndVariablesOfAllCommands(
       String option, String variable, String value, String refusal) {

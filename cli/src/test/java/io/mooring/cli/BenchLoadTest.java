@@ -344,7 +344,8 @@ class BenchLoadTest {
     Mix other = Mix.parse("get", KeySpace.of(1_200, 301, 8));
     Recorder recorder = load.run(other, 100, 0.1, Load.Progress.NONE);
     assertThat(recorder.succeededCalls()).isZero();
-    assertThat(recorder.failures()).containsKey("wrong answer: a key has the value of another");
+    assertThat(recorder.failures())
+        .containsKey("incorrect response: a key has another key's value");
   }
 
   @Test

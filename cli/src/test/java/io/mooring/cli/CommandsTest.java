@@ -54,8 +54,8 @@ class CommandsTest {
           config sample --x             | 1 | unknown flag --x
           bench --speed 3               | 1 | unknown flag --speed
           bench --keys                  | 1 | flag --keys needs a value
-          bench -keys=many              | 1 | --keys: many is not a whole number
-          bench --seconds 500ms         | 1 | --seconds: 500ms is not a time of whole seconds
+          bench -keys=many              | 1 | --keys: must be an integer
+          bench --seconds 500ms         | 1 | --seconds: must be a whole number of seconds
           bench --from pom.xml          | 1 | pom.xml: not a backup: it is text
           bench --from /none            | 1 | --from: /none: no such file
           sim 5                         | 2 | unexpected argument "5"
@@ -64,7 +64,7 @@ class CommandsTest {
           sim --minutes=                | 2 | --minutes must be a positive number
           sim --engine x                | 2 | --storage-engine must be memory, lmdb or rocksdb
           sim --storage-engine x        | 2 | --storage-engine must be memory, lmdb or rocksdb
-          bench --nodes many            | 1 | --members: many
+          bench --nodes many            | 1 | --members: must be an integer
           bench --storage-engine x:y    | 1 | --engines:
           set a b                       | 1 | unknown command "set"; did you mean put?
           strat                         | 1 | did you mean start?
@@ -152,10 +152,14 @@ class CommandsTest {
 
   @Test
   void aLoadOfTheBenchmarkExplainsItself() {
-    assertThat(terminal.output("bench --help")).contains("quiet-faults", "range-N", "--library");
+    assertThat(terminal.output("help bench"))
+        .isEqualTo(terminal.output("bench --help"))
+        .contains("quiet-faults", "range-N", "--engines")
+        .doesNotContain("--library", "--keys");
+    assertThat(terminal.output("help bench put=1,get=9")).contains("--keys", "--rate");
     assertThat(terminal.output("bench --idle 5s quiet --help"))
         .startsWith("Usage: mooring bench quiet")
-        .contains("--library", "turns of each target [1]")
+        .contains("--library", "each target is measured [1]")
         .doesNotContain("--keys");
   }
 

@@ -359,7 +359,7 @@ public final class Connection extends ByteToMessageDecoder {
         return -1;
       }
       if (in.getUnsignedByte(from + 3) != Http2FrameTypes.CONTINUATION) {
-        throw new IllegalStateException("the server broke off a header block");
+        throw new IllegalStateException("the server sent an incomplete HTTP/2 header block");
       }
       end = from + FRAME_HEADER_BYTES + in.getUnsignedMedium(from);
     }
@@ -373,7 +373,7 @@ public final class Connection extends ByteToMessageDecoder {
       case Http2FrameTypes.RST_STREAM -> {
         @Nullable Call call = calls.remove(stream);
         if (call != null) {
-          end(call, Replies.UNAVAILABLE, "the server reset the call, code " + in.readInt());
+          end(call, Replies.UNAVAILABLE, "the server reset the stream with code " + in.readInt());
         }
       }
       case Http2FrameTypes.SETTINGS -> {
@@ -389,7 +389,7 @@ public final class Connection extends ByteToMessageDecoder {
           pinging = false;
         }
       }
-      case Http2FrameTypes.GO_AWAY -> lose("the server closes the connection");
+      case Http2FrameTypes.GO_AWAY -> lose("the server is closing the connection (GOAWAY)");
       case Http2FrameTypes.WINDOW_UPDATE -> {
         int more = in.readInt() & Integer.MAX_VALUE;
         if (stream == 0) {

@@ -67,7 +67,7 @@ public final class Connector implements AutoCloseable {
 
     public Credentials {
       if ((certificate == null) != (key == null)) {
-        throw new IllegalArgumentException("--cert and --key belong together");
+        throw new IllegalArgumentException("--cert and --key must be used together");
       }
     }
 
@@ -265,7 +265,7 @@ public final class Connector implements AutoCloseable {
             connection.start(channel.pipeline().context(connection));
           } else {
             result.completeExceptionally(
-                new IOException("TLS: the certificate is not for " + host));
+                new IOException("TLS: the certificate is not valid for " + host));
             channel.close();
           }
         });
@@ -282,7 +282,7 @@ public final class Connector implements AutoCloseable {
     try {
       return parser.parseFrom(Waits.await(reply, CALL_TIMEOUT_SECONDS));
     } catch (InvalidProtocolBufferException e) {
-      throw new IOException(server + " sent a reply that cannot be read", e);
+      throw new IOException(server + " sent a malformed response", e);
     } finally {
       reply.cancel(false);
     }

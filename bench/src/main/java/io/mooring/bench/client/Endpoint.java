@@ -1,6 +1,5 @@
 package io.mooring.bench.client;
 
-import io.mooring.api.error.Secrets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,7 +27,7 @@ public record Endpoint(String host, int port, boolean tls) {
     Matcher url = FORM.matcher(text);
     if (!url.matches()) {
       throw new IllegalArgumentException(
-          "not an address like http://127.0.0.1:2379: " + Secrets.hideInAddress(text));
+          "not an address; expected [http[s]://]host[:port], such as http://127.0.0.1:2379");
     }
     int port = url.group(3) == null ? DEFAULT_PORT : Integer.parseInt(url.group(3));
     return new Endpoint(url.group(2), port, "https".equals(url.group(1)));

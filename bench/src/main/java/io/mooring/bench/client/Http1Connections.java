@@ -52,7 +52,7 @@ public final class Http1Connections implements AutoCloseable {
   public void send(byte[] request) throws IOException {
     SocketChannel channel = idle.isEmpty() ? connect() : idle.remove();
     if (channel.write(ByteBuffer.wrap(request)) < request.length) {
-      throw new IOException("the server does not read its requests");
+      throw new IOException("the server is not reading requests");
     }
     waiting++;
   }
@@ -80,7 +80,7 @@ public final class Http1Connections implements AutoCloseable {
         return replies;
       }
     }
-    throw new IOException("the server does not answer");
+    throw new IOException("the server is not responding");
   }
 
   /**
@@ -102,11 +102,12 @@ public final class Http1Connections implements AutoCloseable {
     if (channel.read(received.clear()) < 0) {
       channel.close();
       if (!idle.remove(channel)) {
-        throw new IOException("the server has closed a connection; see ulimit -n");
+        throw new IOException(
+            "the server closed a connection; check the open file limit (ulimit -n)");
       }
     } else if (replies.read(received.flip())) {
       if (replies.status() / 100 != 2) {
-        throw new IOException("a timed request has got HTTP " + replies.status());
+        throw new IOException("a measured request failed with HTTP status " + replies.status());
       }
       waiting--;
       if (replies.closing()) {

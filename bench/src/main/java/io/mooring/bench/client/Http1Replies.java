@@ -63,7 +63,7 @@ final class Http1Replies {
         try {
           return onLine(text);
         } catch (NumberFormatException | IndexOutOfBoundsException e) {
-          throw new IOException("a reply is not HTTP/1.1", e);
+          throw new IOException("the response is not valid HTTP/1.1", e);
         }
       }
       line.append(next);

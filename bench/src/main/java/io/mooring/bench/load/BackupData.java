@@ -123,7 +123,7 @@ public final class BackupData implements Dataset {
   @Override
   public String describe() {
     return Text.format(
-        "%,d keys of a backup, each with %,d bytes of key and value on average",
+        "%,d keys from a backup, averaging %,d bytes of key and value",
         count(), totalBytes / count());
   }
 
@@ -134,7 +134,8 @@ public final class BackupData implements Dataset {
     int key = first.indexOf(PREFIX);
     return key < 0 && first.length() == message.length()
         ? message
-        : first.substring(0, key < 0 ? first.length() : key) + " [may quote the backup: left out]";
+        : first.substring(0, key < 0 ? first.length() : key)
+            + " [rest omitted: may contain data from the backup]";
   }
 
   @Override

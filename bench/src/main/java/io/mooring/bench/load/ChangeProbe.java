@@ -90,7 +90,7 @@ public final class ChangeProbe implements AutoCloseable {
             link.flush();
           });
       Waits.Condition isInDns = () -> dns.has(instance % instances.services(), address);
-      Waits.until(isInDns, POLL_MS, PATIENCE_SECONDS, "a change is not in DNS");
+      Waits.until(isInDns, POLL_MS, PATIENCE_SECONDS, "a change has not reached DNS");
       latencies.dns().recordValue((System.nanoTime() - sentNs) / 1_000);
       long arrivalNs = awaitLine('"' + NetUtil.intToIpAddress(address) + '"');
       latencies.stream().recordValue((arrivalNs - sentNs) / 1_000);
@@ -107,7 +107,7 @@ public final class ChangeProbe implements AutoCloseable {
         Line line = lines.poll(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (line == null) {
           throw new IOException(
-              "the stream of changes lacks %s after %s s".formatted(text, PATIENCE_SECONDS));
+              "the watch stream has not delivered %s after %s s".formatted(text, PATIENCE_SECONDS));
         }
         if (line.text().contains(text)) {
           return line.arrivalNs();

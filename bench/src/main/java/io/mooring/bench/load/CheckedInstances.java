@@ -113,7 +113,7 @@ public final class CheckedInstances implements AutoCloseable {
             }
             return tookNs.size() == count;
           };
-      Waits.until(allGone, POLL_MS, PATIENCE_SECONDS, "a dead instance is in DNS");
+      Waits.until(allGone, POLL_MS, PATIENCE_SECONDS, "a failed instance is still in DNS");
     }
     return Collections.max(tookNs.values()) / 1_000;
   }

@@ -68,10 +68,10 @@ public final class Compaction {
             member, "/etcdserverpb.KV/Compact", request.build(), CompactionResponse.parser());
       }
     } catch (IOException e) {
-      problems.add("a compaction has failed: " + e.getMessage());
+      problems.add("compaction failed: " + e.getMessage());
     }
     if (System.nanoTime() - startNs > periodSeconds * 1e9) {
-      problems.add("its compaction falls behind, and needs more than a period.");
+      problems.add("compaction is falling behind: it takes longer than the --compaction interval.");
     }
   }
 

@@ -83,7 +83,7 @@ public final class DnsLoad implements AutoCloseable {
   public void awaitAll(int seconds) throws IOException {
     for (int i = 0; i < instances.services(); i++) {
       int service = i;
-      String failure = "DNS lacks instances of " + instances.nameOf(service);
+      String failure = "DNS is missing instances of " + instances.nameOf(service);
       Waits.until(() -> ask(service, Type.A) && ask(service, Type.SRV), 0, seconds, failure);
     }
   }

@@ -39,7 +39,7 @@ public final class EndingSessions {
     long dueNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
     Waits.pause(TimeUnit.SECONDS.toMillis(LIFE_SECONDS));
     Waits.until(
-        () -> !isAnyLocked(), POLL_MS, PATIENCE_SECONDS, "expired sessions keep their locks");
+        () -> !isAnyLocked(), POLL_MS, PATIENCE_SECONDS, "expired sessions still hold their locks");
     return System.nanoTime() - dueNs;
   }
 
@@ -54,7 +54,7 @@ public final class EndingSessions {
             locked ->
                 locked.body().toString().strip().equals("true")
                     ? Future.succeededFuture()
-                    : Future.failedFuture("a free key cannot be locked"));
+                    : Future.failedFuture("cannot acquire the lock on an unlocked key"));
   }
 
   private Future<Reply> put(String path, String body) {

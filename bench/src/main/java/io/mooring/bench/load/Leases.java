@@ -36,7 +36,8 @@ final class Leases {
     public void read(ByteBuf reply, Exchange exchange) {
       long ttlSeconds = Protobuf.number(reply, 3);
       if (ttlSeconds != TTL_SECONDS) {
-        exchange.wrong = "a renewed lease has " + ttlSeconds + " s instead of " + TTL_SECONDS;
+        exchange.wrong =
+            "a renewed lease has a TTL of " + ttlSeconds + " s instead of " + TTL_SECONDS;
       }
     }
   }

@@ -29,7 +29,7 @@ public final class Mix {
     for (String part : text.split(",", -1)) {
       int equals = part.indexOf('=');
       String name = equals < 0 ? part : part.substring(0, equals);
-      int share = equals < 0 ? 1 : share(part, part.substring(equals + 1));
+      int share = equals < 0 ? 1 : share(part.substring(equals + 1));
       mix.add(name, Operation.named(name, space), share);
     }
     return mix;
@@ -49,10 +49,10 @@ public final class Mix {
     bounds.add(total);
   }
 
-  private static int share(String part, String digits) {
+  private static int share(String digits) {
     if (!digits.matches("[1-9][0-9]{0,5}")) {
       throw new IllegalArgumentException(
-          part + ": a share is a whole number from 1 to " + (MAX_SHARE - 1));
+          "the weight of an operation must be an integer from 1 to " + (MAX_SHARE - 1));
     }
     return Integer.parseInt(digits);
   }
@@ -67,7 +67,7 @@ public final class Mix {
     return operations.stream().anyMatch(Operation::writes);
   }
 
-  /** Returns the share of each operation in words: {@code 40 % renew, 60 % get}. */
+  /** Returns the share of each operation in words: {@code 40% renew, 60% get}. */
   public String describe() {
     if (names.size() == 1) {
       return names.get(0);
@@ -75,7 +75,7 @@ public final class Mix {
     List<String> parts = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
       int share = bounds.get(i) - (i == 0 ? 0 : bounds.get(i - 1));
-      parts.add(Math.round(100.0 * share / total) + " % " + names.get(i));
+      parts.add(Math.round(100.0 * share / total) + "% " + names.get(i));
     }
     return String.join(", ", parts);
   }

@@ -54,14 +54,14 @@ interface Operation {
   /**
    * Finds an operation by its name in the command line, such as {@code put} or {@code range-1000}.
    *
-   * @throws IllegalArgumentException names the unknown word
+   * @throws IllegalArgumentException if there is none
    */
   static Operation named(String name, KeySpace space) {
     Matcher range = Pattern.compile("range-([0-9]{1,7})(-paged|-streamed|-counted)?").matcher(name);
     if (range.matches()) {
       int keys = Integer.parseInt(range.group(1));
       if (keys < 1 || keys > MAX_RANGE) {
-        throw new IllegalArgumentException(name + ": a range has 1 to " + MAX_RANGE + " keys");
+        throw new IllegalArgumentException(name + ": N must be from 1 to " + MAX_RANGE);
       }
       return switch (range.group(2) == null ? "" : range.group(2)) {
         case "-paged" -> new Reads.Pages(space, keys);
@@ -82,11 +82,8 @@ interface Operation {
       case "renew-each" -> new Leases.Renew(Style.STREAM_EACH, space.leases());
       default ->
           throw new IllegalArgumentException(
-              "unknown operation "
-                  + name
-                  + "; there are put, compare-and-put, get, get-serializable, range-N,"
-                  + " range-N-paged, range-N-streamed, range-N-counted, txn, delete, lease, renew"
-                  + " and renew-each. --help lists the other loads, which cannot be part of a mix");
+              "unknown workload or operation; `mooring help bench` lists them. Only operations such"
+                  + " as put and get can be combined in a mix");
     };
   }
 }

@@ -53,7 +53,7 @@ public final class Programs implements AutoCloseable {
         more,
         (link, prefixes) ->
             connector
-                .logIn(Objects.requireNonNull(link.usable(), "the member has closed a connection"))
+                .logIn(Objects.requireNonNull(link.usable(), "the member closed a connection"))
                 .thenCompose(in -> Waits.all(prefixes.stream().map(link::list).toList()))
                 .thenCompose(listed -> watch(link, prefixes)));
   }

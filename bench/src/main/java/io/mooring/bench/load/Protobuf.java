@@ -46,7 +46,7 @@ final class Protobuf {
         return value;
       }
     }
-    throw new IllegalStateException("a number in a reply has no end");
+    throw new IllegalStateException("a response contains an unterminated varint");
   }
 
   /** Returns the size of a field with so many bytes and a number below 16. */
@@ -99,7 +99,8 @@ final class Protobuf {
       case FIXED64 -> in.skipBytes(8);
       case BYTES -> in.skipBytes((int) readVarint(in));
       case FIXED32 -> in.skipBytes(4);
-      default -> throw new IllegalStateException("a reply has a field of unknown type");
+      default ->
+          throw new IllegalStateException("a response contains a field with an unknown wire type");
     }
   }
 }

@@ -28,12 +28,12 @@ final class Reads {
     Range(KeySpace space, int keys, boolean serializable) {
       if (keys > space.count()) {
         throw new IllegalArgumentException(
-            "a range of %s keys needs at least as many: %s"
+            "a range of %s keys needs a store with at least that many: %s"
                 .formatted(
                     keys,
                     space.data() instanceof BackupData
                         ? "the backup has " + space.count()
-                        : "--keys " + keys));
+                        : "use --keys " + keys));
       }
       this.space = space;
       this.keys = keys;
@@ -81,7 +81,7 @@ final class Reads {
           }
         }
       } catch (IOException e) {
-        exchange.wrong = "a reply does not decode";
+        exchange.wrong = "cannot decode a response";
       }
       reply.skipBytes(length);
     }
@@ -113,7 +113,7 @@ final class Reads {
       if (space.data().isRight(index, bytes, keyAt, keyBytes, valueAt, valueBytes)) {
         exchange.found++;
       } else {
-        exchange.wrong = "a key has the value of another";
+        exchange.wrong = "a key has another key's value";
       }
     }
 

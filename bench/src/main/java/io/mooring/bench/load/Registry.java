@@ -87,7 +87,7 @@ public final class Registry implements AutoCloseable {
     /** Returns a warning if anything was lost. */
     public List<String> warnings(String target) {
       String format =
-          "%s: watchers missed %,d events, and %,d instances vanished although they were renewed.";
+          "%s: watchers missed %,d events, and %,d instances expired despite being renewed.";
       return missed + expired == 0
           ? List.of()
           : List.of(Text.format(format, target, missed, expired));
@@ -107,7 +107,7 @@ public final class Registry implements AutoCloseable {
     public List<String> warnings(String target) {
       return refused == 0
           ? List.of()
-          : List.of(Text.format("%s: %,d calls were refused: %s", target, refused, reason));
+          : List.of(Text.format("%s: %,d requests were rejected: %s", target, refused, reason));
     }
   }
 

@@ -272,7 +272,7 @@ final class Worker {
       if (status != OK) {
         failed(now, reason.isEmpty() ? "gRPC status " + status : reason);
       } else if (!answered) {
-        failed(now, "a reply without a message");
+        failed(now, "empty response");
       } else {
         stepEnded(now);
       }
@@ -281,7 +281,7 @@ final class Worker {
     private void stepEnded(Phase now) {
       boolean complete = operation(now).complete(exchange);
       if (exchange.wrong != null) {
-        failed(now, "wrong answer: " + exchange.wrong);
+        failed(now, "incorrect response: " + exchange.wrong);
       } else if (complete) {
         long nowNs = System.nanoTime();
         now.recorder.succeeded(index, intendedNs, nowNs);
@@ -319,7 +319,7 @@ final class Worker {
     }
 
     private void giveUp(Phase now) {
-      now.recorder.failed("no reply within 10 s");
+      now.recorder.failed("no response within 10 s");
       if (call != null) {
         call.cancel();
       }
@@ -349,7 +349,7 @@ final class Worker {
         sharedStream = null;
         @Nullable Phase now = phase;
         if (now != null && busy && operation(now).style() == Operation.Style.SHARED_STREAM) {
-          failed(now, reason.isEmpty() ? "the server ended the stream" : reason);
+          failed(now, reason.isEmpty() ? "the server closed the stream" : reason);
         }
       }
     }

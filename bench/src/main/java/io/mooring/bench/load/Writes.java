@@ -69,7 +69,7 @@ final class Writes {
     @Override
     default void read(ByteBuf reply, Exchange exchange) {
       if (revision(reply) <= 0) {
-        exchange.wrong = "a reply to a write has no revision";
+        exchange.wrong = "the response to a write has no revision";
       }
     }
 
@@ -120,7 +120,7 @@ final class Writes {
     @Override
     public void read(ByteBuf reply, Exchange exchange) {
       if (Protobuf.number(reply, TxnResponse.SUCCEEDED_FIELD_NUMBER) != 1) {
-        exchange.wrong = "a comparison has not found its key";
+        exchange.wrong = "a transaction's comparison did not find its key";
       }
     }
   }

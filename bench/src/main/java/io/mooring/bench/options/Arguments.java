@@ -45,7 +45,7 @@ public final class Arguments {
     texts.forEach(
         (name, values) -> {
           if (values.contains("")) {
-            throw new IllegalArgumentException(name + " needs a value");
+            throw new IllegalArgumentException(name + " requires a value");
           }
         });
     this.texts = texts;
@@ -109,7 +109,7 @@ public final class Arguments {
     List<String> lists = GROWING.stream().filter(name -> values(name).size() > 1).toList();
     if (lists.size() > 1) {
       throw new IllegalArgumentException(
-          "only one option may have several values, not " + String.join(" and ", lists));
+          "only one option can have multiple values, but got " + String.join(" and ", lists));
     }
     return lists.isEmpty() ? null : lists.get(0);
   }
@@ -124,7 +124,7 @@ public final class Arguments {
     for (String value : values(name)) {
       if (value.matches("0[0-9]+")) {
         throw new IllegalArgumentException(
-            name + ": commas separate values; write 10000, not 10,000");
+            name + ": commas separate multiple values; use 10000 instead of 10,000");
       }
       Map<String, List<String>> ofStep = new LinkedHashMap<>(texts);
       ofStep.put(name, List.of(value));

@@ -9,14 +9,13 @@ public final class ClientOptions {
 
   @Option(
       names = "--clients",
-      description = "simulated clients, each with one request at a time [200]")
+      description = "Number of clients, each with one request in flight [200]")
   private int count = 200;
 
   @Option(
       names = "--distribution",
       paramLabel = "NAME",
-      description =
-          "of the keys that they choose: uniform, or zipfian with a few hot keys [uniform]")
+      description = "Key distribution: uniform, or zipfian for a few hot keys [uniform]")
   private Distribution distribution = Distribution.UNIFORM;
 
   public int count() {

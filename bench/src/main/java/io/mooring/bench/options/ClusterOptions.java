@@ -13,7 +13,8 @@ public final class ClusterOptions {
   @Option(
       names = "--to",
       paramLabel = "MEMBERS",
-      description = "who gets the requests: leader, followers or all [all; leader for one client]")
+      description =
+          "Members to send requests to: leader, followers or all [all; leader with one client]")
   private @Nullable Recipients recipients;
 
   private final RunOptions run;

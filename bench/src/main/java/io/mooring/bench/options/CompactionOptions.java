@@ -10,7 +10,7 @@ public final class CompactionOptions {
 
   @Option(
       names = "--compaction",
-      description = "its period, fitted into each phase, or off [4s; with --versions off]")
+      description = "Approximate compaction interval, or off [4s; off with --versions]")
   private @Nullable Integer seconds;
 
   private final RunOptions run;
@@ -33,7 +33,7 @@ public final class CompactionOptions {
   public String describe() {
     return seconds() == 0
         ? " Compaction is off."
-        : " Compaction runs about every %s s, and at least once in a phase or at its end."
+        : " Compaction runs about every %s s, and at least once during or after each phase."
             .formatted(seconds());
   }
 }

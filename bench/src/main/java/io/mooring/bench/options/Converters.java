@@ -70,8 +70,8 @@ final class Converters {
       case "--seconds", "--warm-up", "--idle" -> new Type("TIME", this::seconds);
       case "--peer-delay" -> new Type("TIME", this::delayNs);
       case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
-      case "--value-size" -> new Type("SIZE", text -> (int) bytes(SIZE, text));
-      case "--quota" -> new Type("SIZE", text -> bytes(QUOTA, text));
+      case "--value-size" -> new Type("SIZE", text -> SIZE.parse(text).intValue());
+      case "--quota" -> new Type("SIZE", QUOTA::parse);
       case "--from" -> new Type("BACKUP", Path::of);
       case "--peer" -> new Type("FILE", Converters::input);
       case "--output", "--markdown" -> new Type("FILE", Converters::output);
@@ -97,8 +97,7 @@ final class Converters {
     } catch (NumberFormatException e) {
       // Refused below, like a number out of its range.
     }
-    throw new IllegalArgumentException(
-        "%s is not a whole number from %s to %s".formatted(text, least, most));
+    throw new IllegalArgumentException("must be an integer from %s to %s".formatted(least, most));
   }
 
   /** Finds the constant of an enum by its name in lower case. */
@@ -113,7 +112,7 @@ final class Converters {
     }
     String last = words.remove(words.size() - 1);
     throw new IllegalArgumentException(
-        "write %s or %s, not %s".formatted(String.join(", ", words), last, text));
+        "must be %s or %s".formatted(String.join(", ", words), last));
   }
 
   /** A time of whole seconds, written as a duration or as their number. */
@@ -124,7 +123,7 @@ final class Converters {
         || time.compareTo(LONGEST) > 0
         || time.toNanosPart() > 0) {
       throw new IllegalArgumentException(
-          text + " is not a time of whole seconds from 1s to 1h, such as 5s or 2m");
+          "must be a whole number of seconds from 1s to 1h, such as 5s or 2m");
     }
     return (int) time.toSeconds();
   }
@@ -135,15 +134,6 @@ final class Converters {
       throw new IllegalArgumentException("must be a duration of up to 100ms, such as 2ms");
     }
     return time.toNanos();
-  }
-
-  /** A size, which may have a unit as in {@code 4KiB}. */
-  private static long bytes(EngineOption<Long> range, String text) {
-    try {
-      return range.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(text + " " + e.getMessage(), e);
-    }
   }
 
   /** A file that can be read. */
@@ -167,7 +157,8 @@ final class Converters {
     Path file = Path.of(text);
     @Nullable Path directory = file.toAbsolutePath().getParent();
     if (directory == null || !Files.isWritable(directory)) {
-      throw new IllegalArgumentException("cannot write " + text);
+      throw new IllegalArgumentException(
+          "cannot write " + text + ": its directory does not exist or is not writable");
     }
     return file;
   }
@@ -176,7 +167,7 @@ final class Converters {
   private static Path directory(String text) {
     Path directory = Path.of(text);
     if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-      throw new IllegalArgumentException("no directory to write to: " + text);
+      throw new IllegalArgumentException(text + " is not a writable directory");
     }
     return directory.toAbsolutePath();
   }
@@ -184,12 +175,12 @@ final class Converters {
   /** The program of etcd: {@code etcd} for that on the PATH, or {@code etcd=FILE}. */
   private static Path etcd(String text) {
     if (!text.equals("etcd") && !text.startsWith("etcd=")) {
-      throw new IllegalArgumentException("write etcd or etcd=/path/of/etcd, not " + text);
+      throw new IllegalArgumentException("must be etcd or etcd=/path/to/etcd");
     }
     String program = text.substring(text.indexOf('=') + 1);
     if (program.contains("/") || program.contains(File.separator)) {
       if (!Files.isExecutable(Path.of(program))) {
-        throw new IllegalArgumentException("no program " + program);
+        throw new IllegalArgumentException(program + " is not an executable file");
       }
       return Path.of(program).toAbsolutePath();
     }
@@ -201,6 +192,6 @@ final class Converters {
       }
     }
     throw new IllegalArgumentException(
-        "no etcd on the PATH; name the program: --against etcd=/path/of/etcd");
+        "etcd was not found on the PATH; use --against etcd=/path/to/etcd");
   }
 }

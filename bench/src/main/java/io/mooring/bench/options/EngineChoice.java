@@ -23,8 +23,8 @@ public record EngineChoice(String engine, List<String> settings) {
         parts.length == 1 ? List.of() : List.of(parts[1].split(":(?=[\\w-]+=)", -1));
     if (!settings.stream().allMatch(setting -> setting.matches("[\\w-]+=.+"))) {
       throw new IllegalArgumentException(
-          "write settings as in rocksdb:compression=zstd:background-jobs=4, not "
-              + Secrets.hide(text));
+          "settings must have the form NAME=VALUE, as in"
+              + " rocksdb:compression=zstd:background-jobs=4");
     }
     return new EngineChoice(parts[0].toLowerCase(Locale.ROOT), settings);
   }

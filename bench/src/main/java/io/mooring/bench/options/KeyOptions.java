@@ -19,23 +19,24 @@ public final class KeyOptions {
   @Option(
       names = "--from",
       description =
-          "takes the keys and values of a backup of Mooring or etcd, in place of the next three."
-              + " The report shows none of them")
+          "Use the keys and values from a Mooring or etcd backup instead of generated data. They"
+              + " never appear in the report")
   private @Nullable Path backup;
 
-  @Option(names = "--keys", description = "keys in the store [10000; without a load 300000]")
+  @Option(names = "--keys", description = "Number of keys [10000; 300000 for the default workload]")
   private int count = 10_000;
 
   @Option(
       names = "--values",
       paramLabel = "KIND",
       description =
-          "random, or records that compress like a registry's [random; without a load records]")
+          "Kind of values: random, or records that compress like registry entries [random; records"
+              + " for the default workload]")
   private Values values = Values.RANDOM;
 
   @Option(
       names = "--value-size",
-      description = "of each value, such as 100 or 4KiB [256; of records 850]")
+      description = "Size of each value, such as 100 or 4KiB [256; 850 for records]")
   private @Nullable Integer valueBytes;
 
   private final Function<Path, Dataset> backups;

@@ -8,7 +8,9 @@ public final class MemberOptions {
 
   @Option(
       names = "--members",
-      description = "clusters of N members [1; with quiet, rolling or overload 3]")
+      description =
+          "Number of members per cluster [1; 3 with --production, fleet, quiet, quiet-faults,"
+              + " rolling or overload]")
   private @Nullable Integer count;
 
   private int usualCount = 1;
@@ -25,7 +27,7 @@ public final class MemberOptions {
   /** Refuses a load that kills a member, unless a majority would be left. */
   public void requireCluster(String load) {
     if (count() < 3) {
-      throw new IllegalArgumentException(load + " needs a cluster: --members 3");
+      throw new IllegalArgumentException(load + " requires a cluster; use --members 3");
     }
   }
 }

@@ -14,10 +14,13 @@ import org.jspecify.annotations.Nullable;
 /** What the benchmark borrows from the program around it, on whose modules it does not depend. */
 public interface Program {
 
+  /** The commit of a program that was not built from a Git checkout. */
+  String UNKNOWN_COMMIT = "unknown";
+
   /** Returns the version of Mooring. */
   String version();
 
-  /** Returns the commit that the program was built from, or {@code unknown}. */
+  /** Returns the commit that the program was built from, or {@link #UNKNOWN_COMMIT}. */
   String commit();
 
   /** Returns the command that starts a member, without flags. */

@@ -15,25 +15,25 @@ public final class RunOptions {
       names = "--engines",
       split = ",",
       description =
-          "these engines only. One may come again with settings:"
+          "Storage engines to compare, optionally with settings, as in"
               + " lmdb,rocksdb,rocksdb:compression=zstd [all]")
   private List<EngineChoice> engines = new ArrayList<>();
 
   @Option(
       names = "--engine-option",
       paramLabel = "ENGINE.NAME=VALUE",
-      description = "a setting for all targets with that engine; may be repeated")
+      description = "Engine setting for every target with that engine; can be repeated")
   private List<String> engineOptions = new ArrayList<>();
 
   @Option(
       names = "--against",
-      description = "a real etcd beside them, from the PATH; or etcd=/path/of/etcd")
+      description = "Also benchmark etcd: etcd to find it on the PATH, or etcd=/path/to/etcd")
   private @Nullable Path etcd;
 
   @Option(
       names = "--production",
       description =
-          "three members with TLS, a user with a role, the preset for a registry, and 100000 keys")
+          "Use three members with TLS, authentication, the registry preset and 100000 keys")
   private boolean production;
 
   @Option(
@@ -44,30 +44,36 @@ public final class RunOptions {
   @Option(
       names = "--like",
       description =
-          "adds the mix that a running Mooring or etcd has served; only reads its metrics")
+          "Add a workload with the request mix of a running Mooring or etcd member. Only its"
+              + " metrics are read")
   private @Nullable Endpoint like;
 
   @Option(
       names = "--endpoints",
       split = ",",
-      description = "measures running members; the keys they get are deleted at the end")
+      description = "Benchmark a running cluster. The keys written are deleted at the end")
   private List<Endpoint> endpoints = new ArrayList<>();
 
   /** Two cores are best shared with one. */
-  @Option(names = "--threads", description = "of the load generator [a quarter of the cores]")
+  @Option(
+      names = "--threads",
+      description = "Number of load generator threads [a quarter of the cores]")
   private int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
 
   @Option(
       names = "--data-dir",
-      description = "for the servers' data; choose the disk that you mean")
+      description =
+          "Directory for the members' data, on the disk you want to measure [the temporary"
+              + " directory]")
   private @Nullable Path dataDirectory;
 
   @Option(
       names = "--output",
-      description = "the page, with its figures as JSON beside it [mooring-bench-TIME.html]")
+      description =
+          "HTML report to write; a JSON file is written next to it [mooring-bench-TIME.html]")
   private @Nullable Path output;
 
-  @Option(names = "--markdown", description = "the page as Markdown, too")
+  @Option(names = "--markdown", description = "Also write the report as Markdown to this file")
   private @Nullable Path markdown;
 
   /** Returns the engines that were named; empty if none was. */

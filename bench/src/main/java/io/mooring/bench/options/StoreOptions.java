@@ -13,21 +13,20 @@ public final class StoreOptions {
 
   @Mixin private final KeyOptions keys;
 
-  @Option(
-      names = "--versions",
-      description = "of each key before the measurement: the depth of the history [1]")
+  @Option(names = "--versions", description = "Versions of each key to write before measuring [1]")
   private int versions = 1;
 
   @Option(
       names = "--order",
       paramLabel = "ORDER",
-      description = "in which the keys are loaded: scattered or sorted [scattered]")
+      description = "Order in which keys are loaded: scattered or sorted [scattered]")
   private LoadOrder order = LoadOrder.SCATTERED;
 
   @Option(
       names = "--leases",
       description =
-          "in the store, of which renew picks any [one for each client; without a load 10000]")
+          "Number of leases; renew picks one at random [one per client; 10000 for the default"
+              + " workload]")
   private @Nullable Integer leases;
 
   /**

@@ -31,7 +31,7 @@ public record Advice(Candidate choice, boolean decided, String text) {
 
   /** Advises nothing, since no answer is reliable. */
   static Advice none(Candidate baseline, List<Doubt> doubts) {
-    return new Advice(baseline, false, "No advice from this run: " + causes(doubts));
+    return new Advice(baseline, false, "No recommendation from this run: " + causes(doubts));
   }
 
   /** Adds what the advice leaves out, if any of the answers is void. */
@@ -45,7 +45,10 @@ public record Advice(Candidate choice, boolean decided, String text) {
       return this;
     }
     String gap =
-        "No advice on " + Text.join(subjects, "or") + ": " + causes(doubts.against(answers));
+        "No recommendation on "
+            + Text.join(subjects, "or")
+            + ": "
+            + causes(doubts.against(answers));
     return new Advice(choice, decided, text + " " + gap);
   }
 
@@ -66,7 +69,9 @@ public record Advice(Candidate choice, boolean decided, String text) {
     List<Candidate> able =
         measured.stream().filter(it -> rates.stream().allMatch(rate -> carries(it, rate))).toList();
     String demand =
-        rates.isEmpty() ? "" : "carry twice your " + Unit.PER_SECOND.format(rates.get(0).demand);
+        rates.isEmpty()
+            ? ""
+            : "sustain twice your rate of " + Unit.PER_SECOND.format(rates.get(0).demand);
     Advice advice;
     if (!rates.isEmpty() && !able.isEmpty()) {
       advice = cheapest(answers, able, baseline, demand);
@@ -75,9 +80,10 @@ public record Advice(Candidate choice, boolean decided, String text) {
     } else {
       advice = cheapest(answers, measured, baseline, "hold this store");
     }
-    String tooSlow = able.isEmpty() ? "No engine is shown to " + demand + " on this machine. " : "";
+    String tooSlow =
+        able.isEmpty() ? "No engine was shown to " + demand + " on this machine. " : "";
     boolean onHeap = advice.choice.engine.equals("memory") || advice.text.contains("(memory");
-    String heap = onHeap ? " The engine memory needs -Xmx" + heapMib + "m for this data." : "";
+    String heap = onHeap ? " The memory engine needs -Xmx" + heapMib + "m for this data." : "";
     return new Advice(advice.choice, advice.decided, tooSlow + advice.text + heap);
   }
 
@@ -101,8 +107,9 @@ public record Advice(Candidate choice, boolean decided, String text) {
     Candidate choice = left.contains(baseline) ? baseline : left.get(0);
     String reason =
         able.size() == 1
-            ? ": no other is shown to %s."
-            : ": of those that %s, none is shown to be cheaper in RAM, or else in disk.";
+            ? ": it is the only one shown to %s."
+            : ": among the engines that %s, none is significantly cheaper in RAM or, as a"
+                + " tiebreaker, in disk space.";
     return new Advice(choice, true, choose(choice) + reason.formatted(ability));
   }
 
@@ -116,20 +123,21 @@ public record Advice(Candidate choice, boolean decided, String text) {
       }
     }
     return reasons.isEmpty()
-        ? choose(baseline) + ": this run shows no reason for another."
+        ? choose(baseline) + ": this run shows no reason to switch."
         : choose(baseline) + ", unless you need " + Text.join(reasons, "or") + ".";
   }
 
   private static String choose(Candidate choice) {
-    return (choice.isCurrent ? "Keep" : "Take") + " the engine " + choice.name;
+    return (choice.isCurrent ? "Keep" : "Switch to") + " " + choice.name;
   }
 
   /** Returns what stands before the {@link #setting}: steps only if there is a switch. */
   String steps() {
     return decided && !choice.isCurrent
-        ? "To switch, put this into the configuration file of each member, and restart one at a"
-            + " time. Each converts its store; wait until its /readyz passes."
-        : "The setting of " + (decided ? "that engine:" : "the baseline:");
+        ? "To switch, add this to each member's configuration file and restart the members one at a"
+            + " time. Each converts its data at startup; wait for its /readyz check to pass"
+            + " before continuing."
+        : "Configuration for " + (decided ? "this engine:" : "the baseline:");
   }
 
   /** Returns the lines for the configuration file of a member. */

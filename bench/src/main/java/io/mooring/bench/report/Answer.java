@@ -11,7 +11,7 @@ import java.util.List;
  */
 record Answer(Need need, String load, Metric metric, List<String> ranking) {
 
-  static final String NO_DIFFERENCE = "no difference shown";
+  static final String NO_DIFFERENCE = "no significant difference";
 
   /** A few megabytes are no reason to choose an engine, and a small store is mostly buffers. */
   private static final double SMALL_BYTES = 256 << 20;

@@ -5,11 +5,11 @@ package io.mooring.bench.report;
  * details.
  */
 public enum Doubt {
-  ONE_ROUND("it has only one round"),
+  ONE_ROUND("only one round was run"),
   WARMING_UP("engines were still warming up"),
   BUSY_MACHINE("the machine was busy"),
-  LOST_CANDIDATE("a candidate could not be measured"),
-  INTERRUPTED("it was interrupted");
+  LOST_CANDIDATE("an engine could not be measured"),
+  INTERRUPTED("the run was interrupted");
 
   final String cause;
 

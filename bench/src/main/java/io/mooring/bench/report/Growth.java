@@ -17,12 +17,12 @@ public record Growth(String option, List<Integer> steps, List<Section> sections)
 
   /** Returns a heading such as {@code put by keys}. */
   public String title() {
-    return sections.get(0).name() + " by " + option;
+    return Labels.of(sections.get(0).name()) + " by " + option;
   }
 
   /** Says what was measured. */
   public String description() {
-    return "Each step has new servers. The first: " + sections.get(0).description();
+    return "Each step uses new members. First step: " + sections.get(0).description();
   }
 
   /** Returns the quantities by their titles, each with a metric for every step, named after it. */

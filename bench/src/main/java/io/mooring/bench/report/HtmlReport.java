@@ -91,16 +91,16 @@ public final class HtmlReport {
       return report.verdict().headline();
     }
     if (!report.growth().isEmpty()) {
-      return "What changes with --" + report.growth().get(0).option();
+      return "Scaling with --" + report.growth().get(0).option();
     }
     int loads = report.sections().size();
-    return loads == 1 ? report.sections().get(0).headline() : loads + " loads compared";
+    return loads == 1 ? report.sections().get(0).headline() : loads + " workloads compared";
   }
 
   private void verdict(Verdict verdict) {
     out.append("<div class=\"grid\">\n");
     if (!verdict.table().isEmpty()) {
-      openCard("card wide answers", "By need", Verdict.METHOD);
+      openCard("card wide answers", "Best engine by criterion", Verdict.METHOD);
       table(verdict.table());
       out.append("</div>\n");
     }
@@ -112,7 +112,7 @@ public final class HtmlReport {
   private void section(int index, boolean single) {
     Section section = report.sections().get(index);
     if (!single) {
-      element("p", "kicker", section.name());
+      element("p", "kicker", Labels.of(section.name()));
       element("h2", "", section.headline());
     }
     element("p", "soft", section.description());
@@ -135,7 +135,7 @@ public final class HtmlReport {
       out.append("</div>\n");
     }
     if (!section.details().isEmpty()) {
-      openCard("card wide", "In detail", "Medians of the rounds");
+      openCard("card wide", "Details", "Median of all rounds");
       table(report.table("", section.details(), Metric::text));
       out.append("</div>\n");
     }
@@ -150,7 +150,7 @@ public final class HtmlReport {
     out.append("<div class=\"grid\">\n");
     for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
       Metric first = curve.getValue().get(0);
-      openCard("card", Metric.label(curve.getKey()), sentence(direction(first)));
+      openCard("card", Labels.of(curve.getKey()), sentence(direction(first)));
       chart(
           first.targets(),
           "data-growth=\"%s\" data-metric=\"%s\"".formatted(index, curve.getKey()));
@@ -161,7 +161,7 @@ public final class HtmlReport {
   }
 
   private static String direction(Metric metric) {
-    return metric.moreIsBetter ? "more is better" : "less is better";
+    return metric.moreIsBetter ? "higher is better" : "lower is better";
   }
 
   private void bars(Metric metric, boolean wide) {
@@ -219,7 +219,7 @@ public final class HtmlReport {
   private void histogram(Latencies latencies) {
     Metric samples = latencies.samples();
     List<String> targets = report.targetsIn(List.of(samples));
-    openCard("card wide", "Histogram of latencies", latencies.subject + ", in all rounds");
+    openCard("card wide", "Latency histogram", latencies.subject + ", all rounds");
     out.append("<div class=\"scroll\"><table class=\"histogram\">");
     row("th", Report.row("", targets.stream()));
     for (Metric bucket : latencies.buckets()) {
@@ -241,10 +241,7 @@ public final class HtmlReport {
   }
 
   private void curves(int index, Section section) {
-    openCard(
-        "card wide",
-        "From the first second",
-        "Requests or events a second while a target warms up.");
+    openCard("card wide", "Warm-up", "Requests or events per second while each target warms up.");
     chart(section.curves().warmUp().keySet(), "data-section=\"" + index + "\"");
     out.append("</div>\n");
   }
@@ -268,7 +265,7 @@ public final class HtmlReport {
   }
 
   private void rounds(Section section) {
-    out.append("<details><summary>Every round</summary><div class=\"scroll\"><table>\n");
+    out.append("<details><summary>Individual rounds</summary><div class=\"scroll\"><table>\n");
     for (Metric metric : section.metrics()) {
       for (String target : metric.targets()) {
         Stream<String> values = metric.values(target).stream().map(metric.unit::format);
@@ -284,26 +281,26 @@ public final class HtmlReport {
     fact("System", report.machine().system());
     fact("Commit", report.commit());
     if (!report.machine().fileSystem().isEmpty()) {
-      fact("Data on", report.machine().fileSystem());
+      fact("File system", report.machine().fileSystem());
     }
     fact(
         "Load generator",
-        "at most "
+        "up to "
             + Unit.PER_SECOND.format(report.ceilingPerSecond())
-            + ", measured against a server that does nothing");
+            + ", measured against a no-op server");
     report.targets().forEach(target -> fact(target.name(), target.version()));
     out.append("</dl>\n");
-    element("p", "soft", "This benchmark again:");
+    element("p", "soft", "To repeat this benchmark:");
     element("pre", "", report.command());
     element("p", "soft", "The targets were started with:");
     report.targets().forEach(target -> element("pre", "", target.command()));
     out.append(
         """
-        <p><a id="raw" download="benchmark.json">All figures as JSON</a></p>
+        <p><a id="raw" download="benchmark.json">Download all results as JSON</a></p>
         </details>
-        <p class="soft" style="margin-top:28px">Bars show the median of the rounds, thin lines the \
-        lowest and the highest. Targets took turns on the same machine, and the load generator ran \
-        there too: trust the ratios more than the figures.</p>
+        <p class="soft" style="margin-top:28px">Bars show the median of all rounds, and thin lines \
+        the range. Targets were measured in turn on the machine that also ran the load generator, \
+        so ratios are more reliable than absolute figures.</p>
         """);
   }
 
@@ -336,13 +333,13 @@ public final class HtmlReport {
     return text.replace("&", "&amp;")
         .replace("<", "&lt;")
         .replace("\"", "&quot;")
-        .replaceAll("(?<=[0-9]) (?=([µm]?s|[KMG]?i?B|[%×])\\b|[%×] )", "&nbsp;");
+        .replaceAll("(?<=[0-9]) (?=([µm]?s|[KMG]?i?B)\\b)", "&nbsp;");
   }
 
   private static String resource(String name) throws IOException {
     try (InputStream in = HtmlReport.class.getResourceAsStream(name)) {
       if (in == null) {
-        throw new IOException("the program lacks its file " + name);
+        throw new IOException("mooring.jar is missing the resource " + name);
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }

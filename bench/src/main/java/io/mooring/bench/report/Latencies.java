@@ -54,7 +54,7 @@ public final class Latencies {
 
   /** Returns the number of samples of each target. */
   Metric samples() {
-    Metric samples = new Metric("Latency samples", "of all rounds", Unit.COUNT, true);
+    Metric samples = new Metric("Latency samples", "all rounds", Unit.COUNT, true);
     counts.forEach((target, buckets) -> samples.add(target, (double) LongStream.of(buckets).sum()));
     return samples;
   }

@@ -33,13 +33,13 @@ public final class MarkdownReport {
       paragraph("```yaml\n" + verdict.advice().setting() + "```");
     }
     for (Section section : report.sections()) {
-      paragraph("## " + section.name());
+      paragraph("## " + Labels.of(section.name()));
       paragraph("**" + section.headline() + "**");
       paragraph(section.description());
       table(report.table("", section.metrics(), MarkdownReport::withSpread));
       figures(section.details());
       if (!section.latencies().isEmpty()) {
-        paragraph(section.latencies().subject + ", by their latency:");
+        paragraph(section.latencies().subject + ", by latency:");
         List<Metric> rows = new ArrayList<>(section.latencies().buckets());
         rows.add(section.latencies().samples());
         figures(rows);
@@ -49,25 +49,25 @@ public final class MarkdownReport {
       paragraph("## " + growth.title());
       paragraph(growth.description());
       for (Map.Entry<String, List<Metric>> curve : growth.curves().entrySet()) {
-        paragraph("### " + Metric.label(curve.getKey()));
+        paragraph("### " + Labels.of(curve.getKey()));
         figures(curve.getValue());
       }
     }
-    paragraph("## How it was measured");
+    paragraph("## Method");
     Machine machine = report.machine();
     paragraph(
-        "On %s, %s, data on %s, finished at %s."
+        "Measured on %s, %s, with data on %s. Finished at %s."
             .formatted(
                 machine.hardware(), machine.system(), machine.fileSystem(), report.finished()));
     paragraph(
-        "Targets took turns on this machine, which the load generator shares. Figures are medians"
-            + " of the rounds, some with the lowest and the highest in brackets. The generator"
-            + " itself reaches "
+        "Targets were measured in turn on this machine, which also ran the load generator. Figures"
+            + " are medians of all rounds, with the range in parentheses where shown. The load"
+            + " generator reaches "
             + Unit.PER_SECOND.format(report.ceilingPerSecond())
-            + " against a server that does nothing.");
+            + " against a no-op server.");
     out.append("- commit: ").append(report.commit()).append('\n');
     report.targets().forEach(it -> out.append("- " + it.name() + ": " + it.version() + "\n"));
-    out.append("\nThe same again:\n\n    ").append(report.command()).append('\n');
+    out.append("\nTo repeat this benchmark:\n\n    ").append(report.command()).append('\n');
     return out.toString();
   }
 

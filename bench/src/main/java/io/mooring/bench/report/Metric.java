@@ -113,7 +113,7 @@ public final class Metric {
     if (!values(baseline).isEmpty() && median(baseline) > 0) {
       for (String target : targets()) {
         if (!target.equals(baseline)) {
-          copy.note(target, Text.format("%.2f × %s", median(target) / median(baseline), baseline));
+          copy.note(target, Text.format("%.2f× %s", median(target) / median(baseline), baseline));
         }
       }
     }
@@ -132,15 +132,7 @@ public final class Metric {
   }
 
   String label() {
-    return label(title);
-  }
-
-  /**
-   * Returns a title for people, to whom "memory" in a table is the engine of that name. The words
-   * before a colon name a member, and stay.
-   */
-  static String label(String title) {
-    return title.replaceAll("[Mm]emory(?![^:]*:)", "RAM");
+    return Labels.of(title);
   }
 
   /** Returns the names of the targets that have values, in the order of their first. */

@@ -2,10 +2,10 @@ package io.mooring.bench.report;
 
 /** What a user may need of an engine. The {@link Verdict} answers each need by itself. */
 public enum Need {
-  SPEED("Fastest", "more speed", 1.05),
+  SPEED("Highest throughput", "higher throughput", 1.05),
   LATENCY("Lowest latency", "lower latency", 1.25),
   MEMORY("Least RAM", "less RAM", 1.2),
-  DISK("Least disk", "less disk", 1.2);
+  DISK("Least disk", "less disk space", 1.2);
 
   final String title;
   final String wish;

@@ -60,7 +60,7 @@ public record Ratio(double value, double low, double high) {
   }
 
   String text() {
-    return Text.format("%.2f ×", value);
+    return Text.format("%.2f×", value);
   }
 
   String interval() {

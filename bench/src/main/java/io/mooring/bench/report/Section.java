@@ -107,7 +107,7 @@ public record Section(
     Metric lead = metrics.get(0);
     List<String> ranking = lead.ranking();
     String best = ranking.get(0);
-    String first = "%s: %s has %s".formatted(lead.label(), best, lead.text(best));
+    String first = "%s: %s at %s".formatted(lead.label(), best, lead.text(best));
     List<String> others = ranking.stream().skip(1).map(it -> compared(lead, best, it)).toList();
     return others.isEmpty() ? first + "." : first + ", " + Text.join(others, "and") + ".";
   }
@@ -116,8 +116,8 @@ public record Section(
     Ratio ratio = Ratio.between(lead, best, other);
     String text =
         lead.moreIsBetter && lead.median(other) > 0
-            ? Text.format("%.1f × %s", ratio.value(), other)
-            : other + " has " + lead.text(other);
+            ? Text.format("%.1f× %s", ratio.value(), other)
+            : other + " at " + lead.text(other);
     boolean unclear = lead.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;
     return unclear ? text + " (" + Answer.NO_DIFFERENCE + ")" : text;
   }

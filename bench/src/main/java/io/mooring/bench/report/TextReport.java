@@ -33,17 +33,17 @@ public final class TextReport {
     for (Section section : report.sections()) {
       List<Metric> decisive = section.metrics().stream().filter(it -> it.need != null).toList();
       if (verdict != null && !decisive.isEmpty()) {
-        figures(section.name(), decisive);
+        figures(Labels.of(section.name()), decisive);
         continue;
       }
       paragraph(List.of(section.headline()));
       List<Metric> rows = new ArrayList<>(section.metrics());
       rows.add(section.latencies().samples());
-      figures(section.name(), rows);
+      figures(Labels.of(section.name()), rows);
     }
     for (Growth growth : report.growth()) {
       paragraph(List.of(growth.title()));
-      growth.curves().forEach((title, steps) -> figures(Metric.label(title), steps));
+      growth.curves().forEach((title, steps) -> figures(Labels.of(title), steps));
     }
     return out.toString();
   }

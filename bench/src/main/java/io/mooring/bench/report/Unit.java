@@ -19,7 +19,7 @@ public enum Unit {
   public String format(double value) {
     return switch (this) {
       case PER_SECOND -> number(value) + "/s";
-      case PERCENT -> number(value) + " %";
+      case PERCENT -> number(value) + "%";
       case COUNT -> number(value);
       case MICROSECONDS ->
           value < 1_000

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
 
   static final String METHOD =
-      "A lead is how many times as good an engine is as the next, over paired rounds. Its interval"
-          + " has a confidence of 95 %.";
+      "The lead is the ratio between the best engine and the runner-up over paired rounds, shown"
+          + " with its 95% confidence interval.";
 
   /**
    * Compares the candidates. Returns null if no need has a figure for all that are left.
@@ -51,7 +51,9 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
         || answers.get(0).ranking().size() == 1) {
       return advice.text();
     }
-    return winners.isEmpty() ? "No engine is shown to be the best." : String.join(" ", winners);
+    return winners.isEmpty()
+        ? "No engine is significantly better than the others."
+        : String.join(" ", winners);
   }
 
   /** Returns the answers as rows below a heading; nothing if only one engine is left. */
@@ -60,7 +62,7 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
       return List.of();
     }
     List<List<String>> rows = new ArrayList<>();
-    rows.add(List.of("Need", "Best", "Lead", "Interval"));
+    rows.add(List.of("Criterion", "Best", "Lead", "95% interval"));
     for (Answer answer : answers) {
       String next = answer.ranking().get(1);
       Ratio lead = answer.leadOver(next);

@@ -29,7 +29,7 @@ public final class Waits {
     } catch (ExecutionException e) {
       throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     } catch (TimeoutException e) {
-      throw new IOException("the server needs more than " + seconds + " s", e);
+      throw new IOException("the server did not respond within " + seconds + " s", e);
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }

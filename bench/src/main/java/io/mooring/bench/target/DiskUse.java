@@ -96,7 +96,7 @@ public record DiskUse(double totalBytes, double engineBytes, double logBytes) {
       String line = new String(du.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
       int tab = line.indexOf('\t');
       if (tab < 0) {
-        throw new IOException("du cannot measure " + directory);
+        throw new IOException("du failed to measure " + directory);
       }
       bytes += Long.parseLong(line.substring(0, tab)) * 1_024;
     }

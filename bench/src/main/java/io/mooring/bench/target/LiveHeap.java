@@ -36,7 +36,7 @@ public final class LiveHeap {
       return Double.parseDouble(total.group(1));
     }
     warnings.add(
-        "The heap was not measured: " + String.join(" ", output.lines().limit(2).toList()));
+        "Could not measure the heap: " + String.join(" ", output.lines().limit(2).toList()));
     return Double.NaN;
   }
 }

@@ -321,7 +321,7 @@ public final class LocalServers implements Target {
           List<String> lines = Files.readAllLines(members.get(started.getKey()).log);
           return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
         } catch (IOException e) {
-          return "it has ended, and its log cannot be read";
+          return "the process exited and its log cannot be read";
         }
       }
     }

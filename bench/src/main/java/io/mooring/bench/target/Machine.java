@@ -33,8 +33,7 @@ public record Machine(
 
   /** Returns the processor and the memory as a part of a sentence. */
   public String hardware() {
-    String model = processor.isEmpty() ? "an unknown processor" : processor;
-    return Text.format("%d cores of %s with %,d MiB of memory", cores, model, memoryMib);
+    return Text.format("%d cores of %s with %,d MiB of memory", cores, processor, memoryMib);
   }
 
   /** Whether a directory only looks like one on a disk. */
@@ -58,7 +57,9 @@ public record Machine(
         return line.substring(colon + 1).strip();
       }
     }
-    return "";
+    // Linux on ARM has no such line, and other systems have no /proc.
+    return System.getenv()
+        .getOrDefault("PROCESSOR_IDENTIFIER", System.getProperty("os.arch") + " CPU");
   }
 
   /**

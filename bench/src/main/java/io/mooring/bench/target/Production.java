@@ -25,7 +25,8 @@ import java.util.UUID;
 public record Production(Path certificates) {
   /** A sentence for a report, with a blank before it. */
   public static final String DESCRIPTION =
-      " With --production: TLS, a user with a role, and Mooring's preset for a registry.";
+      " With --production: TLS, authentication as a user with a role, and Mooring's registry"
+          + " preset.";
 
   private static final String USER = "bench";
   private static final String ROOT = "root";

@@ -54,7 +54,7 @@ public enum Recipients {
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
     } while (System.nanoTime() - deadlineNs < 0);
-    throw new IOException("none of " + members + " is the leader; name all members");
+    throw new IOException("none of " + members + " is the leader; list all members in --endpoints");
   }
 
   public static StatusResponse status(Endpoint member, Connector connector) throws IOException {
@@ -71,10 +71,10 @@ public enum Recipients {
       return "";
     }
     return switch (this) {
-      case ALL -> " The clients spread over all %s members.".formatted(members);
-      case LEADER -> " All clients send to the leader of %s members.".formatted(members);
+      case ALL -> " Clients are spread across all %s members.".formatted(members);
+      case LEADER -> " All clients use the leader of %s members.".formatted(members);
       case FOLLOWERS ->
-          " The clients spread over the followers in a cluster of %s members.".formatted(members);
+          " Clients are spread across the followers of a %s-member cluster.".formatted(members);
     };
   }
 }

@@ -35,7 +35,7 @@ public record RegistryServer(String name, int port, Path directory, Process proc
               .map(entry -> entry.getName().replaceFirst(".*/eureka-core-([0-9.]+)\\.jar", "$1"))
               .filter(found -> found.matches("[0-9.]+"))
               .findAny()
-              .orElseThrow(() -> new IOException(jar + " has no Eureka server"));
+              .orElseThrow(() -> new IOException(jar + " does not contain a Eureka server"));
     }
     int port = freePort();
     return start(

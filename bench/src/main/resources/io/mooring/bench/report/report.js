@@ -11,7 +11,7 @@ function colour(name) {
 const UNITS = {
   PER_SECOND: [1000, "", "k", "M"],
   COUNT: [1000, "", "k", "M"],
-  PERCENT: [1, " %"],
+  PERCENT: [1, "%"],
   MICROSECONDS: [1000, " µs", " ms", " s"],
   BYTES: [1024, " B", " KiB", " MiB", " GiB"],
 };

@@ -37,6 +37,6 @@ class Http1RepliesTest {
   @Test
   void anotherProtocolIsAnError() {
     assertThatThrownBy(() -> new Http1Replies().read(ByteBuffer.wrap("SSH-2\n".getBytes(UTF_8))))
-        .hasMessageContaining("not HTTP/1.1");
+        .hasMessageContaining("not valid HTTP/1.1");
   }
 }

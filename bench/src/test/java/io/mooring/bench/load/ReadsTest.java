@@ -58,8 +58,8 @@ class ReadsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void wrongRepliesAreNoted(boolean direct) {
-    assertThat(read(reply(3), direct).wrong).isEqualTo("a key has the value of another");
+    assertThat(read(reply(3), direct).wrong).isEqualTo("a key has another key's value");
     assertThat(read(Arrays.copyOf(reply(2), 30), direct).wrong)
-        .isEqualTo("a reply does not decode");
+        .isEqualTo("cannot decode a response");
   }
 }

@@ -69,7 +69,7 @@ class ReportTest {
   @Test
   void aHeadlineHasTheFirstMetricAlone() {
     assertThat(section(RATE, MEMORY).headline())
-        .isEqualTo("Throughput: lmdb has 61,200/s, 2.1 × rocksdb.");
+        .isEqualTo("Throughput: lmdb at 61,200/s, 2.1× rocksdb.");
   }
 
   @Test
@@ -79,16 +79,15 @@ class ReportTest {
             .add("a", 2_000_000)
             .add("b", 1_000_000)
             .add("c", 4_000_000);
-    assertThat(section(restart).headline())
-        .isEqualTo("Restart: b has 1 s, a has 2 s and c has 4 s.");
+    assertThat(section(restart).headline()).isEqualTo("Restart: b at 1 s, a at 2 s and c at 4 s.");
   }
 
   @Test
   void aMedianOfZeroIsNoTie() {
     Metric rate = new Metric("Throughput", "", Unit.PER_SECOND, true).add("a", 300).add("b", 0);
-    assertThat(section(rate).headline()).endsWith(": a has 300/s, b has 0/s.");
+    assertThat(section(rate).headline()).endsWith(": a at 300/s, b at 0/s.");
     rate.add("b", 0).add("b", 300);
-    assertThat(section(rate).headline()).endsWith("(no difference shown).");
+    assertThat(section(rate).headline()).endsWith("(no significant difference).");
   }
 
   @Test
@@ -99,16 +98,16 @@ class ReportTest {
             .add("a", 120)
             .add("b", 105)
             .add("b", 110);
-    assertThat(section(close).headline()).contains("a has 110/s", "(no difference shown)");
+    assertThat(section(close).headline()).contains("a at 110/s", "(no significant difference)");
     close.add("a", 300).add("a", 300);
-    assertThat(section(close).headline()).endsWith("(no difference shown).");
+    assertThat(section(close).headline()).endsWith("(no significant difference).");
   }
 
   @Test
   void thePageNeedsNoOtherFile() throws IOException {
     String page = HtmlReport.of(report());
     assertThat(page)
-        .contains("<h1>Throughput: lmdb has", "Puts &lt;only>", "the machine was busy")
+        .contains("<h1>Throughput: lmdb at", "Puts &lt;only>", "the machine was busy")
         .contains("uPlot=function", "\"warmUp\":{\"lmdb\":[1000.0,2000.0]}")
         .doesNotContain("src=\"", "<link", "@import");
   }
@@ -155,9 +154,9 @@ class ReportTest {
       assertThat(form)
           .containsSubsequence(
               "the machine was busy",
-              "Fastest",
-              "2.06 ×, lmdb over rocksdb",
-              "Keep the engine rocksdb, unless you need more speed (lmdb, 2.06 ×).",
+              "Highest throughput",
+              "2.06×, lmdb over rocksdb",
+              "Keep rocksdb, unless you need higher throughput (lmdb, 2.06×).",
               "storage-engine: rocksdb",
               "Throughput")
           .doesNotContain("To switch", "Memory");
@@ -167,13 +166,14 @@ class ReportTest {
   @Test
   void aBadRunHasTheSettingOfTheBaselineAndNoAdvice() throws IOException {
     Report report = withVerdict("rocksdb", Set.of(Doubt.BUSY_MACHINE));
-    assertThat(HtmlReport.of(report)).contains("<h1>No advice from this run");
+    assertThat(HtmlReport.of(report)).contains("<h1>No recommendation from this run");
     assertThat(forms(report))
         .allSatisfy(
             form ->
                 assertThat(form)
-                    .contains("No advice from this run", "unreliable", "storage-engine: rocksdb")
-                    .doesNotContain("Keep", "Take", "To switch"));
+                    .contains(
+                        "No recommendation from this run", "unreliable", "storage-engine: rocksdb")
+                    .doesNotContain("Keep", "Switch", "To switch"));
   }
 
   @Test
@@ -236,7 +236,7 @@ class ReportTest {
     Section shown = section(unknown, RATE).snapshot(text -> text);
 
     assertThat(shown.metrics()).map(metric -> metric.title).containsExactly("Throughput");
-    assertThat(shown.warnings()).contains("Not measurable on this system: RAM.");
+    assertThat(shown.warnings()).contains("Not measurable on this system: Anonymous RSS.");
     assertThat(shown.headline()).isEqualTo(section(RATE).headline());
     assertThat(section(unknown).snapshot(text -> text).headline())
         .isEqualTo("No target could be measured.");
@@ -250,8 +250,24 @@ class ReportTest {
   }
 
   @Test
+  void theJsonKeepsTheTitleOfARenamedMetric() {
+    assertThat(MarkdownReport.of(report())).contains("| Anonymous RSS |");
+    assertThat(JsonReport.of(report())).contains("\"title\":\"Memory\"").doesNotContain("RSS");
+  }
+
+  @Test
+  void aMetricNotesItsRatioToABaseline() {
+    Metric time = Metric.time("Get", "").add("lmdb", 300).add("etcd", 400);
+    assertThat(time.comparedWith("etcd").text("lmdb")).isEqualTo("300 µs (0.75× etcd)");
+    assertThat(time.comparedWith("etcd").text("etcd")).isEqualTo("400 µs");
+    assertThat(time.comparedWith("absent").text("lmdb")).isEqualTo("300 µs");
+  }
+
+  @Test
   void aMemberOnTheEngineMemoryKeepsItsName() {
-    assertThat(Metric.label("memory: memory, last third")).isEqualTo("memory: RAM, last third");
-    assertThat(Metric.label("memory 3: memory, last third")).isEqualTo("memory 3: RAM, last third");
+    assertThat(Labels.of("memory: memory, last third"))
+        .isEqualTo("memory: anonymous RSS, last third");
+    assertThat(Labels.of("memory 3: memory, last third"))
+        .isEqualTo("memory 3: anonymous RSS, last third");
   }
 }

@@ -65,16 +65,20 @@ class VerdictTest {
   @Test
   void answersEachNeedAndSaysWhenToLeaveTheDefault() {
     Verdict verdict = verdict(usual(0));
-    assertThat(verdict.headline()).isEqualTo("Fastest: memory. Least disk: " + ZSTD + ".");
+    assertThat(verdict.headline())
+        .isEqualTo("Highest throughput: memory. Least disk: " + ZSTD + ".");
     assertThat(verdict.table().subList(1, 3))
         .containsExactly(
-            List.of("Fastest", "memory", "1.50 ×, memory over lmdb", "1.43 to 1.58"),
+            List.of("Highest throughput", "memory", "1.50×, memory over lmdb", "1.43 to 1.58"),
             List.of(
-                "Least RAM", "no difference shown", "1.07 ×, lmdb over " + ZSTD, "0.89 to 1.28"));
+                "Least RAM",
+                "no significant difference",
+                "1.07×, lmdb over " + ZSTD,
+                "0.89 to 1.28"));
     assertThat(verdict.advice().text())
         .isEqualTo(
-            "Keep the engine lmdb, unless you need more speed (memory, 1.50 ×) or less disk"
-                + " (rocksdb:compression=zstd, 3.00 ×). The engine memory needs -Xmx640m for this"
+            "Keep lmdb, unless you need higher throughput (memory, 1.50×) or less disk space"
+                + " (rocksdb:compression=zstd, 3.00×). The memory engine needs -Xmx640m for this"
                 + " data.");
     assertThat(verdict.advice().steps()).doesNotContain("switch");
   }
@@ -92,7 +96,7 @@ class VerdictTest {
     assertThat(advice.choice().name()).isEqualTo(engine);
     assertThat(advice.decided()).isEqualTo(decided);
     assertThat(advice.steps().startsWith("To switch")).isEqualTo(isSwitch);
-    assertThat(advice.text()).contains("twice your " + Unit.PER_SECOND.format(rate));
+    assertThat(advice.text()).contains("twice your rate of " + Unit.PER_SECOND.format(rate));
   }
 
   @Test
@@ -105,17 +109,17 @@ class VerdictTest {
   void theDiskOfASmallStoreIsNoReasonToSwitch() {
     Verdict verdict = verdict(put(speed(90, 90, 90).demanded(1), size(Need.DISK, 40, 60, 10)));
     assertThat(verdict.headline()).startsWith("Least disk: rocksdb");
-    assertThat(verdict.advice().text()).startsWith("Keep the engine lmdb");
+    assertThat(verdict.advice().text()).startsWith("Keep lmdb");
   }
 
   @Test
   void aSurvivorIsAdvisedOnlyIfTheOthersWereAtFault() {
     Set<String> lost = Set.of("lmdb", "memory");
     assertThat(verdict(lost, Set.of(), usual(0)).headline())
-        .isEqualTo("Take the engine " + ZSTD + ": no other is shown to hold this store.");
+        .isEqualTo("Switch to " + ZSTD + ": it is the only one shown to hold this store.");
     Advice none = verdict(lost, Set.of(Doubt.LOST_CANDIDATE), usual(5_000)).advice();
     assertThat(none.text())
-        .isEqualTo("No advice from this run: a candidate could not be measured.");
+        .isEqualTo("No recommendation from this run: an engine could not be measured.");
     assertThat(none.setting()).isEqualTo("storage-engine: lmdb\n");
     assertThat(none.decided()).isFalse();
   }
@@ -129,7 +133,7 @@ class VerdictTest {
   @Test
   void aLeaderThatStillRisesStillLeads() {
     Verdict verdict = withDoubt(Doubt.WARMING_UP, "memory");
-    assertThat(verdict.headline()).startsWith("Fastest: memory.");
+    assertThat(verdict.headline()).startsWith("Highest throughput: memory.");
     assertThat(verdict.advice()).isEqualTo(verdict(usual(5_000)).advice());
   }
 
@@ -148,24 +152,24 @@ class VerdictTest {
     assertThat(verdict.headline()).isEqualTo("Least disk: " + ZSTD + ".");
     assertThat(verdict.table())
         .map(row -> row.get(0))
-        .containsExactly("Need", "Fastest (unreliable)", "Least RAM", "Least disk");
+        .containsExactly("Criterion", "Highest throughput (unreliable)", "Least RAM", "Least disk");
     assertThat(verdict.advice().decided()).as("no engine is shown to carry the rate").isFalse();
     assertThat(verdict.advice().text())
-        .startsWith("Keep the engine lmdb, unless you need less disk")
-        .endsWith("No advice on speed: " + doubt.cause + ".");
+        .startsWith("Keep lmdb, unless you need less disk")
+        .endsWith("No recommendation on speed: " + doubt.cause + ".");
   }
 
   @Test
   void eachLoadHasItsOwnFastestEngine() {
     Section get = Section.of("get", "", List.of(speed(90, 50, 50), size(Need.DISK, 1, 1, 1)));
     assertThat(verdict(usual(0), get).headline())
-        .isEqualTo("Fastest under put: memory. Fastest under get: lmdb.");
+        .isEqualTo("Highest throughput under put: memory. Highest throughput under get: lmdb.");
   }
 
   @Test
   void onlyEnginesAndOnlyFiguresThatAllHaveCount() {
     assertThat(verdict(put(speed(100, 150, 90).add("etcd", 900))).headline())
-        .isEqualTo("Fastest: memory.");
+        .isEqualTo("Highest throughput: memory.");
     assertThat(
             Verdict.of(
                 List.of(put(speed(1, 2))), ENGINES, Set.of(), new Doubts(Set.of(), Set.of()), 0))

@@ -122,9 +122,9 @@ class AcceptanceIT {
           .contains("lmdb", "memory")
           .containsSubsequence(
               "! One round",
-              "Fastest",
+              "Highest throughput",
               "Lowest latency",
-              "No advice on speed or latency: it has only one round",
+              "No recommendation on speed or latency: only one round was run",
               "storage-engine: lmdb")
           .doesNotContain("failed");
     }

@@ -31,11 +31,11 @@ class SoakIT {
   @Tag("soak")
   void aRegistryWhoseHistoryFillsTheQuotaRefusesAndLosesNothing() {
     assertThat(bench("soak", "--rate=200", "--seconds=5", "--quota=16MiB"))
-        .containsPattern("Refused calls +0\n")
-        .containsPattern("Vanished instances +0\n")
+        .containsPattern("Rejected requests +0\n")
+        .containsPattern("Lost instances +0\n")
         .containsPattern("Missed events +0\n")
         .containsPattern("Failed backups +0\n")
-        .containsPattern("Quotas written +[1-9]")
+        .containsPattern("Data written, in quotas +[1-9]")
         .containsPattern("memory: replacement +[1-9]")
         .containsPattern("rocksdb: change to lmdb +[1-9]")
         .containsPattern("Defragmentation +[1-9]");
@@ -47,7 +47,7 @@ class SoakIT {
   void theRateBySpaceIsComparedWithThatByAge() {
     assertThat(bench("history", "--rounds=1", "--seconds=2"))
         .containsPattern("Instances replaced +[1-9].* [1-9]")
-        .containsPattern("By space, in % +[1-9]");
+        .containsPattern("Relative throughput +[1-9]");
   }
 
   @Test
@@ -55,7 +55,7 @@ class SoakIT {
   @Tag("soak")
   void theSizesOfAMemberAreMeasured() {
     assertThat(bench("sizing", "--seconds=2"))
-        .containsPattern("Catalogue +[1-9]")
+        .containsPattern("Catalog heap +[1-9]")
         .containsPattern("Instances replaced +[1-9]")
         .doesNotContain("too small");
   }

@@ -55,9 +55,9 @@ class BenchIT {
 
   @ParameterizedTest
   @CsvSource({
-    "load generator alone, INT, 130",
-    "memory starts, TERM, 143",
-    "memory warms up, INT, 130",
+    "calibrating the load generator, INT, 130",
+    "memory: starting, TERM, 143",
+    "memory: warming up, INT, 130",
   })
   void leavesNothingBehindWhenItIsEnded(String moment, String signal, int status)
       throws IOException, InterruptedException {
@@ -67,7 +67,7 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isEqualTo(status);
       assertThat(bench.output()).contains("Interrupted.").endsWith("No report was written.\n");
       if (moment.startsWith("memory")) {
-        assertThat(bench.output()).contains("memory: stopped, and its data deleted");
+        assertThat(bench.output()).contains("memory: stopped and deleted its data");
       }
     }
     assertThat(processesWithItsData()).isEmpty();
@@ -83,8 +83,7 @@ class BenchIT {
       bench.sigterm();
       assertThat(bench.awaitEnd()).as(bench.output()).isEqualTo(143);
       assertThat(bench.output())
-          .contains(
-              "memory: stopped, and its data deleted", "! The run was interrupted", "Report: ")
+          .contains("memory: stopped and deleted its data", "! The run was interrupted", "Report: ")
           .containsPattern("Throughput +[1-9]")
           .doesNotContain("failed");
     }
@@ -117,22 +116,23 @@ class BenchIT {
         assertThat(bench.awaitEnd()).as(bench.output()).isZero();
         assertThat(bench.output())
             .containsPattern("    mooring bench get=[0-9]+,put=[0-9]+\n")
-            .contains("Metrics cannot tell", "No advice on speed", "storage-engine: rocksdb")
+            .contains("Metrics don't show", "No recommendation on speed", "storage-engine: rocksdb")
             .containsPattern("Least RAM .*\n +Least disk ")
-            .containsPattern("Engine's files +[1-9].* [1-9]")
-            .doesNotContain("failed", "secret", "To switch", "Busiest thread", "Resident");
+            .containsPattern("Database size +[1-9].* [1-9]")
+            .doesNotContain("failed", "secret", "To switch", "Busiest thread")
+            .doesNotContainPattern("(?m)^ +RSS ");
         assertThat(pages.resolve("a.md"))
             .content(StandardCharsets.UTF_8)
             .containsPattern("Busiest thread[^|]*\\| \\**[1-9]")
-            .containsPattern("Its time for each request[^|]*\\| \\**[0-9.,]+ [µm]s\\** \\([a-z]")
-            .containsPattern("Ceiling, estimated[^|]*\\| \\**[1-9]")
+            .containsPattern("Busiest thread, per request[^|]*\\| \\**[0-9.,]+ [µm]s\\** \\([a-z]")
+            .containsPattern("Estimated throughput ceiling[^|]*\\| \\**[1-9]")
             .containsPattern("Latency samples[^|]*\\| \\**[1-9]");
       }
     }
     for (String file : List.of("a.html", "a.json", "a.md")) {
       assertThat(pages.resolve(file))
           .content(StandardCharsets.UTF_8)
-          .contains("keys of a backup")
+          .contains("keys from a backup")
           .doesNotContain("secret");
     }
     assertThat(pages.resolve("a.json"))
@@ -147,13 +147,37 @@ class BenchIT {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("Instances replaced +[1-9]")
-          .containsPattern("Lists of a service +[1-9]")
-          .containsPattern("Programs started +[1-9]")
+          .containsPattern("Service lists +[1-9]")
+          .containsPattern("Client startups +[1-9]")
           .containsPattern("Connections, warm members +[1-9]")
           .containsPattern("Connections, new members +[1-9]")
           .containsPattern("Registrations, new members +[1-9]")
-          .doesNotContain("missed", "refused", "failed");
+          .doesNotContain("missed", "rejected", "failed");
     }
+  }
+
+  @Test
+  void measuresAFleetUnderNormalLoadWithARestartAndADelay() {
+    try (ServerProcess bench =
+        bench(
+            "fleet",
+            "--normal-load",
+            "--production",
+            "--instances=200",
+            "--rate=100",
+            "--warm-up=1",
+            "--seconds=2",
+            "--restart-member",
+            "--peer-delay=1ms")) {
+      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Warm: CPU +[1-9]")
+          .containsPattern("First minute: list, p99 +[1-9]")
+          .containsPattern("Restart: renew, median +[1-9]")
+          .doesNotContain("missed", "no response", "failed");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
   }
 
   private static void run(String... words) {
@@ -178,7 +202,7 @@ class BenchIT {
             "--rounds=1",
             "--seconds=1",
             "--warm-up=1")) {
-      bench.awaitOutput("lmdb starts");
+      bench.awaitOutput("lmdb: starting");
       bench.awaitOutput("Report: ");
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
@@ -209,7 +233,7 @@ class BenchIT {
                   starts, taken.getLocalPort(), String.join("' '", ServerProcess.javaCommand())));
       assertThat(member.toFile().setExecutable(true)).isTrue();
       try (ServerProcess bench = bench("size", "--keys=100", "--against=etcd=" + member)) {
-        bench.awaitOutput("etcd starts");
+        bench.awaitOutput("etcd: starting");
         assertThat(bench.awaitEnd()).as(bench.output()).isZero();
         assertThat(bench.output()).containsPattern("memory +etcd\n").doesNotContain("failed");
       }
@@ -250,10 +274,10 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("First ten seconds +[1-9]")
-          .containsPattern("Without writes +[1-9]")
-          .containsPattern("The compaction itself +[1-9]")
-          .containsPattern("Events to the watcher +[1-9]")
-          .doesNotContain("wrong answer");
+          .containsPattern("Write downtime +[1-9]")
+          .containsPattern("Compaction duration +[1-9]")
+          .containsPattern("Catch-up events +[1-9]")
+          .doesNotContain("incorrect response");
     }
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
@@ -267,7 +291,7 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("Keys loaded +[1-9]")
-          .contains("! etcd failed, and lacks results from then on: etcd has ended by itself");
+          .contains("! etcd failed, so its results are incomplete: etcd exited unexpectedly");
     }
     assertThat(data).isEmptyDirectory();
   }
@@ -285,8 +309,8 @@ class BenchIT {
       bench.awaitOutput("register 1 of 1, memory");
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
-          .containsPattern("All instances register +[1-9]")
-          .containsPattern("Change to last watcher +[0-9]")
+          .containsPattern("Registration time +[1-9]")
+          .containsPattern("Watch delay to last watcher +[0-9]")
           .doesNotContain("failed");
     }
   }
@@ -308,13 +332,13 @@ class BenchIT {
       bench.awaitOutput("Report: ");
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
-          .containsPattern("CPU time, late +[1-9]")
-          .containsPattern("Wake-ups, early +[1-9]")
-          .containsPattern("RAM, late +[1-9]")
+          .containsPattern("  CPU time, late +[1-9]")
+          .containsPattern("Wakeups, early +[1-9]")
+          .containsPattern("Anonymous RSS, late +[1-9]")
           .containsPattern("Registration, warm members +[1-9]")
           .containsPattern("Missed events +0\n")
-          .containsPattern("Vanished instances +0\n")
-          .doesNotContain("failed", "Other programs used");
+          .containsPattern("Lost instances +0\n")
+          .doesNotContain("failed", "Other processes used");
     }
     assertThat(Files.readString(pages.resolve("a.html")))
         .contains("CPU time of follower 2 over time", "data-timeline=\"0\"");
@@ -339,8 +363,8 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("DNS answers, SRV +[1-9]")
-          .containsPattern("Change to stream, 99 % +[1-9]")
-          .containsPattern("Puts without catalogue +[1-9]")
+          .containsPattern("Watch stream propagation, p99 +[1-9]")
+          .containsPattern("Puts without catalog +[1-9]")
           .doesNotContain("requests failed");
     }
     assertThat(processesWithItsData()).isEmpty();
@@ -365,10 +389,10 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("eureka +memory\n +Heartbeats +[1-9].*\n +Lists +[1-9]")
-          .containsPattern("Change to the last blocking query +[1-9]")
-          .containsPattern("First registrations +[1-9].*\n +Registrations +[1-9]")
+          .containsPattern("Delay to last blocking query +[1-9]")
+          .containsPattern("Registrations after startup +[1-9].*\n +Registrations +[1-9]")
           .containsPattern("KV puts +[1-9]")
-          .containsPattern("Last lock free +[1-9]");
+          .containsPattern("Time to release all locks +[1-9]");
     }
   }
 
@@ -414,7 +438,7 @@ class BenchIT {
       assertThat(bench.output()).contains("Throughput", "Events delivered", "Report: file:");
     }
     assertThat(Files.readString(pages.resolve("a.html")))
-        .contains("20 watchers on 2 connections", "All clients send to the leader of 3 members.");
+        .contains("20 watchers on 2 connections", "All clients use the leader of 3 members.");
     assertThat(pages.resolve("a.json")).isNotEmptyFile();
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
@@ -438,7 +462,7 @@ class BenchIT {
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("Throughput +[1-9]")
-          .containsPattern("All restarts +[1-9]")
+          .containsPattern("Rolling restart duration +[1-9]")
           .doesNotContain("failed");
     }
     assertThat(pages.resolve("a.json"))

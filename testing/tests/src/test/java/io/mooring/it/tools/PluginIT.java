@@ -229,7 +229,7 @@ class PluginIT {
             "--warm-up=1",
             "--data-dir=" + temp,
             "--output=" + page)) {
-      bench.awaitOutput("acme starts");
+      bench.awaitOutput("acme: starting");
       bench.awaitOutput("Report: ");
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output()).containsPattern("Throughput +[1-9]");
