@@ -56,7 +56,7 @@ class CommandsTest {
           bench --keys                  | 1 | flag --keys needs a value
           bench -keys=many              | 1 | --keys: must be an integer
           bench --seconds 500ms         | 1 | --seconds: must be a whole number of seconds
-          bench --from pom.xml          | 1 | pom.xml: not a backup: it is text
+          bench --from pom.xml          | 1 | pom.xml: not a backup: it is a text file
           bench --from /none            | 1 | --from: /none: no such file
           sim 5                         | 2 | unexpected argument "5"
           sim --seeds 0                 | 2 | --seeds must be a positive number
