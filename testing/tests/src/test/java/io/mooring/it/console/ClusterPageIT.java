@@ -35,17 +35,17 @@ class ClusterPageIT {
     browser.open(cluster.url((leader + 1) % 3), "cluster?member=" + id);
     browser.awaitText(".engines thead", "lmdb", "rocksdb", "memory");
     assertThat(browser.text(".engines tbody"))
-        .contains("Files", "Heap", "Backlog")
+        .contains("Disk usage", "Heap", "Backlog")
         .as("figures that depend on a member's clients, role, disk or uptime")
-        .doesNotContain("Read", "Write", "Log sync", "commit", "Disk free", "Limit", "Compacted");
-    browser.awaitText(".member-card.selected", id, "Follower", "Data", "Disk free", "Log sync");
+        .doesNotContain("Read", "Write", "Log fsync", "commit", "Disk free", "Limit", "Compacted");
+    browser.awaitText(".member-card.selected", id, "Follower", "Data", "Disk free", "Log fsync");
     String name = browser.text(".member-card.selected h2");
 
     browser.press("Make leader: " + name);
     browser.press("Cancel");
     assertThat(cluster.leader()).isEqualTo(leader);
     browser.press("Make leader: " + name);
-    browser.press("Move the leader");
+    browser.press("Transfer leadership");
     browser.awaitText(".member-card.leads", id);
     browser.awaitText(".terms tbody tr:first-child", name);
     assertThat(cluster.leader()).isEqualTo(next);
@@ -60,7 +60,7 @@ class ClusterPageIT {
     Path downloads = Files.createDirectory(temp.resolve("downloads"));
     browser.downloadTo(downloads);
     browser.open(cluster.url(0), "cluster");
-    browser.press("Download a backup");
+    browser.press("Download backup");
     browser.press("Download");
     Path file =
         await()
@@ -107,8 +107,8 @@ class ClusterPageIT {
       browser.open(url.toString(), "cluster");
       browser.logIn("ann");
       browser.awaitText(".member-card.down", stopped, "Unreachable");
-      browser.awaitText("main", "No figures from " + stopped, "only a user with the role root");
-      assertThat(browser.text("main")).doesNotContain("secret", "Make leader", "Download a backup");
+      browser.awaitText("main", "No metrics from " + stopped, "Requires the root role");
+      assertThat(browser.text("main")).doesNotContain("secret", "Make leader", "Download backup");
 
       browser.script("sessionStorage.clear()");
       browser.open(url.toString(), "cluster");
@@ -127,9 +127,9 @@ class ClusterPageIT {
           .untilAsserted(
               () -> {
                 root.rpc("kv/range", smallRead);
-                assertThat(browser.text(".causes")).contains("The answer was small");
+                assertThat(browser.text(".causes")).contains("The response was small");
               });
-      assertThat(browser.text(".causes")).doesNotContain("Many or large keys");
+      assertThat(browser.text(".causes")).doesNotContain("many keys or large values");
       assertThat(browser.script("return document.querySelector('main img')")).isNull();
       browser.checkAccessibility();
     }

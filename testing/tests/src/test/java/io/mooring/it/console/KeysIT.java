@@ -40,7 +40,7 @@ class KeysIT {
     browser.awaitGone("[aria-level='3']");
 
     browser.type("[type=search]", "needle");
-    browser.awaitText(".keys-main", "No key matches");
+    browser.awaitText(".keys-main", "No matching keys");
     browser.click("[type=checkbox]");
     browser.awaitText(".key-list", "tree/c");
   }
@@ -59,10 +59,10 @@ class KeysIT {
     browser.awaitText("pre.value", "ff 00 3c 62 3e");
     browser.press("Edit");
     browser.press("Text");
-    browser.awaitText(".editor", "not UTF-8");
+    browser.awaitText(".editor", "not valid UTF-8");
     browser.find("textarea").sendKeys(" f");
     browser.press("Save");
-    browser.awaitText(".editor", "one digit is left over");
+    browser.awaitText(".editor", "Odd number of hex digits");
     browser.find("textarea").sendKeys("e");
     save(browser);
     assertThat(value(cluster, key)).isEqualTo("\377\0<b>\376");
@@ -78,7 +78,7 @@ class KeysIT {
     browser.press("Edit");
     browser.find("textarea").sendKeys("x");
     browser.press("Save");
-    browser.awaitText(".editor", "This is not JSON");
+    browser.awaitText(".editor", "Invalid JSON");
     browser.find("textarea").sendKeys(Keys.BACK_SPACE);
     browser.press("Indent");
     save(browser);
@@ -112,14 +112,14 @@ class KeysIT {
     browser.type("textarea", "mine");
     long theirs = put(cluster, "conflict", "theirs");
     browser.press("Save");
-    browser.awaitText(".editor", "someone else has changed this key", "theirs");
+    browser.awaitText(".editor", "was modified by another client", "theirs");
     assertThat(value(cluster, "conflict")).isEqualTo("theirs");
     browser.checkAccessibility();
 
     long again = put(cluster, "conflict", "theirs again");
-    browser.press("Save over revision " + theirs);
+    browser.press("Overwrite revision " + theirs);
     browser.awaitText(".diff", "theirs again");
-    browser.press("Save over revision " + again);
+    browser.press("Overwrite revision " + again);
     browser.awaitText("pre.value", "mine");
     assertThat(value(cluster, "conflict")).isEqualTo("mine");
   }
@@ -151,7 +151,7 @@ class KeysIT {
     browser.click(".path a");
     browser.press("Delete all");
     browser.press("Delete 2 keys");
-    browser.awaitText(".keys-main", "No keys here");
+    browser.awaitText(".keys-main", "No keys found");
     assertThat(entries(cluster, "life/other")).isEmpty();
     assertThat(value(cluster, "life0")).isEqualTo("beside");
 
@@ -175,16 +175,16 @@ class KeysIT {
       browser.open(cluster.url(0), "keys");
       browser.logIn("ann");
       browser.awaitText(TREE, "ann/", "note");
-      browser.awaitText(".keys-main", "2 keys that you may read", "hers");
+      browser.awaitText(".keys-main", "2 keys visible to you", "hers");
       assertThat(browser.text("main")).doesNotContain("hidden", "secret");
 
       browser.script("location.hash = '#/keys?key=/ann/motto&tab=history'");
-      browser.awaitText(".history-end", "compaction has removed what was before revision");
+      browser.awaitText(".history-end", "History before revision", "has been compacted");
       browser.script("location.hash = '#/keys?key=/hidden/key'");
       browser.awaitText(".keys-main", "Permission denied");
       browser.script("location.hash = '#/leases'");
       browser.awaitText(".lease-lists", Long.toHexString(own), "/ann/note");
-      assertThat(browser.text("main")).contains("keys that you may read").doesNotContain("hidden");
+      assertThat(browser.text("main")).contains("keys visible to you").doesNotContain("hidden");
     }
   }
 

@@ -28,7 +28,7 @@ class LeasesIT {
     cluster.put("/vote/boss/" + Long.toHexString(south), "south", south);
     browser.open(follower(cluster), "leases?prefix=/vote/");
     browser.awaitText(".queue", "/vote/boss", "Election", "south");
-    browser.awaitText(".queue li:first-child", "Leads", "<b>north", "min");
+    browser.awaitText(".queue li:first-child", "Leader", "<b>north", "min");
     browser.awaitText("tbody tr:first-child", Long.toHexString(south), "min");
     browser.checkAccessibility();
 
@@ -41,7 +41,7 @@ class LeasesIT {
     browser.click("dialog .primary");
     browser.awaitGone("mc-lease");
     browser.type("[type=search]", "/vote/");
-    browser.awaitText(".queue li:first-child", "Leads", "south");
+    browser.awaitText(".queue li:first-child", "Leader", "south");
     assertThat(ttl(cluster, north)).isEqualTo(-1);
   }
 
@@ -54,12 +54,12 @@ class LeasesIT {
       store.acquire(exports);
       var unused = exports.acquire();
       browser.open(follower(cluster), "leases?prefix=/permits/");
-      browser.awaitText(".queue li:nth-child(3)", "Waits");
+      browser.awaitText(".queue li:nth-child(3)", "Waiting");
       browser.click(".queue h3 a");
-      browser.awaitText("tbody tr:first-child", "Holds", Long.toString(first));
+      browser.awaitText("tbody tr:first-child", "Holder", Long.toString(first));
       browser.type(".permits input", "2");
-      browser.awaitText("tbody tr:nth-child(2)", "Holds");
-      browser.awaitText("tbody tr:nth-child(3)", "Waits");
+      browser.awaitText("tbody tr:nth-child(2)", "Holder");
+      browser.awaitText("tbody tr:nth-child(3)", "Waiting");
     }
   }
 

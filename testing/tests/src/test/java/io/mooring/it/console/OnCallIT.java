@@ -37,10 +37,10 @@ class OnCallIT {
           "POST renew",
           "{'service':'zulu','id':'z','status':'critical','reason':'" + MARKUP + "'}");
       api.delete("/microservices/app-77/a");
-      browser.awaitText(".verdict", "Needs attention", "2 services are not well");
+      browser.awaitText(".verdict", "Needs attention", "2 services are unhealthy");
       browser.awaitText(".problems li:first-child", "zulu", "0 of 1 up", "z is down: " + MARKUP);
       browser.awaitText(".problems li:first-child", "· since ");
-      browser.awaitText(".problems li:last-child", "app-77", "Vanished at", "was removed");
+      browser.awaitText(".problems li:last-child", "app-77", "No instances since", "was removed");
       browser.checkAccessibility();
 
       api.put("/namespaces/test/services/cart/c", "{'Addr':'h:1'}", 0);
@@ -72,7 +72,7 @@ class OnCallIT {
 
       browser.open(cluster.endpoints(), "overview");
       cluster.member(0).fillDisk();
-      browser.awaitText("main", "Refusing writes", "Its disk has 24", "Remove other files");
+      browser.awaitText("main", "Rejecting writes", "Its disk has 24", "Remove other files");
       browser.visit("about:blank");
     }
   }
@@ -102,7 +102,7 @@ class OnCallIT {
     browser.awaitText("dialog .diff", "good", "bad");
     cluster.put("/undo/plain", "newer");
     browser.click("dialog .primary");
-    browser.awaitText("body", "someone else has just changed this key");
+    browser.awaitText("body", "was just modified by another client");
     browser.awaitText(".history .present", "newer");
 
     cluster.put("/undo/leased", "an instance", cluster.grant(600));
@@ -130,14 +130,14 @@ class OnCallIT {
       browser.open(cluster.url(0), "services?namespace=edit&service=db");
       browser.awaitText(".watchers tbody", "shop", "127.0.0.1");
 
-      browser.press("Add an instance");
+      browser.press("Add instance");
       browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");
       browser.type("[name=url]", "tcp://10.0.0.7:5432" + Keys.ENTER);
-      browser.awaitText("dialog", "Probes are off until --health-check-networks");
+      browser.awaitText("dialog", "probes are disabled; set --health-check-networks");
       browser.checkAccessibility();
       browser.type("[name=url]", "");
       browser.type("[name=ttl]", "1h" + Keys.ENTER);
-      browser.awaitText(ROWS, "10.0.0.7:5432", "Added by hand", "Up", "TTL 1 h");
+      browser.awaitText(ROWS, "10.0.0.7:5432", "Added manually", "Up", "TTL 1 h");
 
       browser.press("Weight 100 of 10.0.0.7:5432");
       browser.type("[name=weight]", "25" + Keys.ENTER);

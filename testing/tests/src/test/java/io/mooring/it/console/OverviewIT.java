@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class OverviewIT {
 
   private static final String MEMBERS = "[aria-label=Members] tbody";
+  private static final String BANNERS = "return document.querySelectorAll('.notice').length";
 
   @Test
   void aFollowerShowsTheWholeCluster(Browser browser, ConsoleCluster cluster) {
@@ -30,6 +31,14 @@ class OverviewIT {
     browser.awaitText(MEMBERS, "lmdb", "rocksdb", "memory", "Leader");
     browser.awaitText(".tiles", markup, "1 up");
     browser.find("mc-chart canvas");
+    Object baselines =
+        browser.script(
+            """
+            document.querySelector('.summary .hint').append(' that wraps'.repeat(9));
+            const numbers = [...document.querySelectorAll('.summary .value')];
+            return new Set(numbers.map(number => number.getBoundingClientRect().top)).size;
+            """);
+    assertThat(baselines).as("the numbers line up, however long a hint is").isEqualTo(1L);
     browser.checkAccessibility();
 
     browser.click(".tiles a");
@@ -87,9 +96,26 @@ class OverviewIT {
     assertThat(advice.get(0))
         .contains("m is running out of disk space", "231 MiB of 2 GiB free", "Remove other files")
         .doesNotContain("delete keys");
-    assertThat(advice.get(1)).contains("Enlarge the disk, or delete keys");
+    assertThat(advice.get(1)).contains("Expand the disk, or delete keys");
     assertThat(advice.get(2)).contains("512 MiB of its quota", "mooring compact");
     assertThat(advice.get(3)).isEmpty();
+  }
+
+  @Test
+  void aLossOfQuorumIsOneFinding(Browser browser, ConsoleCluster cluster) {
+    browser.open(cluster.url(0), "overview");
+    Object titles =
+        browser.script(
+            """
+            const {findings} = await import('./pages/overview/health.js');
+            const dangers = ['low-tolerance', 'unknown-setting'].map(id => ({id, title: id}));
+            const down = name => ({id: name, name, reachable: false, state: 'down'});
+            const self = {id: 'a', name: 'a', reachable: true, state: 'up', dangers};
+            return findings({alarms: [], leaderlessSeconds: 20,
+                tolerance: {voters: 3, up: 1, quorum: 2}, members: [self, down('b'), down('c')]})
+                .map(finding => finding.title.split(':')[0]);
+            """);
+    assertThat(titles).isEqualTo(List.of("Quorum lost", "unknown-setting"));
   }
 
   @Test
@@ -102,17 +128,17 @@ class OverviewIT {
       browser.awaitText(".verdict", "Healthy");
 
       cluster.kill(leader);
-      browser.awaitText(".connection", "The console has lost", "Open this page on");
+      browser.awaitText(".connection", "Lost connection to", "Open this page on");
       browser.awaitText(".verdict", "Unknown");
       browser.checkAccessibility();
       cluster.restart(leader);
       browser.awaitText(".verdict", "Healthy");
-      browser.awaitNoText(".connection", "lost");
+      browser.awaitNoText(".connection", "Lost connection");
 
       String id = Long.toUnsignedString(cluster.servers().memberId(follower));
       JsonObject alarm = JsonObject.of("action", "ACTIVATE", "memberID", id, "alarm", "CORRUPT");
       cluster.rpc("maintenance/alarm", alarm);
-      browser.awaitText("main", "Refusing writes", "Alarm CORRUPT", "mooring alarm disarm");
+      browser.awaitText("main", "Rejecting writes", "Alarm CORRUPT", "mooring alarm disarm");
       cluster.rpc("maintenance/alarm", alarm.put("action", "DEACTIVATE"));
       browser.awaitText(".verdict", "Healthy");
 
@@ -121,15 +147,20 @@ class OverviewIT {
       browser.open(cluster.url(watching), "overview");
       cluster.kill(next);
       browser.awaitText(
-          ".verdict", "Needs attention", "2 of 3 voting members are up", "leads in term");
+          ".verdict", "Needs attention", "2 of 3 voting members are up", "is the leader");
       browser.awaitText(".verdict", "One more failure will cause a loss of quorum");
       browser.awaitText(MEMBERS, "Unreachable", "Leader");
-      browser.awaitText("main", "is unreachable since ", "mooring member remove");
+      browser.awaitText("main", "has been unreachable since ", "mooring member remove");
 
       cluster.kill((next + 2) % 3);
-      browser.awaitText("main", "Unavailable", "There is no leader, since ", "Quorum requires 2");
-      browser.awaitText("main", "is unreachable", "mooring recover");
+      browser.awaitText("main", "Unavailable", "Quorum lost: no leader since ");
+      browser.awaitText(".notice", "a quorum requires 2 of the 3", "mooring recover");
+      assertThat(browser.script(BANNERS)).isEqualTo(1L);
       assertThat(browser.text("main")).doesNotContain("member remove");
+
+      browser.press("Cluster");
+      browser.awaitText("main", "has no leader", "Storage engines");
+      assertThat(browser.script(BANNERS)).isEqualTo(1L);
     }
   }
 }

@@ -55,7 +55,7 @@ class ProxyIT {
       open(browser, proxy, "overview");
       browser.type("[name=username]", "ann");
       browser.type("[name=password]", "wrong" + Keys.ENTER);
-      browser.awaitText("[role=alert]", "The user or the password is wrong.");
+      browser.awaitText("[role=alert]", "Invalid username or password.");
       browser.logIn("ann");
       browser.awaitText("main", "Healthy", "anns");
       browser.script("location.hash = '#/keys?key=/services/anns/1'");
@@ -66,7 +66,7 @@ class ProxyIT {
       browser.awaitText("dialog[open]", "Log in again");
       browser.logIn("ann");
       browser.script("location.hash = '#/keys?key=/secret'");
-      browser.awaitText("main", "The roles of ann do not allow this.");
+      browser.awaitText("main", "User ann does not have permission to view this.");
       browser.press("Log out");
     }
   }

@@ -35,7 +35,7 @@ class ServicesPageIT {
     browser.awaitText(ROWS + " mc-countdown", "min");
 
     cluster.put("/microservices/live/b", instance("live", "10.0.0.2:80", "eu-2"));
-    browser.awaitText(".timeline", "10.0.0.2:80 arrived");
+    browser.awaitText(".timeline", "10.0.0.2:80 registered");
     browser.awaitText(ROWS, "10.0.0.2:80", "Kratos", "No lease");
     browser.awaitText(".service-list [aria-current]", "2 up");
 
@@ -48,7 +48,7 @@ class ServicesPageIT {
     browser.awaitText(ROWS, "10.0.0.1:80");
 
     cluster.rpc("lease/revoke", JsonObject.of("ID", Long.toString(lease)));
-    browser.awaitText(".timeline li:first-child", "10.0.0.1:80 left");
+    browser.awaitText(".timeline li:first-child", "10.0.0.1:80 deregistered");
     browser.awaitNoText(ROWS, "10.0.0.1:80");
     browser.awaitText(".service-list [aria-current]", "1 up");
   }
@@ -85,7 +85,7 @@ class ServicesPageIT {
     browser.awaitText(".findings", "/microservices/broken/" + MARKUP);
 
     browser.press("Drain 10.0.1.1:80");
-    browser.awaitText("dialog", service, "own clients still see it", "last instance that is up");
+    browser.awaitText("dialog", service, "will still send it traffic", "last healthy instance");
     browser.press("Cancel");
     assertThat(controls(cluster, service)).isZero();
     browser.press("Drain 10.0.1.1:80");
@@ -120,7 +120,7 @@ class ServicesPageIT {
       browser.allowFailedRequests();
       browser.open(url.toString(), "services");
       browser.logIn("ann");
-      browser.awaitText("main", "No service is registered yet", "mooring put --endpoints " + url);
+      browser.awaitText("main", "No services yet", "mooring put --endpoints " + url);
 
       for (int lease = 1; lease <= 3; lease++) {
         root.rpc("lease/grant", JsonObject.of("ID", lease, "TTL", 600));
@@ -131,7 +131,7 @@ class ServicesPageIT {
       browser.awaitText(".dns-line", "pay.service.mooring");
       browser.press("Drain 10.0.2.1:80");
       browser.press("Drain");
-      browser.awaitText(".toast", "Could not drain. Permission denied.");
+      browser.awaitText(".toast", "Could not drain the instance. Permission denied.");
 
       // The guard holds only leases that were renewed for half their time, by the real clock.
       for (int lease = 4; lease <= 6; lease++) {
@@ -145,7 +145,7 @@ class ServicesPageIT {
                   IntStream.rangeClosed(4, 6)
                       .mapToObj(lease -> root.rpc("lease/keepalive", JsonObject.of("ID", lease)))
                       .allMatch(renewed -> renewed.getJsonObject("result").containsKey("TTL")));
-      browser.awaitText("main", "The expiry guard holds 3 instances", "Held by the guard");
+      browser.awaitText("main", "The expiry guard is keeping 3 instances", "Expiry deferred");
 
       for (int i = 0; i < 5; i++) {
         root.put(
@@ -153,7 +153,7 @@ class ServicesPageIT {
             instance("secret", "10.9.9.8:80", i + "z".repeat(14_000)),
             0);
       }
-      browser.awaitText("main", "The catalogue is incomplete");
+      browser.awaitText("main", "The catalog is incomplete");
       assertThat(browser.text("main")).doesNotContain("secret", "10.9.9.");
     }
   }
@@ -171,7 +171,7 @@ class ServicesPageIT {
       browser.awaitText(ROWS, "10.0.0.1:80");
       IntStream.range(0, 5).forEach(i -> cluster.put("elsewhere", ""));
       cluster.put("/services/pay/lost", instance("pay", "10.0.0.2:80", "eu-1"));
-      browser.awaitText(".timeline", "10.0.0.2:80 arrived");
+      browser.awaitText(".timeline", "10.0.0.2:80 registered");
 
       cluster.kill(0);
       cluster.servers().putBack(0, directory.resolve("copy"));

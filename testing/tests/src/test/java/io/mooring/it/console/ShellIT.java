@@ -28,7 +28,7 @@ class ShellIT {
       browser.open(cluster.url(0), "overview");
       browser.type("[name=username]", "ann");
       browser.type("[name=password]", "wrong" + Keys.ENTER);
-      browser.awaitText("[role=alert]", "The user or the password is wrong.");
+      browser.awaitText("[role=alert]", "Invalid username or password.");
       browser.checkAccessibility();
 
       browser.logIn("ann");
@@ -54,18 +54,18 @@ class ShellIT {
   @Test
   void linksTheKeyboardAndTheThemeWork(Browser browser, ConsoleCluster cluster) {
     browser.open(cluster.url(0), "nowhere");
-    browser.awaitText("h1", "No such page");
+    browser.awaitText("h1", "Page not found");
     browser.find(".namespaces select");
     // Past the skip button, the logo and the namespace.
     browser.keys(Keys.TAB, Keys.TAB, Keys.TAB, Keys.TAB, Keys.ENTER);
     browser.awaitText("h1", "Overview");
     assertThat(browser.script("return document.activeElement.tagName")).isEqualTo("MAIN");
     browser.script("history.back()");
-    browser.awaitText("h1", "No such page");
+    browser.awaitText("h1", "Page not found");
 
-    browser.press("Use the dark theme");
+    browser.press("Switch to dark theme");
     browser.open(cluster.url(0), "overview");
-    browser.find("[aria-label='Use the light theme']");
+    browser.find("[aria-label='Switch to light theme']");
     assertThat(browser.script("return getComputedStyle(document.body).colorScheme"))
         .isEqualTo("dark");
   }

@@ -85,7 +85,7 @@ export async function send(method, path, { params = {}, body, signal } = {}) {
 
 /** @param {AbortSignal | undefined} signal */
 function noAnswer(signal) {
-  return signal?.aborted ? signal.reason : new ApiError(UNAVAILABLE, 'The member does not answer.', 0);
+  return signal?.aborted ? signal.reason : new ApiError(UNAVAILABLE, 'The member is not responding.', 0);
 }
 
 /** @param {Response} response */
@@ -102,9 +102,9 @@ async function refusal(response) {
   }
   const advice =
     status === 401
-      ? 'Reload the page to log in there.'
-      : 'It must pass /console/, /v3/ and /catalogue/ on to the member.';
-  return new ApiError(UNKNOWN, `A proxy answered ${new URL(url).pathname} with the status ${status}. ${advice}`, status);
+      ? 'Reload the page to log in to the proxy.'
+      : 'Configure it to forward /console/, /v3/ and /catalogue/ to the member.';
+  return new ApiError(UNKNOWN, `A proxy returned HTTP ${status} for ${new URL(url).pathname}. ${advice}`, status);
 }
 
 /**

@@ -4,7 +4,7 @@ import { Page } from '../lib/element.js';
 import { count, plural } from '../lib/format.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
-import { failure, loading, notice, pageHeader } from '../ui/parts.js';
+import { failure, loading, pageHeader } from '../ui/parts.js';
 import { downloadBackup, moveLeader } from './cluster/actions.js';
 import { staleNotice } from '../ui/stale.js';
 import { activityCards } from './cluster/activity.js';
@@ -87,23 +87,16 @@ class ClusterPage extends Page {
     return html`
       ${pageHeader(
         'Cluster and engines',
-        html`${plural(cluster.members.length, 'member')} in term ${count(cluster.term)}, cluster
+        html`${plural(cluster.members.length, 'member')} · Raft term ${count(cluster.term)} · Cluster ID
           <span class="mono">${cluster.clusterId}</span>`,
         session.root
           ? html`<button @click=${() => downloadBackup(cluster)}>
-              ${icon('download')} Download a backup
+              ${icon('download')} Download backup
             </button>`
           : nothing,
       )}
       <div class="stack">
         ${staleNotice(this.error)}
-        ${cluster.leader
-          ? nothing
-          : notice(
-              'bad',
-              'This member knows no leader',
-              'Writes fail until a majority of the voting members are up and reach each other.',
-            )}
         ${memberCards(cluster, {
           selected,
           moving: this.moving,

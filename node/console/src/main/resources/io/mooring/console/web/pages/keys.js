@@ -116,7 +116,7 @@ class KeysPage extends Page {
           </button>
           <button class="primary" @click=${() => navigate('keys', { ...placeOf('prefix', folder), new: '1' })}>${icon('plus')} New key</button>`;
     const detailFirst = kind === 'key' || this.#param('new');
-    return html`${pageHeader('Keys', this.span ? `The store is at revision ${this.span.newest}` : 'Browse, search and edit', actions)}
+    return html`${pageHeader('Keys', this.span ? `Current revision: ${this.span.newest}` : 'Browse, search and edit', actions)}
       ${revision ? this.#revisionBar(revision) : nothing}
       <div class="keys ${detailFirst ? 'detail-first' : this.#param('q') ? 'searching' : ''}">
         <section class="card keys-side" aria-label="Find a key">
@@ -159,7 +159,7 @@ class KeysPage extends Page {
         <div class="row place-actions">
           ${prefix ? html`<button class="small" @click=${() => this.#go({ prefix: '' })}>Search all keys</button>` : nothing}
           <label class="row check">
-            <input type="checkbox" .checked=${inValues} @change=${() => this.#go({ values: inValues ? '' : '1' })} /> Also in values
+            <input type="checkbox" .checked=${inValues} @change=${() => this.#go({ values: inValues ? '' : '1' })} /> Include values
           </label>
         </div>
       </header>
@@ -176,7 +176,7 @@ class KeysPage extends Page {
     };
     return html`<section class="revision-bar" aria-label="Earlier revision">
       <label class="row">
-        ${icon('history')} <strong>As it was at revision</strong>
+        ${icon('history')} <strong>Viewing revision</strong>
         <input type="number" class="num" min=${oldest} max=${newest} .value=${revision} @input=${move} />
       </label>
       <div class="row revision-slider">
@@ -184,7 +184,7 @@ class KeysPage extends Page {
         ${keyed(Boolean(this.span), html`<input type="range" aria-label="Revision" min=${oldest} max=${newest} .value=${revision} @input=${move} />`)}
         <span class="num">${newest}</span>
       </div>
-      <button class="small" @click=${() => this.#go({ rev: '' })}>Back to the present</button>
+      <button class="small" @click=${() => this.#go({ rev: '' })}>Back to latest</button>
     </section>`;
   }
 }

@@ -23,7 +23,7 @@ class LeasesPage extends Page {
   render() {
     const lease = this.params.get('lease');
     const lock = this.params.get('lock');
-    const back = pageHeader(TITLE, html`<a href=${href('leases', {})}>Back to all</a>`);
+    const back = pageHeader(TITLE, html`<a href=${href('leases', {})}>Back to all leases</a>`);
     if (lease) return html`${back}${keyed(lease, html`<mc-lease .hex=${lease}></mc-lease>`)}`;
     if (lock) {
       const permits = Math.max(1, parseInt(this.params.get('permits') ?? '') || 1);
@@ -32,10 +32,10 @@ class LeasesPage extends Page {
     }
     const typed = this.params.get('prefix') ?? '';
     const numbered = this.params.get('numbers') !== 'names';
-    const search = searchBox('Key prefix or lease id', typed, (prefix) => this.#go({ prefix }));
-    return html`${pageHeader(TITLE, 'Who holds, who waits, and what expires next', search)}
+    const search = searchBox('Key prefix or lease ID', typed, (prefix) => this.#go({ prefix }));
+    return html`${pageHeader(TITLE, 'Lock holders, waiters and upcoming lease expirations', search)}
       ${/^[\da-f]{1,16}$/i.test(typed)
-        ? html`<p class="lease-offer"><a href=${href('leases', { lease: typed })}>Open the lease <span class="mono">${typed}</span></a></p>`
+        ? html`<p class="lease-offer"><a href=${href('leases', { lease: typed })}>Open lease <span class="mono">${typed}</span></a></p>`
         : nothing}
       <mc-lease-lists .start=${fromTyped(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
   }

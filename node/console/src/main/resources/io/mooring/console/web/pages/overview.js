@@ -118,14 +118,14 @@ class OverviewPage extends Page {
       ${stat('Requests', known(rate, (n) => (n < 10 ? compact(n) : count(n))), 'Per second')}
       ${stat('Keys', known(newest?.keys, count), known(newest?.revision, (n) => html`At revision ${count(n)}${history(members)}`))}
       ${stat('Services', known(catalogue?.total, count), catalogue && plural(catalogue.totalInstances, 'instance'))}
-      ${stat('Watchers', count(watchers), 'On all members')}
+      ${stat('Watchers', count(watchers), 'Across all members')}
     </div>`;
   }
 
   #services() {
     const { catalogue, catalogueError: error } = this;
     if (error instanceof ApiError && error.notFound) {
-      return empty('services', 'The catalogue is off', html`This member runs with <code>--catalogue=false</code>.`);
+      return empty('services', 'The service catalog is disabled', html`This member runs with <code>--catalogue=false</code>.`);
     }
     // What was read stays while the member is lost, but not when the user may no longer see it.
     if (!catalogue || (error instanceof ApiError && error.denied)) {
@@ -135,11 +135,11 @@ class OverviewPage extends Page {
     if (total === 0 && !incomplete) {
       return empty(
         'services',
-        session.root ? 'No services yet' : 'No services that you may read',
-        'Instances appear here when they register, with the Spring Boot starter, the Java client, a client of Eureka or Consul, or another framework.',
+        session.root ? 'No services yet' : 'No services visible to you',
+        'Instances appear here when they register through the Spring Boot starter, the Java client, a Eureka or Consul client, or another framework.',
       );
     }
-    return html`${incomplete ? notice('warn', 'The catalogue is incomplete', 'Some instances are missing here.') : nothing}
+    return html`${incomplete ? notice('warn', 'The catalog is incomplete', 'It has reached its memory limit, so some instances are not listed.') : nothing}
       <ul class="tiles">
         ${services.map(tile)}
         ${total > services.length
@@ -184,16 +184,16 @@ function more(page, text) {
 function verdict({ members, term, tolerance }, found, ailing, stale) {
   const leader = members.find((member) => member.leader);
   const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : 'ok'));
-  const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Refusing writes' : 'Unavailable' };
+  const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Rejecting writes' : 'Unavailable' };
   return html`<div class="verdict tone-${tone}">
     <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
     <div>
       <h2 aria-live="polite">${title[tone]}</h2>
       ${stale
-        ? html`<p>The figures on this page are not current.</p>`
+        ? html`<p>The data on this page is out of date.</p>`
         : html`<p>${tolerance.text}</p>
-            <p>${leader ? `${nameOf(leader)} leads in term ${count(term)}.` : 'No member leads.'}</p>
-            ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} not well.</p>` : nothing}`}
+            <p>${leader ? `${nameOf(leader)} is the leader (term ${count(term)}).` : 'No leader.'}</p>
+            ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} unhealthy.</p>` : nothing}`}
     </div>
   </div>`;
 }
@@ -207,11 +207,11 @@ function charts() {
   const latencies = [curve('Reads, mean', 'readMean'), curve('Writes, mean', 'writeMean'), curve('Writes, p99', 'writeP99')];
   return [
     card(
-      { title: 'Requests', hint: 'Per second, on all members' },
-      html`<mc-chart label="Requests a second over time" .times=${times} .series=${requests} .format=${compact}></mc-chart>`,
+      { title: 'Requests', hint: 'Per second, across all members' },
+      html`<mc-chart label="Requests per second over time" .times=${times} .series=${requests} .format=${compact}></mc-chart>`,
     ),
     card(
-      { title: 'Latency', hint: 'Inside the members' },
+      { title: 'Latency', hint: 'Server-side' },
       html`<mc-chart label="Latency over time" .times=${times} .series=${latencies} .format=${latency}></mc-chart>`,
     ),
   ];

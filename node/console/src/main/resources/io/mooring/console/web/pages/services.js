@@ -174,10 +174,10 @@ class ServicesPage extends Page {
     const filter = this.#filter;
     const filtered = filter.find !== '' || filter.meta.length > 0;
     const summary = `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
-    const adding = html`<button @click=${() => this.#after(add(filter.service))}>${icon('plus')} Add an instance</button>`;
+    const adding = html`<button @click=${() => this.#after(add(filter.service))}>${icon('plus')} Add instance</button>`;
     const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}></mc-timeline>`;
     return html`
-      ${pageHeader('Services', filtered ? `${summary} match` : summary, adding)}
+      ${pageHeader('Services', filtered ? `${summary} (filtered)` : summary, adding)}
       <div class="stack">
         ${staleNotice(error)}
         ${problemsCard(this.problems)}

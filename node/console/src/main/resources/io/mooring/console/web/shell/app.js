@@ -73,7 +73,7 @@ class App extends Element {
 
   willUpdate() {
     const { page, params } = this.#link;
-    const title = this.#needsLogin ? 'Log in' : (PAGES.find(({ name }) => name === page)?.title ?? 'No such page');
+    const title = this.#needsLogin ? 'Log in' : (PAGES.find(({ name }) => name === page)?.title ?? 'Page not found');
     document.title = [title, session.member?.name, 'Mooring'].filter(Boolean).join(' · ');
     const tag = `mc-${page}-page`;
     const ready = session.known && !this.#needsLogin && customElements.get(tag);
@@ -101,7 +101,7 @@ class App extends Element {
     }
     return html`<div class="shell">
         <header class="rail">
-          <button class="skip" @click=${this.#focusPage}>Skip to the page</button>
+          <button class="skip" @click=${this.#focusPage}>Skip to content</button>
           <a class="brand" href=${href('overview')}><img src="logo.svg" width="28" height="28" alt="" />Mooring</a>
           ${session.known ? html`<mc-namespaces></mc-namespaces>` : nothing}
           <nav aria-label="Pages">
@@ -131,16 +131,16 @@ class App extends Element {
     return member
       ? html`<div class="member ${lostSince ? 'lost' : ''}">
           <i></i><strong class="truncate">${member.name || member.id}</strong>
-          <small class="truncate" title="Mooring ${member.version}">${lostSince ? 'No answer' : 'Connected'}</small>
+          <small class="truncate" title="Mooring ${member.version}">${lostSince ? 'Disconnected' : 'Connected'}</small>
         </div>`
       : nothing;
   }
 
   #account() {
-    const theme = isDark() ? 'Use the light theme' : 'Use the dark theme';
+    const theme = isDark() ? 'Switch to light theme' : 'Switch to dark theme';
     return html`<div class="account">
       <span class="truncate">
-        ${session.user ? html`${icon('user')} ${session.user}` : session.known ? 'Authentication is off' : nothing}
+        ${session.user ? html`${icon('user')} ${session.user}` : session.known ? 'Auth disabled' : nothing}
       </span>
       <button class="quiet" aria-label=${theme} title=${theme} @click=${switchTheme}>
         ${icon(isDark() ? 'sun' : 'moon')}
@@ -163,17 +163,17 @@ class App extends Element {
     if (lostSince) {
       return notice(
         'warn',
-        `The console has lost ${name}`,
-        html`<p>What you see is from ${clock(lostSince)}. It goes on by itself when the member answers.</p>
+        `Lost connection to ${name}`,
+        html`<p>Showing data from ${clock(lostSince)}. The console will reconnect automatically.</p>
           ${elsewhere}`,
       );
     }
-    if (member?.learner) {
-      return notice('info', `${name} is a learner`, html`<p>It serves few requests until it is promoted.</p>${elsewhere}`);
-    }
     // The overview says this in more detail.
     if (member && !member.hasLeader && this.#link.page !== 'overview') {
-      return notice('warn', `${name} has no leader`, html`<p>Writes and most reads fail until there is one.</p>`);
+      return notice('warn', `${name} has no leader`, html`<p>Writes and most reads fail until a quorum of voting members elects one.</p>`);
+    }
+    if (member?.learner) {
+      return notice('info', `${name} is a learner`, html`<p>It rejects most requests until it is promoted to a voting member.</p>${elsewhere}`);
     }
     return nothing;
   }
@@ -181,14 +181,14 @@ class App extends Element {
   #noPage() {
     const { page } = this.#link;
     if (!PAGES.some(({ name }) => name === page)) {
-      return html`${pageHeader('No such page')}
-      ${empty('search', 'This link leads nowhere', html`<a href=${href('overview')}>Go to the overview</a>`)}`;
+      return html`${pageHeader('Page not found')}
+      ${empty('search', 'There is no page at this address', html`<a href=${href('overview')}>Go to the overview</a>`)}`;
     }
     if (!session.known && session.refusal) {
       return failure(session.refusal);
     }
     return this.#missing.has(page)
-      ? empty('warning', 'This page did not load', html`<button @click=${() => location.reload()}>Reload</button>`)
+      ? empty('warning', 'This page failed to load', html`<button @click=${() => location.reload()}>Reload</button>`)
       : loading();
   }
 }

@@ -25,18 +25,18 @@ class Login extends Element {
       <div>
         <h1>${session.expired ? 'Log in again' : 'Log in to Mooring'}</h1>
         <p class="muted">
-          ${session.expired ? 'Your login has ended. The page is kept as it is.' : 'Use the name and password of a user of this cluster.'}
+          ${session.expired ? 'Your session has expired. Log in to continue where you left off.' : 'Enter your username and password for this cluster.'}
         </p>
       </div>
       <label class="field">
-        User
+        Username
         <input name="username" autocomplete="username" autocapitalize="off" spellcheck="false" required .value=${session.user} />
       </label>
       <label class="field">Password <input name="password" type="password" autocomplete="current-password" /></label>
       ${this.error ? html`<div role="alert">${notice('bad', this.error)}</div>` : nothing}
       <button class="primary" ?disabled=${this.busy}>Log in</button>
       ${session.expired ? html`<button type="button" class="quiet" @click=${logOut}>Log out</button>` : nothing}
-      ${isSecureContext ? nothing : html`<p class="muted">This connection has no TLS, so the password is sent unencrypted.</p>`}
+      ${isSecureContext ? nothing : html`<p class="muted">This connection does not use TLS, so your password will be sent unencrypted.</p>`}
     </form>`;
   }
 
@@ -49,7 +49,7 @@ class Login extends Element {
       await logIn(this.#field('username').value, this.#field('password').value);
     } catch (error) {
       const text = explain(error);
-      this.error = text.includes('invalid user ID or password') ? 'The user or the password is wrong.' : text;
+      this.error = text.includes('invalid user ID or password') ? 'Invalid username or password.' : text;
       this.#field('password').select();
     } finally {
       this.busy = false;

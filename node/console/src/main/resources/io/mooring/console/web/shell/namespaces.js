@@ -52,7 +52,7 @@ class Namespaces extends Element {
               ${name}${problems.get(name) ? ` (${plural(problems.get(name) ?? 0, 'problem')})` : ''}
             </option>`,
         )}
-        <option value=${OTHER}>Another one…</option>
+        <option value=${OTHER}>Other…</option>
       </select>
     </label>`;
   }
@@ -68,8 +68,8 @@ class Namespaces extends Element {
     }
     await ask({
       title: 'Open a namespace',
-      text: 'A namespace exists as soon as something is registered in it.',
-      fields: [{ name: 'name', label: 'Name', required: true, pattern: '(?!-)[a-z0-9\\-]{1,63}(?<!-)', hint: 'Small letters, digits and hyphens' }],
+      text: 'A namespace is created automatically when the first instance registers in it.',
+      fields: [{ name: 'name', label: 'Name', required: true, pattern: '(?!-)[a-z0-9\\-]{1,63}(?<!-)', hint: 'Lowercase letters, digits and hyphens' }],
       action: 'Open',
       submit: ({ name }) => open(name),
     });

@@ -60,7 +60,7 @@ class Chart extends Element {
           : html`<span class="when num">${clock(this.times[index] * 1000)}</span>`}
       </div>
       <div class="plot" role="img" aria-label=${this.label}></div>
-      ${this.times.length < 2 ? html`<div class="waiting">Collecting the first figures</div>` : nothing}`;
+      ${this.times.length < 2 ? html`<div class="waiting">Collecting data…</div>` : nothing}`;
   }
 
   /** @param {import('lit').PropertyValues} changed */

@@ -115,12 +115,12 @@ export function loading() {
  */
 export function failure(error) {
   if (error instanceof ApiError && error.denied) {
-    return empty('lock', 'Permission denied', `The roles of ${session.user} do not allow this.`);
+    return empty('lock', 'Permission denied', `User ${session.user} does not have permission to view this.`);
   }
   if (error instanceof ApiError && error.offline) {
     return empty('refresh', 'Waiting for the member', explain(error));
   }
-  return empty('warning', 'This could not be read', explain(error));
+  return empty('warning', 'Failed to load data', explain(error));
 }
 
 /**
@@ -238,5 +238,5 @@ function copy(text) {
   document.addEventListener('copy', fill);
   const copied = document.execCommand('copy');
   document.removeEventListener('copy', fill);
-  toast(copied ? 'Copied' : 'The browser does not allow copying.', copied ? 'ok' : 'bad');
+  toast(copied ? 'Copied' : 'The browser blocked access to the clipboard.', copied ? 'ok' : 'bad');
 }

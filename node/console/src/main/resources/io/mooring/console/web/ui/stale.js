@@ -10,5 +10,5 @@ import { notice } from './parts.js';
 export function staleNotice(error) {
   return !error || (error instanceof ApiError && error.offline)
     ? nothing
-    : notice('warn', 'This page is not current', explain(error));
+    : notice('warn', 'This page is out of date', explain(error));
 }

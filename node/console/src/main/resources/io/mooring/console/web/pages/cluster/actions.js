@@ -19,7 +19,7 @@ export async function moveLeader(cluster, member, onConfirmed) {
   if (leader?.state === 'older') {
     await confirm({
       title: `${leader.name} runs an older release`,
-      body: html`<div class="stack"><p>It hands over only when a client asks it directly:</p>
+      body: html`<div class="stack"><p>To transfer leadership, send the request directly to the leader:</p>
         <pre class="code" tabindex="0">mooring move-leader ${member.id} --endpoints ${leader.clientUrls[0]}</pre></div>`,
       action: 'OK',
     });
@@ -28,10 +28,10 @@ export async function moveLeader(cluster, member, onConfirmed) {
   const confirmed = await confirm({
     title: `Make ${member.name} the leader?`,
     body: html`<p>
-      ${leader?.name ?? 'The leader'} hands over once ${member.name} has the whole log. Writes wait
-      meanwhile, and some that are under way may have to be repeated.
+      ${leader?.name ?? 'The leader'} will transfer leadership once ${member.name} has caught up. Writes pause
+      during the transfer, and clients may have to retry those in flight.
     </p>`,
-    action: 'Move the leader',
+    action: 'Transfer leadership',
   });
   if (!confirmed) {
     return;
@@ -39,9 +39,9 @@ export async function moveLeader(cluster, member, onConfirmed) {
   onConfirmed();
   try {
     await post('leader', { to: member.id });
-    toast(`${member.name} is the leader`, 'ok');
+    toast(`${member.name} is now the leader`, 'ok');
   } catch (error) {
-    toast(`The move was not confirmed. ${explain(error)}`, 'bad');
+    toast(`Could not confirm the leadership transfer. ${explain(error)}`, 'bad');
   }
 }
 
@@ -56,9 +56,9 @@ export async function downloadBackup(cluster) {
   const confirmed = await confirm({
     title: 'Download a backup?',
     body: html`<div class="stack"><p>
-        The file has all keys with their history${self ? ` (${size(self.dataSize)} of data)` : ''},
-        the leases, and the users with their password hashes, as ${self?.name ?? 'this member'} has
-        them. It is not encrypted. To restore it:
+        The backup contains all keys and their history${self ? ` (${size(self.dataSize)} of data)` : ''},
+        leases, and users with their password hashes, as stored on ${self?.name ?? 'this member'}.
+        It is not encrypted. To restore it, run:
       </p>
       <pre class="code" tabindex="0">mooring snapshot restore FILE --data-dir DIR</pre></div>`,
     action: 'Download',
@@ -72,8 +72,8 @@ export async function downloadBackup(cluster) {
     link.href = `api/backup?${new URLSearchParams({ ticket })}`;
     link.download = '';
     link.click();
-    toast('The backup goes to your browser’s downloads', 'ok');
+    toast('Backup download started', 'ok');
   } catch (error) {
-    toast(`The backup has not begun. ${explain(error)}`, 'bad');
+    toast(`Could not start the backup. ${explain(error)}`, 'bad');
   }
 }

@@ -17,15 +17,15 @@ const MAX_REQUESTS = 50;
  * @type {Record<string, [string, unknown]>}
  */
 const CAUSES = {
-  QUEUE: ['Queue', 'Writes waited for a leader or for earlier writes. Look at the terms and the load.'],
-  DISK: ['Disk', html`The log was synced slowly. Give it a faster disk, or one of its own with <code>--wal-dir</code>.`],
-  QUORUM: ['Quorum', 'A majority was slow to answer. Look at the other members’ disks and round trips.'],
-  APPLY: ['Apply', 'Applying took long. Look for large transactions or deletes, and at the backlog.'],
+  QUEUE: ['Queue', 'Writes waited for a leader or for earlier writes. Check for recent elections and high load.'],
+  DISK: ['Disk', html`Raft log fsync was slow. Use a faster disk, or move the log to a dedicated disk with <code>--wal-dir</code>.`],
+  QUORUM: ['Quorum', 'Replication to a quorum was slow. Check the other members’ disk and network latency.'],
+  APPLY: ['Apply', 'Applying entries was slow. Check for large transactions, large deletes or an engine backlog.'],
   READ_INDEX: ['Read index', 'Reads waited for the leader to confirm them, or for this member to catch up.'],
-  READING: ['Reading', 'Many or large keys were read. Ask for a narrower range, or in pages.'],
+  READING: ['Large read', 'The request read many keys or large values. Narrow the range, or paginate.'],
   SMALL_READ: [
     'Small read',
-    'The answer was small. Unless the request counted or sorted a wide range, the member was held up: look at its CPU, garbage collection and disk.',
+    'The response was small. Unless the request counted or sorted a large range, the member stalled. Check its CPU, GC pauses and disk.',
   ],
 };
 
@@ -49,7 +49,7 @@ export function activityCards(cluster, activities, error, selected) {
   if (!session.root) {
     return card(
       { title: 'Lagging watchers and slow requests', flush: true },
-      quiet('lock', 'These name the keys of all users, so only a user with the role root sees them.'),
+      quiet('lock', 'Requires the root role, because these lists can include any user’s keys.'),
     );
   }
   if (!activities) {
@@ -60,7 +60,7 @@ export function activityCards(cluster, activities, error, selected) {
   const missing = shown.filter((id) => !activities[id]).map((id) => nameOf(cluster, id));
   const scope = [
     only ? `on ${nameOf(cluster, only.id)}` : 'on all members',
-    ...(missing.length ? [`no answer from ${missing.join(', ')}`] : []),
+    ...(missing.length ? [`no response from ${missing.join(', ')}`] : []),
   ].join('; ');
   const actions = only ? html`<a href=${href('cluster', {})}>Show all members</a>` : nothing;
   const streams = shown.flatMap((id) =>
@@ -78,7 +78,7 @@ export function activityCards(cluster, activities, error, selected) {
       laggingStreams(streams),
     )}
     ${card(
-      { title: 'Slow requests', hint: `The latest ${scope}`, actions, flush: true },
+      { title: 'Slow requests', hint: `Most recent ${scope}`, actions, flush: true },
       slowRequests(requests),
     )}
   `;
@@ -87,7 +87,7 @@ export function activityCards(cluster, activities, error, selected) {
 /** @param {(LaggingStream & {member: string})[]} streams */
 function laggingStreams(streams) {
   if (streams.length === 0) {
-    return quiet('check', 'No watcher lags.');
+    return quiet('check', 'No lagging watchers.');
   }
   const rows = streams.sort((a, b) => b.lagRevisions - a.lagRevisions);
   return table({
@@ -95,7 +95,7 @@ function laggingStreams(streams) {
     rows,
     key: (stream) => rows.indexOf(stream),
     columns: [
-      { title: 'Watches', wide: true, cell: watched },
+      { title: 'Watched keys', wide: true, cell: watched },
       { title: 'Member', optional: true, cell: (stream) => stream.member },
       { title: 'Revisions behind', numeric: true, cell: (stream) => count(stream.lagRevisions) },
       {
@@ -118,13 +118,13 @@ function watched({ shape, key, end, watchers }) {
         : html`<span class="muted">from</span> ${first}
             ${end ? html`<span class="muted">to</span> ${bytesView(fromBase64(end))}` : nothing}`;
   return html`${what}
-  ${watchers > 1 ? html`<span class="muted">and ${count(watchers - 1)} more on its stream</span>` : nothing}`;
+  ${watchers > 1 ? html`<span class="muted">and ${count(watchers - 1)} more on the same stream</span>` : nothing}`;
 }
 
 /** @param {(SlowRequest & {member: string})[]} requests */
 function slowRequests(requests) {
   if (requests.length === 0) {
-    return quiet('check', html`No request has taken longer than <code>--warning-unary-request-duration</code>.`);
+    return quiet('check', html`No requests have exceeded <code>--warning-unary-request-duration</code>.`);
   }
   const rows = requests.sort((a, b) => a.ageSeconds - b.ageSeconds).slice(0, MAX_REQUESTS);
   const causeOf = (/** @type {string} */ cause) => CAUSES[cause] ?? [cause, ''];
@@ -150,7 +150,7 @@ function slowRequests(requests) {
                   ${request.stages}; ${size(request.size)}, ${request.ending}
                 </div>`,
           },
-          { title: 'Took', numeric: true, cell: (request) => latency(request.seconds) },
+          { title: 'Duration', numeric: true, cell: (request) => latency(request.seconds) },
           { title: 'Cause', cell: (request) => badge(causeOf(causeKey(request))[0], 'warn') },
           { title: 'Member', optional: true, cell: (request) => request.member },
           { title: 'When', optional: true, cell: (request) => ago(request.ageSeconds) },

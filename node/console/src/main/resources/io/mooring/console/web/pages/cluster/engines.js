@@ -22,8 +22,8 @@ const SIMILAR = 0.8;
  * @type {Figure[]}
  */
 const FIGURES = [
-  { title: 'Files', hint: 'On disk, without the log', value: (m) => m.engineFiles },
-  { title: 'In use', hint: 'The rest is free for reuse', value: (m) => m.engineFilesInUse },
+  { title: 'Disk usage', hint: 'Excluding the Raft log', value: (m) => m.engineFiles },
+  { title: 'In use', hint: 'Excluding reusable free space', value: (m) => m.engineFilesInUse },
   { title: 'Heap', hint: 'Data and caches in the JVM', value: (m) => m.engineHeap },
   { title: 'Backlog', hint: 'Applied, not yet written', value: (m) => m.backlogSize },
 ];
@@ -38,15 +38,15 @@ export function enginesCard(cluster, selected) {
   const members = answering(cluster);
   const absent = cluster.members.filter((member) => member.state !== 'up');
   const hint = absent.length
-    ? `No figures from ${absent.map((member) => member.name || member.id).join(', ')}`
-    : 'What each engine needs for the same data. To compare speed, run mooring bench';
+    ? `No metrics from ${absent.map((member) => member.name || member.id).join(', ')}`
+    : 'Resource usage for the same data. To compare performance, run mooring bench';
   return card(
-    { title: 'Engines side by side', hint, flush: true },
-    html`<div class="table engines" role="group" aria-label="Figures of the engines" tabindex="0">
+    { title: 'Storage engines', hint, flush: true },
+    html`<div class="table engines" role="group" aria-label="Storage engine metrics" tabindex="0">
       <table>
         <thead>
           <tr>
-            <th scope="col"><span class="sr-only">Figure</span></th>
+            <th scope="col"><span class="sr-only">Metric</span></th>
             ${members.map(
               (member) =>
                 html`<th scope="col" class=${member.id === selected ? 'selected' : ''}>

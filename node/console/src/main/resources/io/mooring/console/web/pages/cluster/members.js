@@ -20,17 +20,17 @@ const ABSENT = {
   down: {
     label: 'Unreachable',
     tone: /** @type {const} */ ('bad'),
-    text: 'It is not connected. Check that it runs, and that its peer URL can be reached.',
+    text: 'Not connected. Check that the member is running and that its peer URL is reachable.',
   },
   silent: {
-    label: 'No answer',
+    label: 'Unresponsive',
     tone: /** @type {const} */ ('warn'),
-    text: 'It is connected, but has not told its figures. It may be starting or overloaded.',
+    text: 'Connected, but not reporting metrics. The member may be starting or overloaded.',
   },
   older: {
     label: 'Older release',
     tone: /** @type {const} */ ('info'),
-    text: 'It takes part in the cluster, but its release has no console and tells no figures.',
+    text: 'This member is active, but its release does not report metrics to the console.',
   },
 };
 
@@ -71,7 +71,7 @@ function memberCard(cluster, member, options) {
             >${member.name || 'Not started yet'}</a
           >
         </h2>
-        <p class="muted">${role}${member.self ? ', serves this page' : ''}</p>
+        <p class="muted">${role}${member.self ? ', serving this console' : ''}</p>
       </div>
       ${member.state !== 'up'
         ? badge(ABSENT[member.state].label, ABSENT[member.state].tone)
@@ -81,7 +81,7 @@ function memberCard(cluster, member, options) {
     </header>
     ${member.state === 'up' ? nothing : html`<p class="muted">${ABSENT[member.state].text}</p>`}
     ${facts([
-      ['Id', html`<span class="mono">${member.id}</span>`],
+      ['ID', html`<span class="mono">${member.id}</span>`],
       addresses(member),
       ...absence(cluster, member),
       ...lag(member),
@@ -134,12 +134,12 @@ function figures(cluster, member) {
     ['Applied', `Entry ${count(member.appliedIndex)}, term ${count(member.term)}`],
     ['Watchers', member.slowWatchers ? `${count(member.watchers)}, ${count(member.slowWatchers)} lagging` : count(member.watchers)],
     ['Heap', `${size(member.heapUsed)} of ${size(member.heapMax)}`],
-    ['Data', `${size(member.dataSize)} in ${plural(member.keys, 'key')}, with history`],
-    ...optional('Data limit', member.quota, size),
+    ['Data', `${size(member.dataSize)} in ${plural(member.keys, 'key')}, including history`],
+    ...optional('Quota', member.quota, size),
     ...optional('Disk free', member.diskFree, size),
-    ...optional('Log sync', logSync, (seconds) => `${latency(seconds)} on average`),
+    ...optional('Log fsync', logSync, (seconds) => `${latency(seconds)} on average`),
     ['Uptime', duration(member.uptimeSeconds)],
-    ['Release', member.version],
+    ['Version', member.version],
     ...optional('Round trip', roundTrip, (seconds) => `${latency(seconds)} from the leader`),
   ];
 }
@@ -163,7 +163,7 @@ function leaderButton(cluster, member, { moving, onMakeLeader }) {
   if (member.leader) {
     const followers = cluster.members.filter((each) => !each.leader && each.state !== 'down');
     return html`<footer class="muted">
-      ${cluster.members.length === 1 ? 'The only member' : `Leads ${plural(followers.length, 'member')}`}
+      ${cluster.members.length === 1 ? 'Single-member cluster' : `Replicating to ${plural(followers.length, 'member')}`}
     </footer>`;
   }
   if (!onMakeLeader || !cluster.leader || member.learner || member.state === 'down') {
@@ -176,7 +176,7 @@ function leaderButton(cluster, member, { moving, onMakeLeader }) {
       ?disabled=${moving !== ''}
       @click=${() => onMakeLeader(member)}
     >
-      ${icon('crown')} ${moving === member.id ? 'Moving…' : 'Make leader'}
+      ${icon('crown')} ${moving === member.id ? 'Transferring…' : 'Make leader'}
     </button>
   </footer>`;
 }

@@ -14,12 +14,12 @@ import { ago, answering, nameOf } from './model.js';
 export function termsCard(cluster) {
   const self = cluster.members.find((member) => member.self);
   return card(
-    { title: 'Terms', hint: `As ${self?.name ?? 'this member'} has seen them since its start`, flush: true },
+    { title: 'Leader history', hint: `Observed by ${self?.name ?? 'this member'} since startup`, flush: true },
     cluster.terms.length === 0
       ? quiet('clock', 'No leader has been elected yet.')
       : html`<div class="terms">
           ${table({
-            label: 'Terms',
+            label: 'Leader history',
             rows: cluster.terms,
             key: (term) => term.term,
             columns: [
@@ -27,7 +27,7 @@ export function termsCard(cluster) {
               { title: 'Leader', cell: (term) => nameOf(cluster, term.leader) },
               { title: 'Elected', cell: (term) => ago(term.ageSeconds) },
               {
-                title: 'Leaderless before',
+                title: 'Time without leader',
                 numeric: true,
                 cell: (term) => (term.leaderlessSeconds ? latency(term.leaderlessSeconds) : '–'),
               },
@@ -50,9 +50,9 @@ export function snapshotsCard(cluster) {
     (member) => member.receivingSnapshot && !sent.some((each) => each.to === member.id),
   );
   return card(
-    { title: 'Snapshots under way', hint: 'For a member that lags beyond the log', flush: true },
+    { title: 'Raft snapshot transfers', hint: 'Sent to members that fall too far behind', flush: true },
     sent.length + received.length === 0
-      ? quiet('check', 'No member is receiving a snapshot.')
+      ? quiet('check', 'No transfers in progress.')
       : html`<ul class="transfers">
           ${sent.map(({ from, to, sent }) => {
             // The stream is about as large as the data; its exact size is known only at its end.
@@ -65,7 +65,7 @@ export function snapshotsCard(cluster) {
               ${meter(sent / total, `Snapshot for ${nameOf(cluster, to)}`)}
             </li>`;
           })}
-          ${received.map((member) => html`<li><strong>${member.name}</strong> is receiving one</li>`)}
+          ${received.map((member) => html`<li><strong>${member.name}</strong> is receiving a snapshot</li>`)}
         </ul>`,
   );
 }

@@ -73,7 +73,7 @@ class Changes extends Element {
 
   #body() {
     if (!this.rows) return this.error ? failure(this.error) : loading();
-    if (this.rows.length === 0) return html`<p class="list-end muted">Nothing has changed here lately. Changes appear as they happen.</p>`;
+    if (this.rows.length === 0) return html`<p class="list-end muted">No recent changes. New changes appear here automatically.</p>`;
     return html`<ol class="changes" aria-label="Changes" tabindex="0">
       ${repeat(
         this.rows,
@@ -84,7 +84,7 @@ class Changes extends Element {
               <span class="changes-value">${row.deleted ? nothing : preview(row)}</span>
               <span class="muted num">${row.seen ? `${clock(row.seen)} · ` : ''}revision ${row.revision}</span>
             </li>
-            ${row.afterGap ? html`<li class="changes-gap muted">Earlier changes are left out</li>` : nothing}`,
+            ${row.afterGap ? html`<li class="changes-gap muted">Some changes were skipped</li>` : nothing}`,
       )}
     </ol>`;
   }

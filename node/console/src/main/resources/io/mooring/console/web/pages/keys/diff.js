@@ -97,7 +97,7 @@ function lineText({ text, other }) {
  * @param {Uint8Array} after
  */
 export function diff(before, after) {
-  if (equal(before, after)) return html`<p class="value-empty muted">The values are the same.</p>`;
+  if (equal(before, after)) return html`<p class="value-empty muted">The values are identical.</p>`;
   const [a, b] = linesOf([before, after]);
   const lines = compare(a, b);
   pair(lines);
@@ -121,6 +121,6 @@ export function diff(before, after) {
   }
   const rest = lines.length - at;
   return html`<div class="diff mono" tabindex="0" role="region" aria-label="Differences">
-    ${rows}${rest > 0 ? html`<div class="diff-fold">${count(rest)} further lines are not shown</div>` : nothing}
+    ${rows}${rest > 0 ? html`<div class="diff-fold">${count(rest)} more lines not shown</div>` : nothing}
   </div>`;
 }

@@ -17,8 +17,8 @@ export async function checkDocument(key, value) {
   }
   const format = extension === 'properties' ? 'properties' : 'yaml';
   const text = decode(value);
-  const { problem } = text === null ? { problem: 'it is not UTF-8' } : await post('documents/check', { format, text });
+  const { problem } = text === null ? { problem: 'not valid UTF-8' } : await post('documents/check', { format, text });
   if (problem) {
-    throw new Error(`Not saved, since applications could not read this ${format === 'yaml' ? 'YAML' : 'document'}: ${problem}`);
+    throw new Error(`Not saved: invalid ${format === 'yaml' ? 'YAML' : 'properties file'}: ${problem}`);
   }
 }

@@ -91,13 +91,13 @@ class Editor extends Element {
         : html`<label class="field editor-name">
             Key
             <input name="key" class="mono" required autocomplete="off" autocapitalize="off" spellcheck="false" .value=${live(name)} @input=${this.#typeName} />
-            <span class="muted">Write a byte as \\xNN, and a backslash as \\\\.</span>
+            <span class="muted">Enter an arbitrary byte as \\xNN, and a backslash as \\\\.</span>
           </label>`}
       <div class="spread">
         ${segmented('Format', FORMATS, format, (to) => this.#convert(/** @type {Format} */ (to)))}
         <div class="row">
           <span class="muted num caret">${this.caret}</span>
-          ${crlf ? html`<span class="muted">Line ends stay CRLF</span>` : nothing}
+          ${crlf ? html`<span class="muted">CRLF line endings are preserved</span>` : nothing}
           ${format === 'json' ? html`<button type="button" class="small" @click=${this.#indent}>Indent</button>` : nothing}
         </div>
       </div>
@@ -108,29 +108,29 @@ class Editor extends Element {
         ${this.conflict
           ? this.#conflict(this.conflict)
           : overtaken
-            ? notice('warn', 'This key has changed since you began', 'Saving shows you the difference first.')
+            ? notice('warn', 'This key was modified after you started editing', 'You can review the differences when you save.')
             : nothing}
       </div>
       <div class="row">
         <button class="primary" ?disabled=${this.busy}>${this.#action()}</button>
         <button type="button" @click=${this.#cancel}>Cancel</button>
-        ${base && base.lease !== '0' && !this.conflict ? html`<span class="muted">The key stays on its lease.</span>` : nothing}
+        ${base && base.lease !== '0' && !this.conflict ? html`<span class="muted">The key remains attached to its lease.</span>` : nothing}
       </div>
     </form>`;
   }
 
   #action() {
     if (!this.conflict) return this.key ? 'Save' : 'Create';
-    return this.conflict.theirs ? `Save over revision ${this.conflict.theirs.modified}` : 'Create it again';
+    return this.conflict.theirs ? `Overwrite revision ${this.conflict.theirs.modified}` : 'Recreate key';
   }
 
   /** @param {{theirs: Entry | null, view: unknown}} conflict */
   #conflict({ theirs, view }) {
     if (!theirs) {
-      return notice('warn', 'Not saved: the key has been deleted', 'Your text is kept. Created again, the key has no lease.');
+      return notice('warn', 'Not saved: the key has been deleted', 'Your edits are still here. If you recreate the key, it will have no lease.');
     }
-    const title = this.key ? 'Not saved: someone else has changed this key' : 'Not saved: this key exists';
-    const body = `Your text is kept. This is how it differs from revision ${theirs.modified}:`;
+    const title = this.key ? 'Not saved: this key was modified by another client' : 'Not saved: this key already exists';
+    const body = `Your edits are still here. They differ as follows from revision ${theirs.modified}:`;
     return html`${notice('warn', title, body)}${view}`;
   }
 
@@ -171,7 +171,7 @@ class Editor extends Element {
 
   #indent() {
     const problem = jsonProblem(this.#draft.text);
-    if (problem) this.problem = `This is not JSON: ${problem}`;
+    if (problem) this.problem = `Invalid JSON: ${problem}`;
     else this.#edit({ text: indent(this.#draft.text) });
     this.requestUpdate();
   }
@@ -190,7 +190,7 @@ class Editor extends Element {
     this.problem = '';
     try {
       const problem = this.#draft.format === 'json' && jsonProblem(this.#draft.text);
-      if (problem) throw new Error(`This is not JSON: ${problem}. Choose Text to save it as it is.`);
+      if (problem) throw new Error(`Invalid JSON: ${problem}. To save it anyway, switch to Text.`);
       const key = this.key || fromTyped(this.#draft.name);
       const value = bytesOfEdited(this.#draft);
       await checkDocument(key, value);
@@ -208,7 +208,7 @@ class Editor extends Element {
   async #save(key, value) {
     const may = this.key ? null : await post('keys/summary', { key: btoa(key) });
     if (may?.writable && !may.readable) {
-      const body = html`You may write ${keyView(key, 200)} but not read it, so a value that it has is replaced unseen.`;
+      const body = html`You have write-only access to ${keyView(key, 200)}. Any existing value will be overwritten.`;
       if (!(await confirm({ title: 'Write this key?', body, action: 'Write', danger: true }))) return;
       await rpc('kv/put', { key: btoa(key), value: toBase64(value) });
     } else {

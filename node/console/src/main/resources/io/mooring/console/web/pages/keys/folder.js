@@ -59,7 +59,7 @@ class Folder extends Element {
       <section class="card" aria-labelledby="folder-name">
         <header class="place">
           <h2 id="folder-name" class=${prefix ? 'mono path' : ''}>${prefix ? breadcrumbs(prefix, revision) : 'All keys'}</h2>
-          <span class="muted place-count">${summary ? `${plural(summary.count, 'key')}${summary.readable ? '' : ' that you may read'}` : ''}</span>
+          <span class="muted place-count">${summary ? `${plural(summary.count, 'key')}${summary.readable ? '' : ' visible to you'}` : ''}</span>
           <div class="row place-actions">
             ${deletable ? html`<button class="small" @click=${this.#delete}>${icon('trash')} Delete all</button>` : nothing}
           </div>
@@ -73,14 +73,14 @@ class Folder extends Element {
   async #delete() {
     try {
       const { count, readable } = await this.#summarize(this.signal);
-      const body = html`Every key that begins with ${keyView(this.folder, 200)} is deleted: ${plural(count, 'key')} at
-      the moment${readable ? '' : ', and those that you may not read'}.`;
+      const body = html`This will delete all keys with the prefix ${keyView(this.folder, 200)}: currently
+        ${plural(count, 'key')}${readable ? '' : ', plus any that you do not have permission to read'}.`;
       const action = readable ? `Delete ${plural(count, 'key')}` : 'Delete all';
       if (await confirm({ title: 'Delete this prefix?', body, action, danger: true })) {
         toast(`Deleted ${plural(await removeAll(this.folder), 'key')}`, 'ok');
       }
     } catch (error) {
-      toast(`The delete has failed: ${explain(error)}`, 'bad');
+      toast(`Could not delete the keys. ${explain(error)}`, 'bad');
     }
   }
 }

@@ -108,10 +108,10 @@ export function hexLines(bytes, dense = false) {
 export function editable(bytes, format) {
   if (format === 'hex') return { format, text: hexLines(bytes, bytes.length > MAX_SPACED_BYTES).join('\n'), crlf: false };
   const text = decode(bytes);
-  if (text === null) throw new Error('This value is not UTF-8, so only hex can edit it without loss.');
+  if (text === null) throw new Error('This value is not valid UTF-8, so it can only be edited as hex.');
   const crlf = text.includes('\r');
   if (crlf && /\r(?!\n)|(?<!\r)\n/.test(text)) {
-    throw new Error('This value mixes line ends, so only hex can edit it without loss.');
+    throw new Error('This value has mixed line endings, so it can only be edited as hex.');
   }
   return { format, text: crlf ? text.replaceAll('\r\n', '\n') : text, crlf };
 }
@@ -119,15 +119,15 @@ export function editable(bytes, format) {
 /** The inverse of `editable`; throws an error that says what is wrong. @param {Editable} edited */
 export function bytesOfEdited({ format, text, crlf }) {
   if (format !== 'hex') {
-    if (/\p{Cs}/u.test(text)) throw new Error('The text has half of a character, which UTF-8 cannot store.');
+    if (/\p{Cs}/u.test(text)) throw new Error('The text contains an unpaired surrogate, which cannot be encoded as UTF-8.');
     return utf8(crlf ? text.replaceAll('\n', '\r\n') : text);
   }
   const wrong = /[^\s\da-f]/i.exec(text);
   if (wrong) {
     const line = text.slice(0, wrong.index).split('\n').length;
-    throw new Error(`Line ${line} has “${wrong[0]}”, which is no hex digit.`);
+    throw new Error(`Invalid hex digit “${wrong[0]}” on line ${line}.`);
   }
   const digits = text.replace(/\s+/g, '');
-  if (digits.length % 2) throw new Error('Each byte needs two hex digits; one digit is left over.');
+  if (digits.length % 2) throw new Error('Odd number of hex digits. Each byte needs two.');
   return Uint8Array.from({ length: digits.length / 2 }, (_, i) => parseInt(digits.slice(2 * i, 2 * i + 2), 16));
 }

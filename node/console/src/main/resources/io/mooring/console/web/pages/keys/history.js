@@ -27,7 +27,7 @@ const PAGE_REQUESTS = 8;
 /** What a change did. @param {Change} change */
 export function changeBadge(change) {
   if (change.deleted) return badge('Deleted', 'bad');
-  return change.version === '1' ? badge('Created', 'ok') : badge('Changed', 'info');
+  return change.version === '1' ? badge('Created', 'ok') : badge('Modified', 'info');
 }
 
 /**
@@ -40,17 +40,17 @@ export async function restore(key, old) {
   try {
     const current = await read(key, {});
     if (old.lease !== '0' || (current && current.lease !== '0')) {
-      toast('Not restored: a key with a lease belongs to the program that holds the lease', 'warn');
+      toast('Not restored: a key with a lease is managed by the client that owns the lease', 'warn');
       return false;
     }
-    const effect = current ? 'The present value stays in the history.' : 'The key is created again.';
+    const effect = current ? 'The current value remains in the history.' : 'The key will be recreated.';
     const body = html`<div class="stack">
-      <p>${keyView(key, 200)} gets its value of revision ${old.modified}. ${effect}</p>
+      <p>${keyView(key, 200)} will be restored to its value at revision ${old.modified}. ${effect}</p>
       ${diff(current?.value ?? NO_BYTES, old.value)}
     </div>`;
     if (!(await confirm({ title: 'Restore this value?', body, action: 'Restore' }))) return false;
     const { done } = await save(key, old.value, current);
-    toast(done ? 'Restored' : 'Not restored: someone else has just changed this key', done ? 'ok' : 'warn');
+    toast(done ? 'Restored' : 'Not restored: this key was just modified by another client', done ? 'ok' : 'warn');
     return done;
   } catch (error) {
     toast(`Not restored: ${explain(error)}`, 'bad');
@@ -136,7 +136,7 @@ class History extends Element {
         if (this.against === 'present') {
           this.shown = { entry, view: diff(value, this.entry?.value ?? NO_BYTES) };
         } else if (compacted) {
-          const note = html`<p class="muted">The version before this one has been compacted.</p>`;
+          const note = html`<p class="muted">The previous version has been compacted.</p>`;
           this.shown = { entry, view: html`${note}<mc-value .bytes=${value}></mc-value>` };
         } else {
           const before = row.version === '1' ? null : await read(this.key, { revision: earlier, signal });
@@ -157,13 +157,13 @@ class History extends Element {
           ${this.next
             ? html`Searched back to revision ${BigInt(this.next) + 1n}.
                 <button class="small" ?disabled=${this.#listing.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
-                  Look further back
+                  Load older versions
                 </button>`
             : this.#oldest === '1'
               ? rows.length > 0
-                ? 'This is the whole history of the key.'
+                ? 'No older versions.'
                 : 'This key has never existed.'
-              : `The history ends here: compaction has removed what was before revision ${this.#oldest}.`}
+              : `History before revision ${this.#oldest} has been compacted.`}
         </li>
       </ol>`;
   }
@@ -176,7 +176,7 @@ class History extends Element {
     const present = row.revision === this.entry?.modified;
     return html`<li class=${present ? 'present' : ''}>
       <button class="history-head" aria-expanded=${open} @click=${() => this.#compare(open ? '' : row.revision)}>
-        ${title}${present ? badge('Present', 'accent') : nothing}${preview(row)}
+        ${title}${present ? badge('Current', 'accent') : nothing}${preview(row)}
         <span class="muted num">${size(row.size ?? 0)}</span>${icon(open ? 'chevron-down' : 'chevron-right')}
       </button>
       ${open ? this.#details(row, present) : nothing}
@@ -188,8 +188,8 @@ class History extends Element {
     const old = this.shown?.entry;
     /** @type {[string, string][]} */
     const sides = [
-      ['previous', 'What it changed'],
-      ['present', 'Changed since'],
+      ['previous', 'Compare with previous'],
+      ['present', 'Compare with current'],
     ];
     return html`<div class="stack history-details">
       <div class="spread">

@@ -81,7 +81,7 @@ class Key extends Element {
     return html`<section class="card key-card" aria-labelledby="key-name">
       <header class="place">
         <h2 id="key-name" class="mono path">${breadcrumbs(this.key, this.revision)}</h2>
-        ${copyButton(typed(this.key), 'Copy the key')}
+        ${copyButton(typed(this.key), 'Copy key')}
         <div class="row place-actions">${entry && !this.editing && !this.error ? this.#actions(entry) : nothing}</div>
       </header>
       ${entry && !this.error ? this.#facts(entry) : nothing}
@@ -93,7 +93,7 @@ class Key extends Element {
   /** @param {import('./store.js').Entry} entry */
   #actions(entry) {
     const download = html`<button class="small" @click=${() => this.#download(entry)}>${icon('download')} Download</button>`;
-    if (!this.writable) return html`<span class="muted">Read only</span>${download}`;
+    if (!this.writable) return html`<span class="muted">Read-only</span>${download}`;
     if (this.revision) {
       return html`${download}<button class="small primary" @click=${() => this.#restore(entry)}>${icon('history')} Restore</button>`;
     }
@@ -108,7 +108,7 @@ class Key extends Element {
     return html`<dl class="place-facts">
       <div><dt>Size</dt><dd>${size(value.length)}</dd></div>
       <div><dt>Version</dt><dd>${count(Number(version))}</dd></div>
-      <div><dt>Changed at revision</dt><dd>${modified}</dd></div>
+      <div><dt>Modified at revision</dt><dd>${modified}</dd></div>
       <div><dt>Created at revision</dt><dd>${created}</dd></div>
       <div><dt>Lease</dt><dd>${id ? html`<a class="mono" href=${href('leases', { lease: id })}>${id}</a>` : 'None'}</dd></div>
     </dl>`;
@@ -131,7 +131,7 @@ class Key extends Element {
     const title = this.revision ? `This key did not exist at revision ${this.revision}` : 'This key does not exist';
     const history = href('keys', { ...placeOf('key', key), tab: 'history' });
     const below = href('keys', placeOf('prefix', key, this.revision));
-    const ways = html`<p>See its <a href=${history}>history</a>, or the <a href=${below}>keys that begin with it</a>.</p>`;
+    const ways = html`<p>View its <a href=${history}>history</a>, or the <a href=${below}>keys with this prefix</a>.</p>`;
     return empty('key', title, ways);
   }
 
@@ -149,11 +149,11 @@ class Key extends Element {
 
   /** @param {import('./store.js').Entry} entry */
   async #delete(entry) {
-    const body = html`${keyView(this.key, 200)} is deleted. Its history can restore it until the next compaction.`;
+    const body = html`This will delete ${keyView(this.key, 200)}. You can restore it from its history until the next compaction.`;
     if (!(await confirm({ title: 'Delete this key?', body, action: 'Delete', danger: true }))) return;
     try {
       const { done } = await remove(this.key, entry);
-      toast(done ? 'Deleted' : 'Not deleted: someone else has just changed this key', done ? 'ok' : 'warn');
+      toast(done ? 'Deleted' : 'Not deleted: this key was just modified by another client', done ? 'ok' : 'warn');
       await this.#load();
     } catch (error) {
       toast(`Not deleted: ${explain(error)}`, 'bad');

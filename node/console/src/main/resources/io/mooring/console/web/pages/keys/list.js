@@ -87,8 +87,8 @@ class KeyList extends Element {
     if (!found) return loading();
     if (found.rows.length === 0 && found.next === null) {
       return this.text
-        ? empty('search', 'No key matches', `Searched ${plural(found.scanned, 'key')}${this.inValues ? ' and their values' : ' by name'}.`)
-        : empty('key', this.revision ? `No keys at revision ${this.revision}` : 'No keys here', 'Keys that you may read appear here.');
+        ? empty('search', 'No matching keys', `Searched ${plural(found.scanned, 'key')}${this.inValues ? ' and their values' : ' by name'}.`)
+        : empty('key', this.revision ? `No keys at revision ${this.revision}` : 'No keys found', 'Only keys that you have permission to read are listed.');
     }
     const searching = this.text && this.#scanning.busy;
     return html`<div class="key-list">
@@ -109,7 +109,7 @@ class KeyList extends Element {
             <span class="muted" role="status">
               ${this.text
                 ? `${searching ? 'Searching: ' : ''}${count(found.rows.length)} found in ${plural(found.scanned, 'key')}`
-                : `The first ${count(found.rows.length)}`}
+                : `Showing the first ${count(found.rows.length)}`}
             </span>
             ${found.next === null || searching ? nothing : html`<button class="small" @click=${() => this.#scan(found)}>Show more</button>`}
           </div>`

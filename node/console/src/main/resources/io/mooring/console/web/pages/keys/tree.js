@@ -194,9 +194,9 @@ export class KeyTree extends Element {
   /** @param {Row} row @param {string} parent */
   #row(row, parent) {
     const name = row.key.slice(parent.length);
-    const label = html`<span class="tree-name">${name ? keyView(name, 80) : html`<em class="muted">no name</em>`}</span>`;
+    const label = html`<span class="tree-name">${name ? keyView(name, 80) : html`<em class="muted">(empty)</em>`}</span>`;
     if (row.count === undefined) {
-      const leased = html`<span class="tree-count" title="On a lease">${icon('clock')}<span class="sr-only">, on a lease</span></span>`;
+      const leased = html`<span class="tree-count" title="Attached to a lease">${icon('clock')}<span class="sr-only">, attached to a lease</span></span>`;
       return html`<span class="tree-toggle"></span>${icon('file')}${label}${row.leased ? leased : nothing}`;
     }
     const toggle = (/** @type {Event} */ event) => {

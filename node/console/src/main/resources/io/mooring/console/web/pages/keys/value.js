@@ -71,11 +71,11 @@ class Value extends Element {
       return { content: hexDump(shown), cut: shown.length < this.bytes.length, note: '' };
     }
     const text = decode(this.bytes);
-    if (text === null) return this.#plain(escape(this.bytes), 'Not UTF-8: other bytes are shown as \\xNN');
-    if (this.format === 'text') return this.#plain(text, text.includes('\r\n') ? 'Line ends: CRLF' : '');
-    if (jsonProblem(text)) return this.#plain(text, 'Not JSON');
+    if (text === null) return this.#plain(escape(this.bytes), 'Not valid UTF-8: invalid bytes are shown as \\xNN');
+    if (this.format === 'text') return this.#plain(text, text.includes('\r\n') ? 'Line endings: CRLF' : '');
+    if (jsonProblem(text)) return this.#plain(text, 'Not valid JSON');
     const tokens = indented(text);
-    const note = 'Indented for reading';
+    const note = 'Formatted for display';
     if (text.length > FIRST_CHARACTERS) return this.#plain(tokens.map((token) => token.text).join(''), note);
     const content = tokens.map((token) =>
       token.kind ? html`<span class="json-${token.kind}">${token.text}</span>` : token.text,

@@ -31,7 +31,7 @@ class LeaseDetails extends Element {
 
   firstUpdated() {
     if (!/^-?[\da-f]{1,16}$/i.test(this.hex)) {
-      this.error = new Error('The id of a lease has up to 16 hex digits.');
+      this.error = new Error('Invalid lease ID: expected up to 16 hex digits.');
       return;
     }
     this.poll(1000, async () => {
@@ -51,7 +51,7 @@ class LeaseDetails extends Element {
     return html`<section class="card" aria-labelledby="lease-name">
       <header class="place">
         <h2 id="lease-name" class="path">Lease <span class="mono">${this.hex}</span></h2>
-        ${copyButton(this.hex, 'Copy the id')}
+        ${copyButton(this.hex, 'Copy ID')}
         <div class="row place-actions">
           ${lease?.revocable ? html`<button class="small danger" @click=${() => this.#revoke(lease)}>${icon('trash')} Revoke</button>` : nothing}
         </div>
@@ -63,31 +63,31 @@ class LeaseDetails extends Element {
   #body() {
     const { lease } = this;
     if (lease === undefined) return loading();
-    if (lease === null) return empty('lease', 'This lease does not exist', 'It has expired, was revoked, or was never granted.');
+    if (lease === null) return empty('lease', 'Lease not found', 'It has expired, was revoked, or was never granted.');
     return html`<dl class="place-facts">
         <div><dt>Expires in</dt><dd>${expiry(lease, lease.at)}</dd></div>
-        <div><dt>Granted for</dt><dd>${duration(lease.ttl ?? 0)}</dd></div>
+        <div><dt>Granted TTL</dt><dd>${duration(lease.ttl ?? 0)}</dd></div>
         <div><dt>Attached</dt><dd>${keyCount(lease)}</dd></div>
-        <div><dt>Decimal id</dt><dd>${lease.lease}</dd></div>
+        <div><dt>Decimal ID</dt><dd>${lease.lease}</dd></div>
       </dl>
       ${lease.count === 0
-        ? html`<p class="list-end muted">No key that you may read is attached.</p>`
+        ? html`<p class="list-end muted">No attached keys are visible to you.</p>`
         : html`<ul class="lease-keys" aria-label="Attached keys">
             ${lease.keys.map((row) => html`<li>${icon('file')} ${keyLink(atob(row.key))}</li>`)}
           </ul>`}
-      ${lease.count > lease.keys.length ? html`<p class="list-end muted">The first ${count(lease.keys.length)}</p>` : nothing}`;
+      ${lease.count > lease.keys.length ? html`<p class="list-end muted">Showing the first ${count(lease.keys.length)}</p>` : nothing}`;
   }
 
   /** @param {Details} lease */
   async #revoke(lease) {
-    const body = `Its keys are deleted with it: ${keyCount(lease)} that you may read. Its owner loses its locks and registrations.`;
+    const body = `This will delete all attached keys (${keyCount(lease)} visible to you). The lease owner will lose its locks and registrations.`;
     if (!(await confirm({ title: `Revoke lease ${this.hex}?`, body, action: 'Revoke', danger: true }))) return;
     try {
       await rpc('lease/revoke', { ID: lease.lease });
       toast('Revoked', 'ok');
       navigate('leases', {});
     } catch (error) {
-      toast(`The revocation has failed: ${explain(error)}`, 'bad');
+      toast(`Could not revoke the lease. ${explain(error)}`, 'bad');
     }
   }
 }

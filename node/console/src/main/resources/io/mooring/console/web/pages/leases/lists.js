@@ -88,16 +88,16 @@ class LeaseLists extends Element {
     const next = leases && times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
     return html`<div class="stack">
       ${this.error ? failure(this.error) : nothing}
-      ${untimed ? notice('warn', 'The leader has not said when leases expire', 'Only it keeps their time. They are listed by id meanwhile.') : nothing}
+      ${untimed ? notice('warn', 'Lease expiry times are unavailable', 'Only the leader tracks them, and it has not responded. Leases are sorted by ID instead.') : nothing}
       <div class="stats">
-        ${stat('Leases', leases ? total(leases) : '–', !leases || leases.all ? 'In the cluster' : this.start ? 'With keys of this prefix' : 'With keys that you may read')}
-        ${stat('Next expiry', next, 'Unless it is renewed')}
-        ${stat('Locks and elections', queues ? total(queues) : '–', 'With a holder')}
-        ${stat('Waiting', queues ? count(queues.waiting) : '–', 'Behind the first in line')}
+        ${stat('Leases', leases ? total(leases) : '–', !leases || leases.all ? 'In the cluster' : this.start ? 'With keys under this prefix' : 'With keys visible to you')}
+        ${stat('Next expiry', next, 'Unless renewed')}
+        ${stat('Locks and elections', queues ? total(queues) : '–', 'Currently held')}
+        ${stat('Waiting', queues ? count(queues.waiting) : '–', 'Across all queues')}
       </div>
       <div class="lease-lists">
-        ${card({ title: 'Locks and elections', hint: 'The longest queues first', flush: true }, queues ? this.#queues(queues) : loading())}
-        ${card({ title: 'Leases', hint: 'The next to expire first', flush: true }, leases ? this.#leases(leases) : loading())}
+        ${card({ title: 'Locks and elections', hint: 'Longest queue first', flush: true }, queues ? this.#queues(queues) : loading())}
+        ${card({ title: 'Leases', hint: 'Earliest expiry first', flush: true }, leases ? this.#leases(leases) : loading())}
       </div>
     </div>`;
   }
@@ -105,7 +105,7 @@ class LeaseLists extends Element {
   /** @param {Queues} queues */
   #queues(queues) {
     if (queues.rows.length === 0) {
-      return empty('lock', 'No locks or elections', 'One appears here as soon as a client takes a lock or campaigns.');
+      return empty('lock', 'No locks or elections', 'They appear here when a client acquires a lock or campaigns in an election.');
     }
     const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d*\/[^/]+$/s.test(atob(request.key))));
     return html`<ul class="queues">
@@ -116,16 +116,16 @@ class LeaseLists extends Element {
         ? html`<div class="list-end">
             <label class="row check">
               <input type="checkbox" .checked=${!this.numbered} @change=${() => this.dispatchEvent(new Event('numbered'))} />
-              My locks have names that end in a number
+              Lock names end in a number
             </label>
-            <p class="muted">Otherwise the 7 in <code>/locks/a/7/…</code> counts as the Java client's number of a request for <code>/locks/a</code>.</p>
+            <p class="muted">Otherwise the 7 in <code>/locks/a/7/…</code> is treated as the Java client's request number for the lock <code>/locks/a</code>.</p>
           </div>`
         : nothing}`;
   }
 
   /** @param {Leases} leases */
   #leases(leases) {
-    if (leases.rows.length === 0) return empty('lease', 'No leases', 'A lease deletes its keys when its owner stops renewing it.');
+    if (leases.rows.length === 0) return empty('lease', 'No leases', 'Keys attached to a lease are deleted when its owner stops renewing it.');
     /** @param {Lease} lease */
     const keys = ({ keys: [first], count: all, more }) =>
       first
@@ -147,8 +147,8 @@ class LeaseLists extends Element {
   /** @param {Listing} listing @param {number} shown */
   #rest(listing, shown) {
     if (listing.total <= shown && !listing.incomplete) return nothing;
-    const among = listing.incomplete ? `among the first ${count(listing.total)} found; there may be more` : `of ${count(listing.total)}`;
-    return html`<p class="list-end muted">${count(shown)} ${among}. A key prefix narrows the list.</p>`;
+    const among = listing.incomplete ? `of the first ${count(listing.total)} found; there may be more` : `of ${count(listing.total)}`;
+    return html`<p class="list-end muted">Showing ${count(shown)} ${among}. Enter a key prefix to filter the list.</p>`;
   }
 }
 

@@ -19,11 +19,11 @@ const kindBadge = (queue) => (isElection(queue) ? badge('Election', 'accent') : 
 
 /** @param {Queue} queue @param {number} index @param {number} permits */
 function place(queue, index, permits) {
-  if (queue.partial) return html`<span class="turn">Place unknown</span>`;
-  if (index >= permits) return html`<span class="turn"><span class="turn-number num">${index - permits + 1}</span> Waits</span>`;
+  if (queue.partial) return html`<span class="turn">Position unknown</span>`;
+  if (index >= permits) return html`<span class="turn"><span class="turn-number num">${index - permits + 1}</span> Waiting</span>`;
   return isElection(queue)
-    ? html`<span class="turn holds">${icon('crown')} Leads</span>`
-    : html`<span class="turn holds">${icon('lock')} Holds</span>`;
+    ? html`<span class="turn holds">${icon('crown')} Leader</span>`
+    : html`<span class="turn holds">${icon('lock')} Holder</span>`;
 }
 
 /** A queue in a list: its holder, and the first that wait. @param {Queue} queue @param {number} at */
@@ -84,11 +84,11 @@ class QueueDetails extends Element {
         <div class="row place-actions">
           ${queue && !isElection(queue)
             ? html`<label class="row permits">
-                Permits, if it is a semaphore
+                Semaphore permits
                 <input type="number" min="1" .value=${String(this.permits)} @input=${this.#typePermits} />
               </label>`
             : nothing}
-          <a href=${href('keys', { prefix: typed(`${this.name}/`) })}>Show its keys</a>
+          <a href=${href('keys', { prefix: typed(`${this.name}/`) })}>View keys</a>
         </div>
       </header>
       ${this.error ? html`<div class="place-body">${failure(this.error)}</div>` : queue ? this.#requests(queue) : loading()}
@@ -103,14 +103,14 @@ class QueueDetails extends Element {
 
   /** @param {Queue & {at: number}} queue */
   #requests(queue) {
-    const partial = notice('warn', 'The order is not known', 'You may not read all keys of this queue, or they are too many.');
+    const partial = notice('warn', 'Queue order unknown', 'The queue is too long, or you do not have permission to read all of its keys.');
     if (queue.length === 0) {
-      return queue.partial ? html`<div class="place-body">${partial}</div>` : empty('lock', 'Nobody holds it', 'No key is below this name.');
+      return queue.partial ? html`<div class="place-body">${partial}</div>` : empty('lock', 'Not held', 'There are no keys under this name.');
     }
     const further = queue.length - queue.requests.length;
     /** @type {{title: string, cell: (request: Request) => unknown, numeric?: boolean, wide?: boolean, optional?: boolean}[]} */
     const columns = [
-      { title: 'Turn', cell: (request) => place(queue, queue.requests.indexOf(request), this.permits) },
+      { title: 'Position', cell: (request) => place(queue, queue.requests.indexOf(request), this.permits) },
       ...(isElection(queue) ? [{ title: 'Candidate', cell: preview }] : []),
       { title: 'Lease', cell: leaseLink, optional: isElection(queue) },
       { title: 'Key', cell: (request) => keyLink(atob(request.key), { below: `${this.name}/` }), wide: true, optional: true },
@@ -120,7 +120,7 @@ class QueueDetails extends Element {
     return html`${queue.partial ? html`<div class="place-body">${partial}</div>` : nothing}
       ${table({ label: 'Requests', columns, rows: queue.requests, key: (/** @type {Request} */ request) => request.key })}
       <p class="list-end muted">
-        ${further > 0 ? `${count(further)} more are waiting.` : nothing} The token is the revision at which a request was made.
+        ${further > 0 ? `${count(further)} more are waiting.` : nothing} The fencing token is the revision at which a request was created.
         Revoking a lease removes its requests.
       </p>`;
   }

@@ -63,22 +63,50 @@ export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
     const raiser = members.find(({ id }) => id === member);
     return alarm(type, raiser ? nameOf(raiser) : member, raiser);
   });
-  const { voters, up, quorum } = tolerance;
   const hasLeader = members.some((member) => member.leader);
+  const hasQuorum = tolerance.up >= tolerance.quorum;
+  const down = members.filter((member) => !member.reachable && !member.learner);
   if (!hasLeader) {
-    found.unshift({
-      tone: 'bad',
-      title: `There is no leader, ${since(leaderlessSeconds)}`,
-      advice:
-        up < quorum
-          ? html`This member reaches ${up} of ${voters} voting members, itself included, and a leader needs ${quorum}.
-              Start the others, or repair the network between them. Until then writes, most reads and changes of
-              membership fail. Only if a majority is gone for good: stop all survivors, compare them with
-              <code>mooring recover</code>, and confirm it on the newest alone. That may lose the latest writes.`
-          : 'An election is under way. If it lasts, look in the logs of the members for a slow disk or network.',
-    });
+    found.unshift(hasQuorum ? election(leaderlessSeconds) : lossOfQuorum(tolerance, down, leaderlessSeconds));
   }
-  return [...found, ...members.flatMap((member) => trouble(member, members, hasLeader && up >= quorum)), ...dangers({ members })];
+
+  // Each cause is reported once. A loss of quorum names the unreachable voters, and they explain a low tolerance.
+  const remaining = hasLeader || hasQuorum ? members : members.filter((member) => !down.includes(member));
+  return [
+    ...found,
+    ...remaining.flatMap((member) => trouble(member, members, hasLeader && hasQuorum)),
+    ...dangers({ members }, down.length > 0 ? ['low-tolerance'] : []),
+  ];
+}
+
+/**
+ * @param {number} leaderlessSeconds
+ * @returns {Finding}
+ */
+function election(leaderlessSeconds) {
+  return {
+    tone: 'bad',
+    title: `No leader ${since(leaderlessSeconds)}`,
+    advice: 'A leader election is in progress. If it does not finish, check the server logs for a slow disk or network.',
+  };
+}
+
+/**
+ * @param {Tolerance} tolerance
+ * @param {Member[]} down the unreachable voting members
+ * @param {number} leaderlessSeconds
+ * @returns {Finding}
+ */
+function lossOfQuorum({ voters, quorum }, down, leaderlessSeconds) {
+  const names = new Intl.ListFormat('en').format(down.map(nameOf));
+  return {
+    tone: 'bad',
+    title: `Quorum lost: no leader ${since(leaderlessSeconds)}`,
+    advice: html`This member cannot reach ${names}, and a quorum requires ${quorum} of the ${voters} voting members.
+      Writes, most reads and membership changes will fail until you start the missing members or restore connectivity.
+      Only if the quorum is permanently lost: stop all surviving members, compare them with <code>mooring recover</code>,
+      and confirm the recovery only on the most up-to-date one. Recovery may lose the most recent writes.`,
+  };
 }
 
 /**
@@ -92,12 +120,12 @@ function alarm(type, name, raiser) {
     ? {
         tone: 'bad',
         title: `Alarm NOSPACE: ${name} is out of space`,
-        advice: html`Writes that need space are refused. ${spaceAdvice(name, raiser)}`,
+        advice: html`Writes that need more space are rejected. ${spaceAdvice(name, raiser)}`,
       }
     : {
         tone: 'bad',
-        title: `Alarm ${type}: ${name} reports that the members' data differs`,
-        advice: html`Writes are refused. Remove the members whose data is wrong, then run <code>mooring alarm disarm</code>.`,
+        title: `Alarm ${type}: ${name} reports a state hash mismatch`,
+        advice: html`Writes are rejected. Remove the members whose data has diverged, then run <code>mooring alarm disarm</code>.`,
       };
 }
 
@@ -116,7 +144,7 @@ function spaceAdvice(name, member) {
   if (member?.diskFull === false && member.quota) {
     return html`It has used ${size(member.quotaUsed ?? 0)} of its quota of ${size(member.quota)}. ${shrink}`;
   }
-  return html`The log of ${name} says whether its disk or its quota is full. If it is the quota: ${shrink}`;
+  return html`Check the server log on ${name} to see whether its disk or its quota is full. If it is the quota: ${shrink}`;
 }
 
 /**
@@ -125,10 +153,10 @@ function spaceAdvice(name, member) {
  * @param {Member} member
  */
 function diskAdvice({ diskFree = 0, diskSize = 0, dbSize = 0 }) {
-  const figures = `Its disk has ${size(diskFree)} of ${size(diskSize)} free, and the store takes ${size(dbSize)}.`;
+  const figures = `Its disk has ${size(diskFree)} of ${size(diskSize)} free, and the store uses ${size(dbSize)}.`;
   return dbSize > (diskSize - diskFree) / 2
-    ? html`${figures} Enlarge the disk, or delete keys and run <code>mooring compact current</code>.`
-    : `${figures} Remove other files from the disk, such as logs and backups, or enlarge it.`;
+    ? html`${figures} Expand the disk, or delete keys and run <code>mooring compact current</code>.`
+    : `${figures} Remove other files from the disk, such as logs and backups, or expand it.`;
 }
 
 /** @param {Member} member */
@@ -147,33 +175,33 @@ function trouble(member, members, hasQuorum) {
   /** @type {(title: string, advice: unknown) => Finding[]} */
   const warn = (title, advice) => [{ tone: 'warn', title: `${nameOf(member)} ${title}`, advice }];
   if (!member.reachable) {
-    const replace = html`If its disk is lost, start it with an empty one: with <code>--initial-cluster-state join</code>
-      or <code>auto</code> it replaces itself. Otherwise run <code>mooring member remove ${member.id}</code> and add a new member.`;
+    const replace = html`If its data is lost, start it with an empty data directory. With <code>--initial-cluster-state join</code>
+      or <code>auto</code>, it rejoins automatically. Otherwise, run <code>mooring member remove ${member.id}</code> and add a new member.`;
     return member.name
-      ? warn(`is unreachable ${downSince(member, members)}`, html`Start it, or repair the network to it. ${hasQuorum ? replace : ''}`)
-      : warn('was added, but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
+      ? warn(`has been unreachable ${downSince(member, members)}`, html`Start the member, or check its network connectivity. ${hasQuorum ? replace : ''}`)
+      : warn('was added but has not started', html`Start it with <code>--initial-cluster-state existing</code>.`);
   }
   if (member.state === 'silent') {
-    return warn('is connected, but does not report', 'It is starting, overloaded or paused. If this lasts, read its log.');
+    return warn('is connected but unresponsive', 'It may be starting, overloaded or paused. If this persists, check its server log.');
   }
   if (lag >= LAGGING) {
     return warn(
-      `lags by ${plural(lag, 'entry', 'entries')}`,
+      `is ${plural(lag, 'entry', 'entries')} behind the leader`,
       member.receivingSnapshot
-        ? 'It is receiving a snapshot, and will catch up by itself.'
-        : 'If the lag does not fall, its disk or its network is too slow for these writes.',
+        ? 'It is receiving a Raft snapshot and will catch up automatically.'
+        : 'If the lag does not decrease, its disk or network is too slow for the current write rate.',
     );
   }
   // The alarm tells of a voter's disk that is full.
   if (isDiskNearlyFull(member) && (member.learner || !member.diskFull)) {
-    return warn('is running out of disk space', html`${diskAdvice(member)} A full disk makes all members refuse writes.`);
+    return warn('is running out of disk space', html`${diskAdvice(member)} If the disk fills up, the whole cluster rejects writes.`);
   }
   // History that the leader drops when it needs the space never fills the store.
   const droppable = Math.max(0, ...members.map(({ historyShare = 0 }) => historyShare));
   if (quota > 0 && quotaUsed * (1 - droppable) >= NEARLY_FULL * quota && !member.diskFull) {
     return warn(
-      `has used ${count((100 * quotaUsed) / quota)} % of its quota`,
-      `At ${size(quota)} writes are refused. Delete keys and compact the history, or raise the quota.`,
+      `has used ${count((100 * quotaUsed) / quota)}% of its quota`,
+      `Writes will be rejected at ${size(quota)}. Delete keys and compact the history, or raise the quota.`,
     );
   }
   return [];

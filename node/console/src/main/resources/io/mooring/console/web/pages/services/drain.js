@@ -22,17 +22,17 @@ export async function drain({ service, id, address, framework, status, ownerObey
     title: `Drain ${name}?`,
     body: html`<div class="stack">
       <p>
-        It keeps running, but DNS and the catalogue stop offering it for <strong>${service}</strong>
-        until you undrain it, also if it registers again.
+        The instance keeps running, but DNS and the catalog stop routing <strong>${service}</strong>
+        traffic to it until you undrain it, even if it registers again.
       </p>
       ${ownerObeys
         ? nothing
         : notice(
             'warn',
-            'Its framework’s own clients still see it',
-            `They read the key that ${frameworkName(framework)} wrote, which a drain does not change. To keep them away, stop the instance.`,
+            'Some clients will still send it traffic',
+            `${frameworkName(framework)} clients read the instance’s key directly, and draining does not change that key. To stop their traffic, stop the instance.`,
           )}
-      ${last ? notice('bad', 'It is the last instance that is up') : nothing}
+      ${last ? notice('bad', 'This is the last healthy instance of the service') : nothing}
       <label class="field">
         Reason (optional)
         <input
@@ -47,7 +47,7 @@ export async function drain({ service, id, address, framework, status, ownerObey
     danger: true,
   });
   if (confirmed) {
-    await send('drain', { service, id, reason, by: session.user || 'console' }, `${name} is drained`);
+    await send('drain', { service, id, reason, by: session.user || 'console' }, `Drained ${name}`);
   }
 }
 
@@ -72,11 +72,11 @@ export async function undrain({ service, id, address }) {
   const name = address || id;
   const confirmed = await confirm({
     title: `Undrain ${name}?`,
-    body: html`<p>Whenever it is up, it gets traffic for <strong>${service}</strong> again.</p>`,
+    body: html`<p>The instance will receive <strong>${service}</strong> traffic again while it is up.</p>`,
     action: 'Undrain',
   });
   if (confirmed) {
-    await send('undrain', { service, id }, `${name} is no longer drained`);
+    await send('undrain', { service, id }, `Undrained ${name}`);
   }
 }
 
@@ -90,6 +90,6 @@ export async function send(path, body, done) {
     await catalogue.change(path, body);
     toast(done, 'ok');
   } catch (error) {
-    toast(`Could not ${path}. ${explain(error)}`, 'bad');
+    toast(`Could not ${path} the instance. ${explain(error)}`, 'bad');
   }
 }

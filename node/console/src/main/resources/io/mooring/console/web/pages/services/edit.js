@@ -15,13 +15,13 @@ import { send } from './drain.js';
 export function add(service) {
   return ask({
     title: 'Add an instance',
-    text: 'For a database, or a program that does not register itself. It is up while its checks pass.',
+    text: 'Register a database or another application that does not register itself. The instance is up while its health checks pass.',
     fields: [
       { name: 'service', label: 'Service', value: service, required: true },
       { name: 'endpoint', label: 'Endpoint', placeholder: 'postgres://10.0.0.7:5432', required: true },
-      { name: 'url', label: 'Probe (optional)', placeholder: 'tcp://10.0.0.7:5432', hint: 'An http, https, tcp, grpc or grpcs URL' },
-      { name: 'interval', label: 'Interval of the probe', value: '10s' },
-      { name: 'ttl', label: 'TTL (optional)', placeholder: '30s', hint: 'For an instance that a script renews' },
+      { name: 'url', label: 'Health check URL (optional)', placeholder: 'tcp://10.0.0.7:5432', hint: 'An http, https, tcp, grpc or grpcs URL' },
+      { name: 'interval', label: 'Check interval', value: '10s' },
+      { name: 'ttl', label: 'TTL (optional)', placeholder: '30s', hint: 'For an instance that sends heartbeats, for example from a script' },
     ],
     action: 'Add',
     submit: async ({ service, endpoint, url, interval, ttl }) => {
@@ -41,12 +41,12 @@ export async function remove({ service, id, address }) {
   const name = address || id;
   const confirmed = await confirm({
     title: `Remove ${name}?`,
-    body: html`<p>It leaves <strong>${service}</strong> with its checks, until it is registered again.</p>`,
+    body: html`<p>This will deregister the instance and its health checks from <strong>${service}</strong>.</p>`,
     action: 'Remove',
     danger: true,
   });
   if (confirmed) {
-    await send('deregister', { service, id }, `${name} is removed`);
+    await send('deregister', { service, id }, `Removed ${name}`);
   }
 }
 
@@ -59,21 +59,21 @@ export function weigh({ service, id, address, weight, control, ownerObeys }) {
   const name = address || id;
   return ask({
     title: `Weight of ${name}`,
-    text: html`Its share of the traffic for <strong>${service}</strong>, relative to the other weights. It is now ${weight}.
-      ${ownerObeys ? '' : 'Only DNS and the catalogue follow a change: its framework’s own clients do not.'}`,
+    text: html`The weight sets this instance’s relative share of <strong>${service}</strong> traffic. It is currently ${weight}.
+      ${ownerObeys ? '' : 'A change applies only to DNS and the catalog. Clients that read the instance’s key directly ignore it.'}`,
     fields: [
       {
         name: 'weight',
         label: 'Weight',
         value: String(control?.weight ?? ''),
         pattern: '[1-9][0-9]{0,8}',
-        hint: 'A whole number from 1. Empty gives it the weight that it has registered.',
+        hint: 'A positive integer. Leave empty to use the registered weight.',
       },
     ],
     action: 'Save',
     submit: async ({ weight }) => {
       await change('weight', { service, id, weight });
-      toast(`The weight of ${name} is saved`, 'ok');
+      toast(`Updated the weight of ${name}`, 'ok');
     },
   });
 }

@@ -54,13 +54,13 @@ function dnsLine(dns) {
     return nothing;
   }
   if (!dns.name) {
-    return html`<p class="dns-line muted">DNS does not serve this service.</p>`;
+    return html`<p class="dns-line muted">This service is not available through DNS.</p>`;
   }
   const dig = `dig @${dns.host ?? location.hostname.replace(/^\[|\]$/g, '')} -p ${dns.port} ${dns.name} SRV`;
   return html`<p class="dns-line">
     <span class="muted">DNS</span>
-    <span class="mono dns-name">${dns.name}${copyButton(dns.name, 'Copy the DNS name')}</span>
-    <span class="mono muted dig">${dig}${copyButton(dig, 'Copy the dig command')}</span>
+    <span class="mono dns-name">${dns.name}${copyButton(dns.name, 'Copy DNS name')}</span>
+    <span class="mono muted dig">${dig}${copyButton(dig, 'Copy dig command')}</span>
   </p>`;
 }
 
@@ -110,8 +110,8 @@ function filters(filter, select) {
 /** @param {Filter} filter */
 function none({ search, status, meta, page }) {
   return search || status || page || meta.length
-    ? empty('search', 'No instance matches', 'Remove a filter to see more.')
-    : empty('services', 'No instance is registered', 'One appears here as soon as it registers.');
+    ? empty('search', 'No matching instances', 'Remove a filter to see more.')
+    : empty('services', 'No instances', 'Instances appear here when they register.');
 }
 
 /**
@@ -195,7 +195,7 @@ function weight(instance, { weigh }) {
   return html`<button
     class="small quiet num"
     aria-label="Weight ${instance.weight} of ${instance.address || instance.id}"
-    title="Change the weight"
+    title="Edit weight"
     @click=${() => weigh(instance)}
   >
     ${instance.weight} ${icon('edit')}
@@ -216,18 +216,18 @@ function check({ id, url, intervalMs, ttlSeconds, status }) {
     ? `${url.split(':')[0].toUpperCase()} every ${duration((intervalMs ?? 0) / 1000)}`
     : ttlSeconds
       ? `TTL ${duration(ttlSeconds)}`
-      : 'Set by hand';
+      : 'Set manually';
   return html`<div class="muted check" title="${url ?? id}: ${status}">${text}</div>`;
 }
 
 /** @param {NonNullable<Instance['lease']>} lease */
 function countdown(lease) {
   if (lease.ttlSeconds === null) {
-    return html`<span class="muted">Ended</span>`;
+    return html`<span class="muted">Expired</span>`;
   }
   return html`<a class="lease" href=${href('leases', { lease: lease.id })} title="Lease ${lease.id}">
     ${lease.held
-      ? badge('Held by the guard', 'warn')
+      ? badge('Expiry deferred', 'warn')
       : lease.until === undefined
         ? html`<span class="muted">TTL ${duration(lease.ttlSeconds)}</span>`
         : html`<mc-countdown .until=${lease.until} .total=${lease.ttlSeconds}></mc-countdown>`}

@@ -7,7 +7,7 @@ import { query } from './model.js';
 /** @type {Record<string, string>} */
 const FRAMEWORKS = {
   mooring: 'Mooring',
-  api: 'Added by hand',
+  api: 'Added manually',
   eureka: 'Eureka',
   consul: 'Consul',
   kratos: 'Kratos',

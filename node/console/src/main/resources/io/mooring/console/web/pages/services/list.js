@@ -33,11 +33,11 @@ export function serviceList(list, filter, select, showMore) {
         (service) => entry(service, filter),
       )}
     </ul>
-    ${list.total === 0 ? html`<p class="muted">No service matches.</p>` : nothing}
+    ${list.total === 0 ? html`<p class="muted">No matching services.</p>` : nothing}
     ${hidden <= 0
       ? nothing
       : list.services.length < MAX_SERVICES
-        ? html`<button class="small quiet" @click=${showMore}>Show more of ${count(hidden)} others</button>`
+        ? html`<button class="small quiet" @click=${showMore}>Show more (${count(hidden)} remaining)</button>`
         : html`<p class="muted">Search to find the other ${count(hidden)}.</p>`}
   </nav>`;
 }

@@ -27,18 +27,18 @@ export function notices(services, { held, skipped, orphaned }, undrain) {
     ${services.incomplete
       ? notice(
           'bad',
-          'The catalogue is incomplete',
-          html`It has reached the limit of its memory, so some instances are missing here and in DNS. Raise
+          'The catalog is incomplete',
+          html`It has reached its memory limit, so some instances are missing from this page and from DNS. Raise
           <code>--catalogue-max-bytes</code>, or give the member more heap.`,
         )
       : nothing}
     ${held?.total
       ? notice(
           'warn',
-          `The expiry guard holds ${plural(held.total, 'instance')}`,
-          html`Many leases ran out together, as in a network split. These stay listed past their
-          deadline, and may have stopped.
-          ${items('Show who is held', held.total, held.instances, ({ service, id, address }) =>
+          `The expiry guard is keeping ${plural(held.total, 'instance')}`,
+          html`Many leases were due to expire at the same time, which suggests a network partition. These instances
+            remain listed past their TTL, but may no longer be running.
+          ${items('Show instances', held.total, held.instances, ({ service, id, address }) =>
               html`<span class="mono">${address || id}</span> of
                 <a href=${serviceLink(service)}>${service}</a>`,
           )}`,
@@ -47,8 +47,8 @@ export function notices(services, { held, skipped, orphaned }, undrain) {
     ${skipped?.total
       ? notice(
           'warn',
-          `${plural(skipped.total, 'value')} under the registry’s prefixes did not decode`,
-          items('Show what was skipped', skipped.total, skipped.skipped, ({ key, framework, reason }) =>
+          `${plural(skipped.total, 'value')} under the registry prefixes could not be decoded`,
+          items('Show skipped keys', skipped.total, skipped.skipped, ({ key, framework, reason }) =>
               html`<a class="mono" href=${href('keys', { key: escape(utf8(key)) })}>${key}</a>
                 (${frameworkName(framework)}): ${reason}`,
           ),
@@ -57,8 +57,8 @@ export function notices(services, { held, skipped, orphaned }, undrain) {
     ${drains.length
       ? notice(
           'info',
-          'Some drained instances have left, and will be drained when they return',
-          items('Show them', drains.length, drains, (control) =>
+          'Some drained instances have deregistered. They will still be drained if they register again.',
+          items('Show instances', drains.length, drains, (control) =>
               html`<span class="mono">${control.id}</span> of ${control.service}
                 <button class="small" aria-label="Undrain ${control.id}" @click=${() => undrain(control)}>
                   Undrain

@@ -18,7 +18,7 @@ export function problemsCard(list) {
   }
   const more = list.total - list.problems.length;
   return card(
-    { title: 'Services that need attention', hint: count(list.total), flush: true },
+    { title: 'Unhealthy services', hint: count(list.total), flush: true },
     html`<ul class="problems">
       ${list.problems.map(
         (each) =>
@@ -38,13 +38,13 @@ function age({ problem, since: time }) {
   if (problem === 'vanished') {
     return '';
   }
-  return time ? ` · ${since((Date.now() - Date.parse(time)) / 1000)}` : ' · for longer than this member remembers';
+  return time ? ` · ${since((Date.now() - Date.parse(time)) / 1000)}` : ' · start time unknown';
 }
 
 /** @param {Problem} problem */
 function state({ problem, up, instances, time }) {
   if (problem === 'vanished') {
-    return badge(`Vanished at ${clock(Date.parse(time ?? ''))}`, 'bad');
+    return badge(`No instances since ${clock(Date.parse(time ?? ''))}`, 'bad');
   }
   return badge(`${count(up)} of ${count(instances)} up`, problem === 'unavailable' ? 'bad' : 'warn');
 }

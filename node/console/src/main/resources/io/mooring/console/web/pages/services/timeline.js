@@ -49,7 +49,7 @@ class Timeline extends Element {
     return card(
       { title: 'Timeline', hint: this.paused ? 'Paused' : 'Live', actions: toggle, flush: true },
       changes.length === 0
-        ? html`<p class="timeline-empty muted">This member has seen none lately.</p>`
+        ? html`<p class="timeline-empty muted">No recent changes.</p>`
         : html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
             ${repeat(changes, changeKey, (change) => this.#entry(change))}
           </ol>`,
@@ -79,7 +79,8 @@ class Timeline extends Element {
 function describe({ type, instance, previous }) {
   const status = STATUSES[instance.status][0].toLowerCase();
   if (type !== 'changed') {
-    return type === 'arrived' && instance.status !== 'UP' ? `arrived, ${status}` : type;
+    const event = type === 'arrived' ? 'registered' : 'deregistered';
+    return type === 'arrived' && instance.status !== 'UP' ? `${event} (${status})` : event;
   }
   if (previous?.status !== instance.status) {
     const reason = instance.status === 'UP' ? '' : statusReason(instance);

@@ -20,9 +20,9 @@ export function watchersCard(list) {
   const groups = [...Map.groupBy(list.watchers, ({ services, user, byName }) => JSON.stringify([services, user, byName]))];
   groups.sort(([a], [b]) => a.localeCompare(b));
   const notes = [
-    list.total > list.watchers.length && `The first ${count(list.watchers.length)} are shown.`,
-    list.silentMembers > 0 && `${plural(list.silentMembers, 'member')} did not answer.`,
-    'Clients that use DNS or poll are not known.',
+    list.total > list.watchers.length && `Showing the first ${count(list.watchers.length)}.`,
+    list.silentMembers > 0 && `${plural(list.silentMembers, 'member')} did not respond.`,
+    'Clients that poll or use DNS are not listed.',
   ];
   return html`<div class="watchers">
     ${card(

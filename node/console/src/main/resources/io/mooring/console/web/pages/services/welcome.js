@@ -18,25 +18,25 @@ export function welcome() {
   return html`
     ${empty(
       'services',
-      'No service is registered yet',
-      html`An instance appears here as soon as it registers.
-      ${session.root ? nothing : 'You see only those whose keys you may read.'}`,
+      'No services yet',
+      html`Instances appear here when they register.
+      ${session.root ? nothing : 'You can only see instances whose keys you have permission to read.'}`,
     )}
     <div class="grid welcome">
       ${card(
-        { title: 'Try it from a shell', hint: 'Without a lease it stays until you delete it', actions: copyButton(shell, 'Copy the command') },
+        { title: 'Try it from a shell', hint: 'Without a lease, the instance stays until you delete it', actions: copyButton(shell, 'Copy command') },
         html`<pre class="code" tabindex="0">${shell}</pre>`,
       )}
       ${card(
-        { title: 'From Java', hint: 'The client keeps its lease alive', actions: copyButton(JAVA, 'Copy the code') },
+        { title: 'From Java', hint: 'The client keeps its lease alive', actions: copyButton(JAVA, 'Copy code') },
         html`<pre class="code" tabindex="0">${JAVA}</pre>`,
       )}
       ${card(
-        { title: 'From a framework', hint: 'With no change to its code' },
+        { title: 'From a framework', hint: 'No code changes required' },
         html`<p>
           Point its etcd registry at <span class="mono">${location.host}</span>. Kratos, go-micro,
-          Kitex, Hertz, Dubbo and SkyDNS are found at their default prefixes. For go-zero and etcd’s
-          Go resolver, name the prefix on each member, as in <code>--catalogue-prefixes go-zero=user.rpc</code>.
+          Kitex, Hertz, Dubbo and SkyDNS are detected at their default prefixes. For go-zero and etcd’s
+          Go resolver, set the prefix on each member, for example <code>--catalogue-prefixes go-zero=user.rpc</code>.
         </p>`,
       )}
     </div>
