@@ -2,11 +2,11 @@
 openapi: "3.1.0"
 
 info:
-  title: Mooring's catalogue of services
+  title: Mooring service catalog API
   version: v1
   description: >-
-    The JSON API on the client URLs of every member; reference/catalogue.md explains it. Later versions may add fields,
-    parameters and types of changes. An unknown parameter is an error, and a body has at most 8 KiB.
+    Every member serves this JSON API on its client URLs; see reference/catalogue.md. Later versions may add fields,
+    parameters and change types. Unknown parameters are rejected, and request bodies are limited to 8 KiB.
   license: {name: Apache-2.0, identifier: Apache-2.0}
 
 servers: [{url: "http://localhost:2379"}]
@@ -17,16 +17,16 @@ paths:
   /catalogue/v1/namespaces:
     get:
       operationId: listNamespaces
-      summary: Lists the namespaces
+      summary: List namespaces
       responses:
         "200":
-          description: Those in which the user sees an instance or a problem.
+          description: The namespaces that contain an instance or a problem visible to the user.
           content: {application/json: {schema: {$ref: "#/components/schemas/NamespaceList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/services:
     get:
       operationId: listServices
-      summary: Lists the services
+      summary: List services
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/search"}
@@ -35,13 +35,13 @@ paths:
         - {$ref: "#/components/parameters/page"}
       responses:
         "200":
-          description: "A page, by name."
+          description: "A page of services, sorted by name."
           content: {application/json: {schema: {$ref: "#/components/schemas/ServiceList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/instances:
     get:
       operationId: listInstances
-      summary: Lists the instances
+      summary: List instances
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
@@ -55,25 +55,25 @@ paths:
         - {$ref: "#/components/parameters/page"}
       responses:
         "200":
-          description: "A page, by service and key."
+          description: "A page of instances, sorted by service and key."
           content: {application/json: {schema: {$ref: "#/components/schemas/InstanceList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/problems:
     get:
       operationId: listProblems
-      summary: Lists the services that need attention
+      summary: List unhealthy services
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/limit"}
       responses:
         "200":
-          description: The worst first.
+          description: "Unhealthy services, most severe first."
           content: {application/json: {schema: {$ref: "#/components/schemas/ProblemList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/changes:
     get:
       operationId: listChanges
-      summary: Lists the latest changes
+      summary: List recent changes
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
@@ -81,13 +81,13 @@ paths:
         - {$ref: "#/components/parameters/limit"}
       responses:
         "200":
-          description: The newest first.
+          description: "Recent changes, newest first."
           content: {application/json: {schema: {$ref: "#/components/schemas/ChangeList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/watch:
     get:
       operationId: watchChanges
-      summary: Streams the changes
+      summary: Stream changes
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
@@ -96,13 +96,13 @@ paths:
         - {$ref: "#/components/parameters/cluster"}
       responses:
         "200":
-          description: "One JSON object in each line, without end. The schema is that of a line."
+          description: "An unbounded stream of newline-delimited JSON. The schema describes one line."
           content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/StreamLine"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/controls:
     get:
       operationId: listControls
-      summary: Lists the operators' drains and weights
+      summary: List overrides (drains and weights)
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
@@ -111,47 +111,47 @@ paths:
         - {$ref: "#/components/parameters/page"}
       responses:
         "200":
-          description: "A page, by key."
+          description: "One page of results, sorted by key."
           content: {application/json: {schema: {$ref: "#/components/schemas/ControlList"}}}
         default: {$ref: "#/components/responses/Error"}
     delete:
       operationId: deleteControl
-      summary: Deletes a control key
+      summary: Delete an override
       parameters:
         - {$ref: "#/components/parameters/namespace"}
-        - {name: service, in: query, description: The service., required: true, schema: {type: string}}
-        - {name: id, in: query, description: The id of the instance., required: true, schema: {type: string}}
+        - {name: service, in: query, description: The service name., required: true, schema: {type: string}}
+        - {name: id, in: query, description: The instance ID., required: true, schema: {type: string}}
       responses:
         "200":
-          description: The key is gone.
+          description: The override no longer exists.
           content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/skipped:
     get:
       operationId: listSkipped
-      summary: Lists the keys that do not decode
+      summary: List keys that could not be decoded
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/page"}
       responses:
         "200":
-          description: "A page, by key."
+          description: "One page of results, sorted by key."
           content: {application/json: {schema: {$ref: "#/components/schemas/SkippedList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/prefixes:
     get:
       operationId: listPrefixes
-      summary: Lists the entries of --catalogue-prefixes
+      summary: List the entries of --catalogue-prefixes
       responses:
         "200":
-          description: Those of this member.
+          description: The prefixes configured on this member.
           content: {application/json: {schema: {$ref: "#/components/schemas/PrefixList"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/prometheus:
     get:
       operationId: listPrometheusTargets
-      summary: Lists the instances as targets for Prometheus
+      summary: List instances as Prometheus targets
       parameters:
         - {$ref: "#/components/parameters/namespace"}
         - {$ref: "#/components/parameters/service"}
@@ -159,67 +159,67 @@ paths:
         - {$ref: "#/components/parameters/meta"}
       responses:
         "200":
-          description: In the format of Prometheus's HTTP service discovery.
+          description: Targets in the Prometheus HTTP service discovery format.
           content: {application/json: {schema: {$ref: "#/components/schemas/TargetGroups"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/register:
     post:
       operationId: register
-      summary: Adds or replaces an instance
+      summary: Register or replace an instance
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Registration"}}}}
       responses:
         "200":
-          description: The instance is stored.
+          description: The instance was registered.
           content: {application/json: {schema: {$ref: "#/components/schemas/Registered"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/renew:
     post:
       operationId: renew
-      summary: Renews a TTL check
+      summary: Renew a TTL check
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Renewal"}}}}
       responses:
         "200":
-          description: The check has this status.
+          description: The new status of the check.
           content: {application/json: {schema: {$ref: "#/components/schemas/Renewed"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/deregister:
     post:
       operationId: deregister
-      summary: Removes an instance
+      summary: Deregister an instance
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InstanceName"}}}}
       responses:
         "200":
-          description: The instance is gone.
+          description: The instance is no longer registered.
           content: {application/json: {schema: {$ref: "#/components/schemas/Deleted"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/drain:
     post:
       operationId: drain
-      summary: Takes an instance out of service
+      summary: Drain an instance (take it out of service)
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Drain"}}}}
       responses:
         "200":
-          description: The control key is stored.
+          description: The override was stored.
           content: {application/json: {schema: {$ref: "#/components/schemas/Controlled"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/undrain:
     post:
       operationId: undrain
-      summary: "Ends a drain, and keeps a weight"
+      summary: "Undrain an instance, keeping any weight override"
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InstanceName"}}}}
       responses:
         "200":
-          description: The drain has ended.
+          description: The drain was removed.
           content: {application/json: {schema: {$ref: "#/components/schemas/Undrained"}}}
         default: {$ref: "#/components/responses/Error"}
   /catalogue/v1/weight:
     post:
       operationId: setWeight
-      summary: Replaces an instance's weight
+      summary: Override an instance's weight
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Weight"}}}}
       responses:
         "200":
-          description: The control key is stored.
+          description: The override was stored.
           content: {application/json: {schema: {$ref: "#/components/schemas/Controlled"}}}
         default: {$ref: "#/components/responses/Error"}
 
@@ -228,64 +228,64 @@ components:
     token:
       type: http
       scheme: bearer
-      description: The token of /v3/auth/authenticate. A login is needed once users are enabled.
+      description: A token from /v3/auth/authenticate. Credentials are required when authentication is enabled.
     password: {type: http, scheme: basic}
   parameters:
     namespace: {name: namespace, in: query, description: The namespace., schema: {type: string, default: default}}
-    service: {name: service, in: query, description: Only the service with exactly this name., schema: {type: string}}
-    id: {name: id, in: query, description: Only instances with exactly this id., schema: {type: string}}
+    service: {name: service, in: query, description: Filter by exact service name., schema: {type: string}}
+    id: {name: id, in: query, description: Filter by exact instance ID., schema: {type: string}}
     search:
       name: search
       in: query
-      description: "A part of a service's name, or of an instance's id, endpoints, version or metadata, in any case."
+      description: "Case-insensitive substring of a service name, or of an instance's ID, endpoints, version or metadata."
       schema: {type: string}
     status:
       name: status
       in: query
-      description: Only instances with this status.
+      description: Filter by instance status.
       schema: {$ref: "#/components/schemas/Status"}
     meta:
       name: meta
       in: query
-      description: Only instances with all these KEY=VALUE entries in their metadata.
+      description: Filter by metadata. An instance must match every KEY=VALUE entry.
       schema: {type: array, items: {type: string}}
-    held: {name: held, in: query, description: Only instances that the expiry guard holds., schema: {type: boolean}}
+    held: {name: held, in: query, description: Only instances kept by the expiry guard., schema: {type: boolean}}
     ttl:
       name: ttl
       in: query
-      description: Asks the leader for the remaining time of each lease.
+      description: "Include each lease's remaining TTL, which is fetched from the leader."
       schema: {type: boolean}
     orphaned:
       name: orphaned
       in: query
-      description: Only control keys whose instance does not exist.
+      description: Only overrides whose instance does not exist.
       schema: {type: boolean}
     limit:
       name: limit
       in: query
-      description: The most items in the answer.
+      description: The maximum number of items to return.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-    page: {name: page, in: query, description: The nextPage of the answer before., schema: {type: string}}
+    page: {name: page, in: query, description: The nextPage of the previous response., schema: {type: string}}
     revision:
       name: revision
       in: query
-      description: "Begins after this revision of a list or of a progress line, instead of now."
+      description: "Resume after this revision, taken from a list response or a progress line. Defaults to the current revision."
       schema: {type: integer, format: int64, minimum: 0}
-    cluster: {name: cluster, in: query, description: The cluster that came with that revision., schema: {type: string}}
+    cluster: {name: cluster, in: query, description: The cluster ID returned with revision., schema: {type: string}}
   responses:
     Error:
       description: >-
-        400 a bad request; 401 no login; 403 no permission; 404 an unknown instance or check; 409 a running program
-        keeps the instance or its drain; 413 too large; 415 not JSON; 429 overload or a full catalogue; 503 and 504 no
-        leader.
+        400 invalid request; 401 not authenticated; 403 permission denied; 404 unknown instance or check; 409 a running
+        application owns the instance or its drain; 413 request too large; 415 content type is not JSON; 429 the member
+        is overloaded or the catalog is full; 503 and 504 no leader.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
   schemas:
     Incomplete:
       type: boolean
-      description: Whether instances of the namespace are left out because the catalogue is full.
-    Cluster: {type: string, description: "The id of the cluster to whose history the revision belongs, in hexadecimal."}
+      description: Whether some instances in the namespace are omitted because the catalog is full.
+    Cluster: {type: string, description: "The hexadecimal ID of the cluster that the revision belongs to."}
     Status: {type: string, enum: [UP, STARTING, DOWN, DRAINED]}
-    Framework: {type: string, description: "The layout of the key, such as mooring, kratos or go-zero."}
+    Framework: {type: string, description: "The key layout, such as mooring, kratos or go-zero."}
     Service:
       type: object
       required: [name, instances, up, starting, down, drained, frameworks]
@@ -313,11 +313,11 @@ components:
         since:
           type: [string, "null"]
           format: date-time
-          description: "When the instance in the reason got its status, or left."
+          description: "When the instance named in reason last changed status or was deregistered."
         time:
           type: [string, "null"]
           format: date-time
-          description: When the last instance of a vanished service left.
+          description: When the last instance of a vanished service was deregistered.
     Instance:
       type: object
       required:
@@ -364,15 +364,15 @@ components:
         via: {type: [string, "null"], description: "The API that registered it; null if it wrote its key itself."}
         checks: {type: array, items: {$ref: "#/components/schemas/Check"}}
         control:
-          description: Null if there is none that the user may read.
+          description: "The instance's override, or null if there is none that the user can read."
           anyOf: [{$ref: "#/components/schemas/Control"}, {type: "null"}]
     Lease:
       type: object
       required: [id, ttlSeconds]
       properties:
         id: {type: string, description: Hexadecimal.}
-        ttlSeconds: {type: [integer, "null"], format: int64, description: Null once the lease has ended.}
-        remainingMs: {type: integer, format: int64, description: Only with ttl=true or held=true.}
+        ttlSeconds: {type: [integer, "null"], format: int64, description: Null if the lease expired or was revoked.}
+        remainingMs: {type: integer, format: int64, description: Present only with ttl=true or held=true.}
         held: {type: boolean, description: Whether the expiry guard keeps it past its deadline.}
     Check:
       type: object
@@ -386,7 +386,7 @@ components:
         reason: {type: string}
     Control:
       type: object
-      description: An operator's drain or weight.
+      description: An override (a drain or a weight) set by an operator.
       required: [namespace, service, id, key, drain, weight, by, reason, time, modRevision, orphaned]
       properties:
         namespace: {type: string}
@@ -397,12 +397,12 @@ components:
         weight: {type: [integer, "null"]}
         by: {type: string}
         reason: {type: string}
-        time: {type: string, description: "Of the drain, in RFC 3339; may be empty."}
+        time: {type: string, description: "When the instance was drained, in RFC 3339 format. May be empty."}
         modRevision: {type: integer, format: int64}
-        orphaned: {type: boolean, description: Whether its instance is gone.}
+        orphaned: {type: boolean, description: Whether the instance is no longer registered.}
     Change:
       type: object
-      description: Only the type changed has previous.
+      description: The previous field is present only if type is changed.
       required: [type, time, revision, instance]
       properties:
         type: {type: string, enum: [arrived, changed, left]}
@@ -412,7 +412,7 @@ components:
         previous: {$ref: "#/components/schemas/Instance"}
     Mark:
       type: object
-      description: "After reset, changes were missed, so list again."
+      description: "A reset means that changes were missed and the client must list again."
       required: [type, revision, incomplete, cluster]
       properties:
         type: {type: string, enum: [progress, reset]}
@@ -455,7 +455,7 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         cluster: {$ref: "#/components/schemas/Cluster"}
-        total: {type: integer, format: int64, description: The matches on all pages.}
+        total: {type: integer, format: int64, description: The number of matches across all pages.}
         nextPage: {type: [string, "null"], description: Null on the last page.}
         services: {type: array, items: {$ref: "#/components/schemas/Service"}}
         totalInstances: {type: integer, format: int64}
@@ -467,7 +467,7 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         cluster: {$ref: "#/components/schemas/Cluster"}
-        total: {type: integer, format: int64, description: The matches on all pages.}
+        total: {type: integer, format: int64, description: The number of matches across all pages.}
         nextPage: {type: [string, "null"], description: Null on the last page.}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
     ProblemList:
@@ -494,7 +494,7 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         cluster: {$ref: "#/components/schemas/Cluster"}
-        total: {type: integer, format: int64, description: The matches on all pages.}
+        total: {type: integer, format: int64, description: The number of matches across all pages.}
         nextPage: {type: [string, "null"], description: Null on the last page.}
         controls: {type: array, items: {$ref: "#/components/schemas/Control"}}
     SkippedList:
@@ -504,7 +504,7 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         cluster: {$ref: "#/components/schemas/Cluster"}
-        total: {type: integer, format: int64, description: The matches on all pages.}
+        total: {type: integer, format: int64, description: The number of matches across all pages.}
         nextPage: {type: [string, "null"], description: Null on the last page.}
         skipped:
           type: array
@@ -536,7 +536,7 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         instance:
-          description: Null if the catalogue does not list it for the user.
+          description: Null if the instance is not visible to the user in the catalog.
           anyOf: [{$ref: "#/components/schemas/Instance"}, {type: "null"}]
     Renewed:
       type: object
@@ -555,10 +555,10 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         control:
-          description: Null if no control key is left.
+          description: Null if no override remains.
           anyOf: [{$ref: "#/components/schemas/Control"}, {type: "null"}]
         ownerObeys: {type: boolean}
-        warning: {type: string, description: Present if clients that read the keys still call the instance.}
+        warning: {type: string, description: Present if clients that read keys directly still send the instance traffic.}
     Undrained:
       type: object
       required: [revision, incomplete, control]
@@ -566,14 +566,14 @@ components:
         revision: {type: integer, format: int64}
         incomplete: {$ref: "#/components/schemas/Incomplete"}
         control:
-          description: Null if no control key is left.
+          description: Null if no override remains.
           anyOf: [{$ref: "#/components/schemas/Control"}, {type: "null"}]
-        warning: {type: string, description: Present if the instance's own program keeps it drained.}
+        warning: {type: string, description: Present if the application itself keeps the instance drained.}
     Error:
       type: object
       required: [code, message]
       properties:
-        code: {type: integer, description: The status code of gRPC.}
+        code: {type: integer, description: The gRPC status code.}
         message: {type: string}
     InstanceName:
       type: object
@@ -589,7 +589,7 @@ components:
       properties:
         namespace: {type: string, default: default}
         service: {type: string}
-        id: {type: string, description: "By default the host:port of the first endpoint."}
+        id: {type: string, description: "Defaults to the host:port of the first endpoint."}
         endpoints:
           type: array
           items: {type: string}
@@ -600,25 +600,25 @@ components:
           type: integer
           minimum: 1
           maximum: 2147483647
-          description: "By default the metadata's weight, or 100."
+          description: "Defaults to the weight in the metadata, or 100."
         metadata: {type: object, additionalProperties: {type: string}}
-        lease: {type: string, description: "The id of a lease, in hexadecimal."}
+        lease: {type: string, description: "A hexadecimal lease ID."}
         checks: {type: array, items: {$ref: "#/components/schemas/CheckDefinition"}}
       additionalProperties: false
     CheckDefinition:
-      description: Needs a url or a ttl.
+      description: Requires either url or ttl.
       type: object
       properties:
-        id: {type: string, description: "By default the URL's scheme, or ttl."}
-        url: {type: string, description: What the members probe.}
-        ttl: {type: string, description: "The time within which it must be renewed, as in 500ms, 10s or 1h."}
-        interval: {type: string, default: "10s", description: "The time between probes, as in 500ms, 10s or 1h."}
+        id: {type: string, description: "Defaults to the URL's scheme, or ttl."}
+        url: {type: string, description: The URL that the members probe.}
+        ttl: {type: string, description: "How often the check must be renewed, such as 500ms, 10s or 1h."}
+        interval: {type: string, default: "10s", description: "The time between probes, such as 500ms, 10s or 1h."}
         timeout: {type: string, default: "2s"}
         passes: {type: integer, minimum: 1, default: 1}
         failures: {type: integer, minimum: 1, default: 1}
         removeAfter:
           type: string
-          description: "Deregisters the instance when it has been critical for so long, as in 500ms, 10s or 1h."
+          description: "Deregisters the instance after the check has been critical for this long, such as 500ms, 10s or 1h."
         method: {type: string, default: GET}
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: string}
@@ -645,7 +645,7 @@ components:
         service: {type: string}
         id: {type: string}
         reason: {type: string}
-        by: {type: string, description: "With users enabled, the name of the user replaces it."}
+        by: {type: string, description: "Who drained the instance. Replaced by the user name if authentication is enabled."}
       additionalProperties: false
     Weight:
       type: object
@@ -658,5 +658,5 @@ components:
           type: integer
           minimum: 1
           maximum: 2147483647
-          description: "Without it, the registered weight counts again."
+          description: "Omit to restore the registered weight."
       additionalProperties: false
