@@ -333,7 +333,7 @@ public final class BlockingClient {
       }
       future.cancel(false);
       throw new MooringException(
-          Reason.OUTCOME_UNKNOWN, "interrupted; the write may or may not be applied", e);
+          Reason.OUTCOME_UNKNOWN, "interrupted; the write may or may not have been applied", e);
     }
   }
 

@@ -129,7 +129,7 @@ public final class Candidate implements AutoCloseable {
         || error.reason() == Reason.NO_SPACE
         || (error.reason() == Reason.SESSION_LOST && !failed.isOnEndedSession())) {
       if (error.reason() != lastFailure) {
-        Steps.warn("cannot stand in the election " + name + "; trying again", error);
+        Steps.warn("cannot campaign in election " + name + "; retrying", error);
       }
       lastFailure = error.reason();
       resign(failed, null);
@@ -162,7 +162,7 @@ public final class Candidate implements AutoCloseable {
     } catch (Exception e) {
       // An interrupt surfaces as any kind of exception.
       Level level = leadership.isHeld() ? Level.WARNING : Level.DEBUG;
-      LOG.log(level, "the leader's task has failed in the election " + name, e);
+      LOG.log(level, "the leader task failed in election " + name, e);
     } catch (Throwable fatal) {
       steps.run(() -> resign(granted, fatal));
       return;
@@ -178,7 +178,10 @@ public final class Candidate implements AutoCloseable {
         left -> {
           claim = null;
           if (fatal != null) {
-            LOG.log(Level.ERROR, "a candidate has left the election " + name, fatal);
+            LOG.log(
+                Level.ERROR,
+                "a candidate withdrew from election " + name + " after a fatal error",
+                fatal);
             ended.completeExceptionally(fatal);
           } else if (closed || transport.isClosing()) {
             ended.complete(null);

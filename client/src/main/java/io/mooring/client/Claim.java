@@ -108,7 +108,7 @@ final class Claim {
 
   static String checkName(String name) {
     if (name.isEmpty()) {
-      throw new IllegalArgumentException("the name of a lock or an election is empty");
+      throw new IllegalArgumentException("the lock or election name must not be empty");
     }
     return checkText(name);
   }
@@ -357,7 +357,8 @@ final class Claim {
     waitRanOut();
     if (state != State.HELD && !state.hasLeft()) {
       fail(
-          new MooringException(Reason.UNAVAILABLE, "no member answered the request for " + prefix));
+          new MooringException(
+              Reason.UNAVAILABLE, "no member responded to the request for " + prefix));
     }
   }
 
@@ -380,12 +381,12 @@ final class Claim {
       fail(
           client.transport().isClosing()
               ? new MooringException(Reason.CLOSED, "the client is closed")
-              : new MooringException(Reason.SESSION_LOST, "the session of " + key + " has ended"));
+              : new MooringException(Reason.SESSION_LOST, "the session for " + key + " has ended"));
     }
   }
 
   private void keyIsGone() {
-    fail(new MooringException(Reason.SESSION_LOST, key + " was deleted, or its lease has ended"));
+    fail(new MooringException(Reason.SESSION_LOST, key + " was deleted or its lease expired"));
   }
 
   private void retryOrFail(MooringException error, Runnable again) {
@@ -452,7 +453,7 @@ final class Claim {
             return;
           }
           if (token != 0 && error.reason() != Reason.CLOSED) {
-            Steps.warn("cannot delete " + key + ", which stays until its session ends", error);
+            Steps.warn("cannot delete " + key + "; it will remain until its session ends", error);
           }
           left.complete(null);
         });

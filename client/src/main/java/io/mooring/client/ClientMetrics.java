@@ -40,16 +40,16 @@ public final class ClientMetrics implements MeterBinder {
             it -> it.calls.sum(),
             it -> it.callNanos.doubleValue(),
             TimeUnit.NANOSECONDS)
-        .description("Calls that have ended, with all their attempts")
+        .description("Duration of completed calls, including retries")
         .tags(tags)
         .register(registry);
-    counter(registry, "failures", "Calls that have failed", stats.failures);
-    counter(registry, "retries", "Attempts after the first of a call", stats.retries);
-    counter(registry, "connections", "Changes to a new connection", stats.connections);
-    counter(registry, "watch.events", "Events received for listeners", stats.watchEvents);
-    counter(registry, "sessions.lost", "Sessions that were lost", stats.sessionsLost);
-    gauge(registry, "pending", "Calls that have not ended", stats.pendingCalls);
-    gauge(registry, "watches", "Running watches", stats.watches);
+    counter(registry, "failures", "Failed calls", stats.failures);
+    counter(registry, "retries", "Retried attempts", stats.retries);
+    counter(registry, "connections", "Switches to a new connection", stats.connections);
+    counter(registry, "watch.events", "Watch events received", stats.watchEvents);
+    counter(registry, "sessions.lost", "Lost sessions", stats.sessionsLost);
+    gauge(registry, "pending", "Calls in flight", stats.pendingCalls);
+    gauge(registry, "watches", "Active watches", stats.watches);
     gauge(registry, "sessions", "Open sessions", stats.sessions);
   }
 

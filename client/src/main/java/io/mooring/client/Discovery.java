@@ -145,7 +145,7 @@ public final class Discovery implements AutoCloseable {
         return;
       }
       if (retries == null) {
-        Steps.warn("cannot follow the service " + name + "; trying again", error);
+        Steps.warn("cannot watch service " + name + "; retrying", error);
       }
       Steps pace = retries != null ? retries : new Steps(client.transport());
       pace.retry(() -> watchAgain(pace));

@@ -58,7 +58,7 @@ public final class DistributedLock {
    */
   public CompletableFuture<Optional<Hold>> tryAcquire(Duration wait) {
     if (wait.isNegative()) {
-      throw new IllegalArgumentException("the wait is negative: " + wait);
+      throw new IllegalArgumentException("the wait time must not be negative: " + wait);
     }
     return new Claim(client, session, name, permits, "").await(wait);
   }

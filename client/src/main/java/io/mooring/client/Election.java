@@ -77,7 +77,7 @@ public final class Election {
    */
   public CompletableFuture<PutResult> proclaim(Hold leadership, String value) {
     if (!leadership.key().startsWith(name + "/")) {
-      throw new IllegalArgumentException(leadership.key() + " is not from the election " + name);
+      throw new IllegalArgumentException(leadership.key() + " does not belong to election " + name);
     }
     return leadership.execute(Put.of(leadership.key(), value).keepLease());
   }

@@ -105,7 +105,7 @@ public final class Get extends Op<GetResult> {
 
   private static void checkBounds(long min, long max) {
     if (min < 0 || max < 0) {
-      throw new IllegalArgumentException("a revision is negative: " + Math.min(min, max));
+      throw new IllegalArgumentException("a revision must not be negative: " + Math.min(min, max));
     }
   }
 

@@ -53,7 +53,8 @@ public final class KeyRange {
    */
   public static KeyRange prefix(Bytes prefix) {
     if (prefix.size() == 0) {
-      throw new IllegalArgumentException("the prefix is empty; KeyRange.all() is every key");
+      throw new IllegalArgumentException(
+          "the prefix is empty; use KeyRange.all() to select every key");
     }
     byte[] end = prefix.toArray();
     for (int last = end.length - 1; last >= 0; last--) {

@@ -90,7 +90,7 @@ final class LatePuts {
             if (Steps.isTransient(error)) {
               steps.retry(() -> delete(version));
             } else {
-              Steps.warn("cannot delete " + key + ", which stays until its session ends", error);
+              Steps.warn("cannot delete " + key + "; it will remain until its session ends", error);
             }
           });
     }

@@ -47,7 +47,7 @@ public final class Leases {
                   if (renewed.getTTL() <= 0) {
                     throw new MooringException(
                         MooringException.Reason.NOT_FOUND,
-                        "the lease " + Long.toHexString(id) + " does not exist");
+                        "lease " + Long.toHexString(id) + " does not exist");
                   }
                   return new Lease(id, renewed.getTTL(), renewed.getTTL(), List.of());
                 }));

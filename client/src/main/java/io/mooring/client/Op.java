@@ -26,7 +26,7 @@ public abstract sealed class Op<R> permits Get, Put, Delete, Txn {
 
   static long checkPositive(String name, long value) {
     if (value <= 0) {
-      throw new IllegalArgumentException(name + " must be positive, but is " + value);
+      throw new IllegalArgumentException(name + " must be positive, but was " + value);
     }
     return value;
   }

@@ -156,7 +156,7 @@ public final class PrefixCache<T> implements AutoCloseable {
 
   private boolean hasTextKey(WatchEvent event) {
     if (!event.key().isText()) {
-      LOG.log(System.Logger.Level.WARNING, "a cache skips a key that is not UTF-8");
+      LOG.log(System.Logger.Level.WARNING, "prefix cache: skipping a key that is not valid UTF-8");
     }
     return event.key().isText();
   }
@@ -169,7 +169,8 @@ public final class PrefixCache<T> implements AutoCloseable {
       return Optional.of(event.keyValue().value(codec));
     } catch (RuntimeException e) {
       // The message of a parser quotes its input, which may be a secret.
-      String text = "a cache cannot decode " + event.keyValue() + ": " + e.getClass().getName();
+      String text =
+          "prefix cache: cannot decode " + event.keyValue() + ": " + e.getClass().getName();
       LOG.log(System.Logger.Level.WARNING, text.replaceAll("\\p{Cntrl}", "?"));
       return Optional.empty();
     }

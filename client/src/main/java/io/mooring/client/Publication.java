@@ -372,13 +372,13 @@ final class Publication {
     if (failed.isPresent() && asked.status() == Status.UP && !failedCheckLogged) {
       failedCheckLogged = true;
       Steps.warn(
-          "Mooring lists %s as DOWN, so it gets no calls: its health check %s fails: %s"
-              .formatted(instance, failed.get().url(), failed.get().reason()));
+          "Mooring marked %s as DOWN, so it gets no traffic. Its health check failed: %s"
+              .formatted(instance, failed.get().reason()));
     } else if (failed.isEmpty() && failedCheckLogged) {
       failedCheckLogged = false;
       LOG.log(
           System.Logger.Level.INFO,
-          "Mooring lists %s as %s: its health check no longer fails"
+          "Mooring marked %s as %s: its health check has recovered"
               .formatted(instance, value.status()));
     }
   }
@@ -441,7 +441,7 @@ final class Publication {
       Steps.warn(
           "a newer process has registered "
               + key(keys.serving())
-              + "; this one waits for it to leave");
+              + "; waiting for it to deregister");
     }
     boolean onStandby = hasKey() ? standby.ours() : outranks(standby);
     long lease = (onStandby ? standby : serving).lease();
@@ -525,7 +525,7 @@ final class Publication {
     } catch (IllegalArgumentException e) {
       control = ControlValue.NONE;
       if (revision != controlRevision) {
-        Steps.warn("ignoring " + key(keys.control()), e);
+        Steps.warn("ignoring invalid override " + key(keys.control()), e);
       }
     }
     controlRevision = revision;

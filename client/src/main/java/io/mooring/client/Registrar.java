@@ -78,7 +78,7 @@ final class Registrar {
             stored.completeExceptionally(
                 new MooringException(
                     Reason.ALREADY_EXISTS,
-                    "this client has registered " + instance.name() + "/" + instance.id()));
+                    "this client has already registered " + instance.name() + "/" + instance.id()));
             return;
           }
           Registration registration = new Registration(this, publication, instance);
@@ -105,7 +105,7 @@ final class Registrar {
   CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     steps.run(() -> change.accept(stored));
-    failLate(stored, Reason.OUTCOME_UNKNOWN, "the change of a registration");
+    failLate(stored, Reason.OUTCOME_UNKNOWN, "the registration update");
     return client
         .transport()
         .publish(stored.exceptionallyCompose(e -> CompletableFuture.failedFuture(asPending(e))));
@@ -121,7 +121,7 @@ final class Registrar {
       default ->
           new MooringException(
               Reason.OUTCOME_UNKNOWN,
-              "the change of a registration is not stored yet, and will be repeated: "
+              "the registration update has not been stored yet and will be retried: "
                   + refusal.getMessage(),
               refusal);
     };
@@ -144,7 +144,7 @@ final class Registrar {
         stored,
         () ->
             stored.completeExceptionally(
-                new MooringException(reason, "no member has confirmed " + what + " in time")));
+                new MooringException(reason, "timed out waiting for a member to confirm " + what)));
   }
 
   /** Queues a publication for a write. */
@@ -175,7 +175,7 @@ final class Registrar {
     long nowNs = System.nanoTime();
     if (nowNs - quietUntilNs >= 0) {
       quietUntilNs = nowNs + TimeUnit.MINUTES.toNanos(1);
-      Steps.warn("cannot write " + key + "; trying again", error);
+      Steps.warn("cannot write " + key + "; retrying", error);
     }
   }
 

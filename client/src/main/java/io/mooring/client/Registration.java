@@ -44,7 +44,7 @@ public final class Registration implements AutoCloseable {
   public CompletableFuture<Void> update(ServiceInstance instance) {
     if (!instance.name().equals(name) || !instance.id().equals(id)) {
       throw new IllegalArgumentException(
-          "the registration of " + name + "/" + id + " cannot be updated to " + instance);
+          "cannot change the name or ID of registration " + name + "/" + id);
     }
     ServiceInstance checked = RegistryFormat.checkStorable(instance);
     return registrar.change(stored -> publication.update(this, checked, stored));

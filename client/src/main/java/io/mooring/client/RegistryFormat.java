@@ -78,7 +78,7 @@ final class RegistryFormat {
     try {
       return Optional.of(decode(directory, found.key().toString(), found.value().toString()));
     } catch (IllegalArgumentException e) {
-      Steps.warn("the registry skips " + found.key(), e);
+      Steps.warn("skipping invalid registry key " + found.key(), e);
       return Optional.empty();
     }
   }
@@ -92,7 +92,7 @@ final class RegistryFormat {
   static ServiceInstance decode(String directory, String key, String value) {
     int slash = key.indexOf('/', directory.length());
     if (slash < 0) {
-      throw new IllegalArgumentException("the key has no instance id");
+      throw new IllegalArgumentException("the key has no instance ID");
     }
     String name = key.substring(directory.length(), slash);
     boolean serving = directory.endsWith(NamespaceKeys.DEFAULT.serving());

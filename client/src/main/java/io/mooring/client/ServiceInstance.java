@@ -219,7 +219,7 @@ public final class ServiceInstance {
   static String checkSegment(String what, String text) {
     if (!isSegment(text)) {
       throw new IllegalArgumentException(
-          what + " must not be empty, nor contain '/' or control characters: \"" + text + "\"");
+          what + " must not be empty or contain '/' or control characters");
     }
     return text;
   }
@@ -250,7 +250,7 @@ public final class ServiceInstance {
 
     /** Sets the id: not empty, without {@code /} or control characters. */
     public Builder id(String id) {
-      this.id = checkSegment("an instance id", id);
+      this.id = checkSegment("an instance ID", id);
       return this;
     }
 
@@ -287,7 +287,7 @@ public final class ServiceInstance {
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");
       if (key.equals(WEIGHT) && ControlValue.parseWeight(value) == 0) {
-        throw new IllegalArgumentException("a weight must be an integer of at least 1: " + value);
+        throw new IllegalArgumentException("a weight must be an integer of at least 1");
       }
       metadata.put(key, value);
       return this;
@@ -329,11 +329,8 @@ public final class ServiceInstance {
       long ms = TimeUnit.MILLISECONDS.convert(interval);
       if (!isHealthCheck(url, ms)) {
         throw new IllegalArgumentException(
-            "a health check needs an http, https, tcp, grpc or grpcs URL, and an interval from"
-                + " one second to one day: \""
-                + url
-                + "\", "
-                + interval);
+            "a health check needs an http, https, tcp, grpc or grpcs URL, and an interval between"
+                + " one second and one day");
       }
       healthCheck = url;
       checkIntervalMs = ms;

@@ -58,7 +58,9 @@ public final class Tls {
    */
   public Tls withCertificate(Path certFile, Path keyFile) {
     if (source.context() != null) {
-      throw new IllegalStateException("an SSLContext brings its own certificate");
+      throw new IllegalStateException(
+          "cannot combine a client certificate with an SSLContext; configure the certificate in the"
+              + " SSLContext");
     }
     return new Tls(
         new TlsSource(

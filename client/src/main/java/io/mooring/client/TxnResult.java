@@ -35,7 +35,7 @@ public final class TxnResult {
     int index = txn.branch(succeeded()).indexOf(op);
     if (index < 0) {
       throw new IllegalArgumentException(
-          "the operation is not in the branch that ran, which is "
+          "the operation was not executed; the transaction took the branch "
               + (succeeded() ? "then" : "otherwise"));
     }
     return op.result(proto.getResponses(index), revision);

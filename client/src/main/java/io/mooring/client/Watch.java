@@ -13,7 +13,7 @@ public final class Watch {
   private Watch(KeyRange range, long revision, boolean previous, boolean listing) {
     if (listing && revision != 0) {
       throw new IllegalArgumentException(
-          "a watch starts with a listing or at a revision, not both");
+          "a watch can start with a listing or at a revision, but not both");
     }
     this.range = range;
     this.revision = revision;

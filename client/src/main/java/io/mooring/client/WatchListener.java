@@ -25,7 +25,7 @@ public interface WatchListener {
             error.reason() == MooringException.Reason.CLOSED
                 ? System.Logger.Level.DEBUG
                 : System.Logger.Level.ERROR,
-            "a watch has ended",
+            "a watch failed and has stopped",
             error);
   }
 }

@@ -68,11 +68,23 @@ class ArgumentsTest {
   }
 
   @Test
+  void aRejectedUrlIsNotQuoted() {
+    String url = "ftp://ann:hunter2@host:1";
+    ServiceInstance.Builder instance = ServiceInstance.builder("pay", "http://host:1");
+    assertThatThrownBy(() -> instance.healthCheck(url, Duration.ofSeconds(1)))
+        .hasMessageContaining("health check")
+        .hasMessageNotContaining("hunter2");
+    assertThatThrownBy(() -> ServiceInstance.builder(url, "http://host:1"))
+        .hasMessageContaining("service name")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
   void aKeyInThePlaceOfItsFileIsNotQuoted() {
     Path key = Path.of("-----BEGIN PRIVATE KEY-----c2VjcmV0");
     assertThatThrownBy(
             () -> Tls.trusting(Path.of("ca.pem")).withCertificate(Path.of("cert.pem"), key))
-        .hasMessage("TLS needs the name of a PEM file, and has got its contents")
+        .hasMessage("expected the path of a PEM file, but got its contents")
         .hasNoCause();
   }
 }

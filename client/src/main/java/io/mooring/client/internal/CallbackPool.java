@@ -80,7 +80,7 @@ final class CallbackPool implements Executor {
     try {
       callback.run();
     } catch (Throwable e) {
-      LOG.log(System.Logger.Level.ERROR, "a callback of the application has thrown", e);
+      LOG.log(System.Logger.Level.ERROR, "an application callback threw an exception", e);
     }
   }
 

@@ -103,7 +103,7 @@ final class Connection {
     }
     exchange.open(rpc == Rpc.SHARED_WATCH ? unlimitedGrpc : grpc, request, token);
     if (++started == MAX_EXCHANGES) {
-      loop.execute(() -> retire(new IOException("the connection has used up its stream ids")));
+      loop.execute(() -> retire(new IOException("the connection has run out of stream IDs")));
     }
     return exchange;
   }
@@ -148,7 +148,7 @@ final class Connection {
     silentTicks++;
     if (probeTicks >= 0) {
       if (++probeTicks >= TICKS_PER_FAILOVER) {
-        Throwable cause = new TimeoutException("the member has stopped answering");
+        Throwable cause = new TimeoutException("the member stopped responding");
         retire(cause);
         abortEach(cause, Exchange.Leaves.WHEN_SILENT);
       }

@@ -51,9 +51,9 @@ final class Dialer {
   /** Connects. The future fails with the cause at the preferred address. */
   Future<Connection> dial(Endpoint endpoint) {
     if (endpoint.secure() && tls == null) {
-      return Future.failedFuture(new IOException("the client is not set up for TLS"));
+      return Future.failedFuture(new IOException("the client is not configured for TLS"));
     }
-    return within(prepare(endpoint), "no answer from the name resolver")
+    return within(prepare(endpoint), "name resolution timed out")
         .compose(addresses -> dial(endpoint, addresses));
   }
 
@@ -133,14 +133,15 @@ final class Dialer {
                     .setServer(address)
                     .setHost(host.contains(":") ? "[" + host + "]" : host)
                     .setPort(endpoint.port()));
-    return within(connecting, "no answer to the handshake")
+    return within(connecting, "the handshake timed out")
         .compose(http -> adopt(endpoint, host, http))
         .onFailure(cause -> connecting.onSuccess(HttpClientConnection::close));
   }
 
   private Future<Connection> adopt(Endpoint endpoint, String host, HttpClientConnection http) {
     if (closed || http.protocolVersion() != HttpVersion.HTTP_2) {
-      return Future.failedFuture(new IOException(closed ? "client closed" : "no HTTP/2 there"));
+      return Future.failedFuture(
+          new IOException(closed ? "client closed" : "the endpoint does not support HTTP/2"));
     }
     try {
       if (endpoint.secure() && tls != null) {

@@ -45,9 +45,9 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
     }
     String shown = Secrets.hideInAddress(text).replaceAll("\\p{Cntrl}", "?");
     throw new IllegalArgumentException(
-        "the endpoint \""
+        "invalid endpoint \""
             + shown
-            + "\" must be host:port, http://host:port, https://host:port or unix:///path");
+            + "\": must be host:port, http://host:port, https://host:port or unix:///path");
   }
 
   /** Returns the address if the host is one, and null for a name. */

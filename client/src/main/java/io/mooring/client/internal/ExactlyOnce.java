@@ -79,7 +79,7 @@ public final class ExactlyOnce {
     if (!delete.getRangeEnd().isEmpty()
         && new Replay.Span(delete.getKey(), delete.getRangeEnd()).contains(prefix)) {
       throw new IllegalArgumentException(
-          "an exactly-once write cannot delete the keys that record it, below "
+          "an exactly-once write cannot delete its own bookkeeping keys under "
               + prefix.toStringUtf8());
     }
     op.getRequestTxn().getSuccessList().forEach(this::checkSparesSlots);
@@ -140,7 +140,7 @@ public final class ExactlyOnce {
         return;
       }
       if (remainingNs <= 0) {
-        fail(transport.unreachable("the write has timed out: "));
+        fail(transport.unreachable("the write timed out: "));
         return;
       }
       CompletableFuture<Slot> taken = slots.take();
@@ -167,7 +167,7 @@ public final class ExactlyOnce {
     private Runnable limitWait(long remainingNs) {
       var unused = caller.whenComplete((value, error) -> result.cancel(false));
       return transport.loop.schedule(
-          remainingNs, () -> fail(transport.unreachable("no session in time: ")));
+          remainingNs, () -> fail(transport.unreachable("timed out waiting for a session: ")));
     }
 
     private void send(Slot slot) {
@@ -255,7 +255,9 @@ public final class ExactlyOnce {
     private void onSlotLost(Slot slot) {
       slot.discard();
       if (mayBeApplied) {
-        fail(new MooringException(Reason.SESSION_LOST, "its record ended with the session"));
+        fail(
+            new MooringException(
+                Reason.SESSION_LOST, "the record of the write was deleted when the session ended"));
       } else if (!result.isDone()) {
         transport.loop.execute(this::begin);
       }
@@ -280,7 +282,7 @@ public final class ExactlyOnce {
                             Reason.OUTCOME_UNKNOWN,
                             "the write was applied at revision "
                                 + revision
-                                + ", but its result is lost: "
+                                + ", but its result was lost: "
                                 + cause.getMessage(),
                             cause));
                   });

@@ -160,7 +160,7 @@ record Failure(
       return "connection timed out";
     }
     if (root instanceof MessageSizeOverflowException overflow) {
-      return "the response has " + overflow.messageSize() + " bytes, above maxResponseBytes";
+      return "the response size (" + overflow.messageSize() + " bytes) exceeds maxResponseBytes";
     }
     if (text.startsWith("not an SSL/TLS record")) {
       return "TLS failed: the port speaks plaintext";
@@ -174,6 +174,8 @@ record Failure(
     if (root instanceof HttpClosedException || root instanceof ClosedChannelException) {
       return "the connection was closed";
     }
-    return !secure && text.contains("SETTINGS") ? "no HTTP/2 there; the port may need TLS" : text;
+    return !secure && text.contains("SETTINGS")
+        ? "the endpoint does not support plaintext HTTP/2; the port may need TLS"
+        : text;
   }
 }

@@ -49,7 +49,8 @@ public final class JsonFields {
     try {
       return JsonText.object(value);
     } catch (DecodeException e) {
-      throw new IllegalArgumentException("the value is not a JSON object", e);
+      // Not chained: the parser's message quotes the value, which may contain a secret.
+      throw new IllegalArgumentException("the value is not a JSON object");
     }
   }
 }

@@ -141,7 +141,8 @@ public final class LeaseKeeper {
                       ? CompletableFuture.completedFuture(adopt(granted, nowNs))
                       : CompletableFuture.failedFuture(
                           new MooringException(
-                              Reason.UNAVAILABLE, "the cluster answers more slowly than the TTL")));
+                              Reason.UNAVAILABLE,
+                              "the cluster's response time exceeds the lease TTL")));
     }
     return CompletableFuture.completedFuture(adopt(granted, sentNs));
   }

@@ -40,7 +40,8 @@ public final class Loop {
   /** Throws on an event loop, which may be the very one that would have to end the wait. */
   public static void checkMayBlock() {
     if (Context.isOnEventLoopThread()) {
-      throw new IllegalStateException("a blocking call on an event loop; use the futures");
+      throw new IllegalStateException(
+          "blocking call on an event loop thread; use the asynchronous API instead");
     }
   }
 
@@ -56,7 +57,8 @@ public final class Loop {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
-      System.getLogger(Loop.class.getName()).log(System.Logger.Level.DEBUG, "closing failed", e);
+      System.getLogger(Loop.class.getName())
+          .log(System.Logger.Level.DEBUG, "failed to close the event loop", e);
     }
   }
 

@@ -177,7 +177,7 @@ final class Members {
   String whyUnreachable() {
     return members.stream()
         .filter(member -> member.lastFailure != null || member.dialing)
-        .map(member -> Objects.toString(member.lastFailure, member.endpoint + ": no answer"))
+        .map(member -> Objects.toString(member.lastFailure, member.endpoint + ": no response"))
         .collect(Collectors.joining("; "));
   }
 
@@ -298,12 +298,12 @@ final class Members {
   private String whyNotServed() {
     return connected == null
         ? whyUnreachable()
-        : connected.endpoint + " does not answer, or has no leader";
+        : connected.endpoint + " is unresponsive or has no leader";
   }
 
   private void use(Member member, Connection opened, boolean replaceHealthy) {
     if (closed || (connection != null && !suspected && !replaceHealthy)) {
-      opened.retire(new IOException("another member was faster"));
+      opened.retire(new IOException("connected to another member first"));
       return;
     }
     Connection previous = connection;
@@ -314,7 +314,7 @@ final class Members {
     members.forEach(each -> each.triedInRound = false);
     LOG.log(System.Logger.Level.DEBUG, () -> "connected to " + member.endpoint);
     if (previous != null) {
-      previous.retire(new IOException("the member was left for another"));
+      previous.retire(new IOException("the client switched to another member"));
     }
     opened.retired().onSuccess(cause -> onRetired(member, opened, cause));
     if (connection == opened) {
@@ -358,7 +358,7 @@ final class Members {
                 if (clusterId == 0 || refusal.getHeader().getClusterId() == clusterId) {
                   checked.tryComplete(opened);
                 } else {
-                  checked.tryFail(new IOException("it belongs to another cluster"));
+                  checked.tryFail(new IOException("the member belongs to a different cluster"));
                 }
               }
 
@@ -369,7 +369,7 @@ final class Members {
             });
     exchange.send(EMPTY_WATCH);
     return dialer
-        .within(checked.future(), "no answer")
+        .within(checked.future(), "no response")
         .onComplete(done -> exchange.cancel())
         .onFailure(opened::abort);
   }

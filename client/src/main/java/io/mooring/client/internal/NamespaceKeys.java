@@ -35,7 +35,8 @@ public record NamespaceKeys(String name) {
   public NamespaceKeys {
     if (!isName(name)) {
       throw new IllegalArgumentException(
-          "a namespace must be 1 to 63 small letters, digits and inner hyphens, as in test-2");
+          "a namespace must be 1 to 63 lowercase letters, digits or hyphens, and must not start or"
+              + " end with a hyphen");
     }
   }
 

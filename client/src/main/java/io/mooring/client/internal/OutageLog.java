@@ -33,7 +33,7 @@ final class OutageLog {
       firstFailureNs = nowNs;
     } else if (state == State.FAILING && nowNs - firstFailureNs >= graceNs) {
       state = State.REPORTED;
-      LOG.log(Level.WARNING, "Mooring is unavailable, and the client keeps trying: " + cause.get());
+      LOG.log(Level.WARNING, "Mooring is unavailable; retrying: " + cause.get());
     }
   }
 

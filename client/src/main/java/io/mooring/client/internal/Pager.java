@@ -48,7 +48,8 @@ public final class Pager {
     if (request.getCountOnly()
         || request.getSortTarget() != RangeRequest.SortTarget.KEY
         || request.getSortOrder() == RangeRequest.SortOrder.DESCEND) {
-      throw new IllegalArgumentException("a scan returns keys, in ascending order");
+      throw new IllegalArgumentException(
+          "a scan supports only ascending key order, and no count-only requests");
     }
     // With any sort order, etcd reads the whole range for each page.
     return request.toBuilder().clearSortOrder().build();

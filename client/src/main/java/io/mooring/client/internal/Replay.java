@@ -181,7 +181,8 @@ final class Replay {
 
   private static <T> CompletableFuture<T> between() {
     return CompletableFuture.failedFuture(
-        new IllegalStateException("history has no state between two writes of a transaction"));
+        new IllegalStateException(
+            "cannot read the state between two writes of the same transaction"));
   }
 
   private static RangeRequest.Builder range(ByteString key, ByteString end) {

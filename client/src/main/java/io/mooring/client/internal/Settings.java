@@ -76,7 +76,7 @@ public final class Settings implements Cloneable {
   /** Checks that a duration is positive, and returns it in nanoseconds. */
   public static long nanos(String name, Duration duration) {
     if (duration.isNegative() || duration.isZero()) {
-      throw new IllegalArgumentException(name + " must be positive, but is " + duration);
+      throw new IllegalArgumentException(name + " must be positive, but was " + duration);
     }
     return (duration.compareTo(FOREVER) > 0 ? FOREVER : duration).toNanos();
   }

@@ -83,7 +83,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
             timeoutNs,
             () ->
                 stream.fail(
-                    new MooringException(Reason.UNAVAILABLE, "the download has timed out")));
+                    new MooringException(Reason.UNAVAILABLE, "the backup download timed out")));
     var unused =
         caller.whenComplete(
             (size, error) -> {
@@ -154,7 +154,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
           }
           if (!MessageDigest.isEqual(digest.digest(), last)) {
             throw new MooringException(
-                Reason.UNAVAILABLE, "the snapshot's checksum is wrong", new DigestException());
+                Reason.UNAVAILABLE, "backup checksum mismatch", new DigestException());
           }
           Objects.requireNonNull(part).complete();
           result.complete(fileBytes);

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreHistory {
 
-  static final String REPLACED = "the store has been replaced by one with another history";
+  static final String REPLACED =
+      "the store's history has changed, for example because it was restored from a backup";
 
   private static final System.Logger LOG = System.getLogger(StoreHistory.class.getName());
 

@@ -236,7 +236,7 @@ public final class Subscription {
     if (startedEarly && revision <= next) {
       retryLater();
     } else {
-      onGap(Reason.COMPACTED, "the history before revision " + revision + " is compacted");
+      onGap(Reason.COMPACTED, "history before revision " + revision + " has been compacted");
     }
   }
 

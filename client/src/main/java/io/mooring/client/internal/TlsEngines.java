@@ -58,7 +58,8 @@ final class TlsEngines extends SslContext {
     } catch (IllegalArgumentException e) {
       String problem = String.valueOf(e.getMessage());
       if (!problem.equals(lastProblem)) {
-        LOG.log(System.Logger.Level.WARNING, problem + "; the previous certificates stay in use");
+        LOG.log(
+            System.Logger.Level.WARNING, problem + "; continuing to use the previous certificates");
       }
       lastProblem = problem;
     }
@@ -118,9 +119,9 @@ final class TlsEngines extends SslContext {
         }
       }
     } catch (CertificateParsingException e) {
-      throw new SSLPeerUnverifiedException("its certificate is malformed: " + e.getMessage());
+      throw new SSLPeerUnverifiedException("the member's certificate is malformed");
     }
-    throw new SSLPeerUnverifiedException("its certificate is not for " + host);
+    throw new SSLPeerUnverifiedException("the member's certificate is not valid for " + host);
   }
 
   private static boolean isAddress(String host) {

@@ -44,8 +44,7 @@ public record TlsSource(
   /** Refuses PEM text in the place of its file, before another error can quote a private key. */
   public static void requireFileName(String name) {
     if (name.contains("-----BEGIN ")) {
-      throw new IllegalArgumentException(
-          "TLS needs the name of a PEM file, and has got its contents");
+      throw new IllegalArgumentException("expected the path of a PEM file, but got its contents");
     }
   }
 
@@ -103,7 +102,13 @@ public record TlsSource(
     try {
       return parser.call();
     } catch (Exception e) {
-      throw new IllegalArgumentException("cannot use " + what + ": " + e.getMessage(), e);
+      // Not chained: the parser's message may quote the private key.
+      throw new IllegalArgumentException(
+          "cannot use "
+              + what
+              + ": expected valid, unencrypted PEM data ("
+              + e.getClass().getSimpleName()
+              + ")");
     }
   }
 

@@ -102,7 +102,7 @@ public final class Transport {
 
   private static List<Endpoint> endpoints(Settings settings) {
     if (settings.endpoints.isEmpty()) {
-      throw new IllegalArgumentException("no endpoint is set");
+      throw new IllegalArgumentException("no endpoints are configured");
     }
     if (settings.tls == null
         && settings.endpoints.stream().anyMatch(text -> Endpoint.parse(text, false).secure())) {
@@ -115,7 +115,7 @@ public final class Transport {
     Endpoint endpoint = Endpoint.parse(text, settings.tls != null);
     if (settings.tls != null && !endpoint.secure()) {
       throw new IllegalArgumentException(
-          "the endpoint " + endpoint + " is plaintext, but the client uses TLS");
+          "endpoint " + endpoint + " is plaintext, but the client is configured for TLS");
     }
     return endpoint;
   }
@@ -304,7 +304,7 @@ public final class Transport {
   }
 
   static MooringException cancelledError() {
-    return new MooringException(Reason.CLOSED, "the call was cancelled");
+    return new MooringException(Reason.CLOSED, "the call was canceled");
   }
 
   static MooringException closedError() {
@@ -313,7 +313,8 @@ public final class Transport {
 
   MooringException overloaded() {
     return new MooringException(
-        Reason.LIMIT_EXCEEDED, settings.maxPendingCalls + " calls are pending (maxPendingCalls)");
+        Reason.LIMIT_EXCEEDED,
+        "too many pending calls: the limit is " + settings.maxPendingCalls + " (maxPendingCalls)");
   }
 
   boolean acquire() {
@@ -544,16 +545,19 @@ public final class Transport {
   }
 
   private MooringException timedOut(Operation operation) {
-    String text = operation.rpc + " has timed out";
+    String text = operation.rpc + " timed out";
     Failure last = operation.lastFailure;
     if (operation instanceof Call<?, ?, ?> call && call.awaited() != null) {
-      text += ": " + call.awaited() + ": no answer";
+      text += ": " + call.awaited() + ": no response";
     } else if (operation.target != null) {
-      text += ": " + (last == null ? operation.target + ": no answer" : last);
+      text += ": " + (last == null ? operation.target + ": no response" : last);
     } else if (members.connection() == null) {
       return unreachable(text + ": ");
     } else {
-      text += last != null ? ": " + last : loggingIn ? ": no answer to the login" : "";
+      text +=
+          last != null
+              ? ": " + last
+              : loggingIn ? ": no response to the authentication request" : "";
     }
     return new MooringException(Reason.UNAVAILABLE, text, last == null ? null : last.cause());
   }
@@ -562,7 +566,7 @@ public final class Transport {
   MooringException unreachable(String prefix) {
     String why = members.connection() == null ? members.whyUnreachable() : "";
     return new MooringException(
-        Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no answer" : why), members.firstCause());
+        Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no response" : why), members.firstCause());
   }
 
   /** The interval is random, so that clients which failed over together return one by one. */

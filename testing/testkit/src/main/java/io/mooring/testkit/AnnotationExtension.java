@@ -62,7 +62,8 @@ final class AnnotationExtension
       return nearest(
           context
               .getParent()
-              .orElseThrow(() -> new ExtensionConfigurationException("found no @MooringTest")));
+              .orElseThrow(
+                  () -> new ExtensionConfigurationException("no @MooringTest annotation found")));
     }
     // A store also finds the values of its parents, so the key must tell the contexts apart.
     ExtensionContext.Store store = context.getStore(NAMESPACE);
@@ -81,7 +82,7 @@ final class AnnotationExtension
       int equals = flag.indexOf('=');
       if (equals < 0) {
         throw new ExtensionConfigurationException(
-            "@MooringTest: the flag '" + flag + "' is not of the form name=value");
+            "@MooringTest: each flag must have the form name=value");
       }
       builder.flag(flag.substring(0, equals), flag.substring(equals + 1));
     }

@@ -72,7 +72,7 @@ public final class ClientCertificates {
       context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("cannot make a TLS context: " + e, e);
+      throw new IllegalStateException("cannot create a TLS context: " + e, e);
     }
   }
 

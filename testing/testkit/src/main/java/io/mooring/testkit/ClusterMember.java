@@ -89,7 +89,7 @@ public final class ClusterMember {
     String address = identity.listeners().getOrDefault("listen-" + protocol, "");
     if (address.isEmpty()) {
       throw new IllegalStateException(
-          "%s does not answer %s: call %s() on the builder".formatted(name(), protocol, protocol));
+          "%s does not serve %s: call %s() on the builder".formatted(name(), protocol, protocol));
     }
     return address;
   }

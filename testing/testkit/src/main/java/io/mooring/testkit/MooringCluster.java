@@ -164,7 +164,7 @@ public final class MooringCluster implements AutoCloseable {
    */
   public void partition(ClusterMember... side) {
     if (side.length == 0) {
-      throw new IllegalArgumentException("a partition needs at least one member to cut off");
+      throw new IllegalArgumentException("a partition needs at least one member");
     }
     List<Integer> indexes = new ArrayList<>();
     for (ClusterMember member : side) {
@@ -212,7 +212,7 @@ public final class MooringCluster implements AutoCloseable {
    * @throws IllegalStateException if the cluster was built without TLS
    */
   public ClientCertificates certificates(String user) {
-    return new ClientCertificates(control.credentials(requireText(user, "the name of a user")));
+    return new ClientCertificates(control.credentials(requireText(user, "the user name")));
   }
 
   /**
@@ -294,7 +294,7 @@ public final class MooringCluster implements AutoCloseable {
     public Builder members(int count) {
       if (count < 1 || count > MAX_MEMBERS) {
         throw new IllegalArgumentException(
-            "a cluster has 1 to " + MAX_MEMBERS + " members, not " + count);
+            "a cluster must have 1 to " + MAX_MEMBERS + " members, not " + count);
       }
       members = count;
       return this;
@@ -306,7 +306,7 @@ public final class MooringCluster implements AutoCloseable {
      * @param name {@code memory} (the default), {@code lmdb} or {@code rocksdb}
      */
     public Builder engine(String name) {
-      return flag("storage-engine", requireText(name, "the name of the engine"));
+      return flag("storage-engine", requireText(name, "the engine name"));
     }
 
     /**
@@ -376,10 +376,10 @@ public final class MooringCluster implements AutoCloseable {
      * @param prefixes of the keys that the user may read and write; without any, all keys
      */
     public Builder user(String name, String password, String... prefixes) {
-      requireText(name, "the name of a user");
+      requireText(name, "the user name");
       requireText(password, "the password of " + name);
       if (name.equals("root") && prefixes.length > 0) {
-        throw new IllegalArgumentException("the user root cannot be limited to prefixes");
+        throw new IllegalArgumentException("the root user cannot be restricted to prefixes");
       }
       users.put(name, new ClusterSpec.User(name, password, List.of(prefixes)));
       return this;
@@ -440,7 +440,10 @@ public final class MooringCluster implements AutoCloseable {
       for (int member : memberFlags.keySet()) {
         if (member < 0 || member >= members) {
           throw new IllegalArgumentException(
-              "a flag is set on member " + member + ", but the members are 0 to " + (members - 1));
+              "a flag is set for member "
+                  + member
+                  + ", but valid member indexes are 0 to "
+                  + (members - 1));
         }
       }
       List<Map<String, String>> all = new ArrayList<>();
@@ -453,9 +456,10 @@ public final class MooringCluster implements AutoCloseable {
     }
 
     private static String flagName(String given) {
-      String name = requireText(given, "the name of a flag").replaceFirst("^--?", "");
+      String name = requireText(given, "the flag name").replaceFirst("^--?", "");
       if (RESERVED_FLAGS.contains(name)) {
-        throw new IllegalArgumentException(name + ": the test kit sets this flag itself");
+        throw new IllegalArgumentException(
+            name + ": this flag is managed by the test kit and cannot be set");
       }
       return name;
     }

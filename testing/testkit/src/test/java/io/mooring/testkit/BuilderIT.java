@@ -52,12 +52,13 @@ class BuilderIT {
     assertRefused(MooringCluster.builder().flag("log-level", "loud"), "loud");
     assertRefused(MooringCluster.builder().engine("bolt"), "rocksdb");
     assertRefused(MooringCluster.builder().memoryBudget(1), "32 MiB");
-    assertRefused(MooringCluster.builder().flag(1, "pre-vote", "false"), "members are 0 to 0");
+    assertRefused(
+        MooringCluster.builder().flag(1, "pre-vote", "false"), "valid member indexes are 0 to 0");
     assertRefused(MooringCluster.builder().user("app", "x".repeat(73)), "72 bytes");
     assertThatIllegalArgumentException().isThrownBy(() -> MooringCluster.start(0));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> MooringCluster.builder().flag("--data-dir", "data"))
-        .withMessage("data-dir: the test kit sets this flag itself");
+        .withMessage("data-dir: this flag is managed by the test kit and cannot be set");
   }
 
   @Test
@@ -165,7 +166,7 @@ class BuilderIT {
   void aChildThatCannotStartShowsItsOutput() {
     assertThatIllegalStateException()
         .isThrownBy(MooringCluster.builder().childProcess("-XX:+NoSuchOption")::start)
-        .withMessageContaining("the child JVM has exited with status 1")
+        .withMessageContaining("the child JVM exited with status 1")
         .withMessageContaining("NoSuchOption");
   }
 

@@ -158,7 +158,7 @@ class FaultsIT {
 
     assertThatIllegalStateException()
         .isThrownBy(cluster::leader)
-        .withMessageContaining("no majority")
+        .withMessageContaining("no quorum")
         .withMessageContaining(followers.get(0).name() + " is starting")
         .withMessageContaining(followers.get(1).name() + " is paused");
   }

@@ -165,7 +165,7 @@ class JUnitIT {
   void aFailedTestPrintsTheLinesOfItsOwnTimeOnce() {
     for (boolean withListener : new boolean[] {false, true}) {
       assertThat(run(Failing.class, withListener).errors)
-          .startsWith("b(MooringCluster) failed. The logs of the Mooring cluster at [http://")
+          .startsWith("b(MooringCluster) failed. Server logs of the Mooring cluster at [http://")
           .containsOnlyOnce("restart m0")
           .containsOnlyOnce("member m0 is ready")
           .doesNotContain("kit INFO  compact");

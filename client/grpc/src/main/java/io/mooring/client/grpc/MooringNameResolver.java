@@ -45,7 +45,7 @@ final class MooringNameResolver extends NameResolver {
     this.registry = registry;
     this.service = service;
     context = args.getSynchronizationContext();
-    offload = requireNonNull(args.getOffloadExecutor(), "the channel gave no offload executor");
+    offload = requireNonNull(args.getOffloadExecutor(), "the channel has no offload executor");
   }
 
   @Override
@@ -152,8 +152,8 @@ final class MooringNameResolver extends NameResolver {
       return StatusOr.fromValue(groups);
     }
     return unknown == null
-        ? unavailable("service " + service + " has no instance that is up", null)
-        : unavailable("no instance of service " + service + " has a known host", unknown);
+        ? unavailable("service " + service + " has no healthy instances", null)
+        : unavailable("no instance of service " + service + " has a resolvable host", unknown);
   }
 
   private static EquivalentAddressGroup addressesOf(ServiceInstance instance)

@@ -60,7 +60,7 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
         || target.getQuery() != null
         || target.getFragment() != null) {
       throw new IllegalArgumentException(
-          "a target must have the form mooring:///service, with three slashes: " + target);
+          "invalid target: expected mooring:///service, with three slashes");
     }
     return new MooringNameResolver(registry, path.substring(1), args);
   }

@@ -85,8 +85,7 @@ class NameResolverIT {
 
   @Test
   void callsFollowTheInstancesAndOutlastMooring(MooringCluster cluster) throws IOException {
-    assertThatThrownBy(this::answers)
-        .hasMessageContaining("service pay has no instance that is up");
+    assertThatThrownBy(this::answers).hasMessageContaining("service pay has no healthy instances");
 
     Registration first =
         register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("a")));
@@ -150,7 +149,7 @@ class NameResolverIT {
   void aMalformedTargetIsRefused(String target) {
     assertThatThrownBy(
             () -> Grpc.newChannelBuilder(target, InsecureChannelCredentials.create()).build())
-        .hasMessageContaining("the form mooring:///service");
+        .hasMessageContaining("expected mooring:///service");
   }
 
   @Test

@@ -131,7 +131,9 @@ final class ConfigAutoConfiguration {
     MeterBinder mooringConfigMetrics(ConfigReload reload) {
       return registry ->
           Gauge.builder("mooring.config.refused", () -> reload.status().refused().size())
-              .description("Changes in Mooring that the application has refused and still lacks")
+              .description(
+                  "Configuration changes in Mooring that the application rejected and has not"
+                      + " applied")
               .register(registry);
     }
   }

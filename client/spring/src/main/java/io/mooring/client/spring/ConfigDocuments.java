@@ -90,14 +90,14 @@ final class ConfigDocuments {
    */
   static List<PropertySource<?>> parse(KeyValue document) {
     if (!document.value().isText()) {
-      throw malformed(document, ", since it is not UTF-8");
+      throw malformed(document, ": not valid UTF-8");
     }
     List<PropertySource<?>> parts;
     try {
       parts = load(document);
     } catch (MarkedYAMLException e) {
       boolean hasLine = e.getProblemMark() != null;
-      throw malformed(document, hasLine ? " in line " + (e.getProblemMark().getLine() + 1) : "");
+      throw malformed(document, hasLine ? " at line " + (e.getProblemMark().getLine() + 1) : "");
     } catch (IOException | RuntimeException e) {
       throw malformed(document, "");
     }
@@ -106,14 +106,15 @@ final class ConfigDocuments {
       List<String> names = List.of(((EnumerablePropertySource<?>) part).getPropertyNames());
       // Spring gives this name to a YAML document that is a text or a list.
       if (!names.isEmpty() && names.stream().allMatch(name -> name.matches("document(\\[.*)?"))) {
-        throw malformed(document, ", since it is not a mapping");
+        throw malformed(document, ": the top level must be a mapping");
       }
       if (names.stream().anyMatch(ConfigDocuments::isUnknownCondition)) {
-        throw malformed(document, ", since the only conditions are " + CONDITIONS);
+        throw malformed(
+            document, ": unsupported condition; the supported conditions are " + CONDITIONS);
       }
       for (ConfigurationPropertyName condition : CONDITIONS) {
         if (isMalformed(condition, part)) {
-          throw malformed(document, ", since " + condition + " is malformed");
+          throw malformed(document, ": invalid value for " + condition);
         }
       }
     }
@@ -178,7 +179,7 @@ final class ConfigDocuments {
 
   /** Quotes nothing of the document, and has no cause that does, since values may be secret. */
   private static ConfigRefusal malformed(KeyValue document, String why) {
-    return new ConfigRefusal("the document " + document.key() + " does not parse" + why);
+    return new ConfigRefusal("cannot parse document " + document.key() + why);
   }
 
   private static Resource resource(String key, byte[] content) {

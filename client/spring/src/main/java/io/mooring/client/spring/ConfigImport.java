@@ -80,8 +80,8 @@ final class ConfigImport
     String name = location.getNonPrefixedValue(PREFIX);
     if (name.contains(":") || name.contains("/")) {
       throw new IllegalArgumentException(
-          "only the name of a directory may follow \"mooring:\"; the members are set by"
-              + " mooring.endpoints");
+          "invalid config import: \"mooring:\" may only be followed by a directory name; set the"
+              + " member addresses in mooring.endpoints");
     }
     Binder binder = context.getBinder();
     // There is none if config data is loaded without a SpringApplication.

@@ -49,7 +49,7 @@ final class ConfigReader implements ConfigImport.Reader {
       settings = findSettings.apply(request);
     }
     if (!settings.enabled()) {
-      request.log().info("Importing nothing from Mooring, since mooring.enabled is false");
+      request.log().info("Skipping the Mooring config import because mooring.enabled is false");
       return Map.of();
     }
     layout = ConfigLayout.of(settings, request, layout);
@@ -90,9 +90,9 @@ final class ConfigReader implements ConfigImport.Reader {
       ConfigSnapshot read, ConfigLayout layout, MooringProperties properties, Log log) {
     for (ConfigSnapshot.Malformed document : read.malformed()) {
       if (document.lastGood() == null) {
-        throw new ConfigRefusal(document.reason() + ", and no earlier version of it does");
+        throw new ConfigRefusal(document.reason() + ", and it has no valid earlier version");
       }
-      log.warn("In Mooring, " + document);
+      log.warn("Invalid configuration in Mooring: " + document);
     }
     List<String> contents = new ArrayList<>();
     read.directories()
@@ -102,13 +102,14 @@ final class ConfigReader implements ConfigImport.Reader {
               for (String key : layout.misleadingNames(keys)) {
                 log.warn(
                     ConfigRefusal.printable(key)
-                        + " applies to all profiles. The document of one profile is named"
-                        + " application-PROFILE, or after the application or its directory");
+                        + " applies to all profiles. To target one profile, name the document"
+                        + " application-PROFILE, or use the application or directory name in place"
+                        + " of \"application\"");
               }
             });
     log.info(
         ConfigRefusal.printable(
-            "Imported from Mooring at %s, revision %s: %s"
+            "Imported configuration from Mooring at %s, revision %s: %s"
                 .formatted(properties.endpoints(), read.revision(), String.join(", ", contents))));
   }
 
@@ -152,7 +153,7 @@ final class ConfigReader implements ConfigImport.Reader {
         "Cannot read the configuration from Mooring: "
             + Diagnosis.of(error, properties, "read " + String.join(" and ", paths));
     if (request.optional()) {
-      request.log().warn(problem + ". Starting without it, since the import is optional");
+      request.log().warn(problem + ". Starting without it because the import is optional");
     } else if (Diagnosis.isAway(error, properties)) {
       throw new IllegalStateException(
           problem + ". To start without Mooring, import optional:mooring:", error);

@@ -65,11 +65,11 @@ final class ConfigRefusal extends IllegalStateException {
       } else if (cause instanceof BindValidationException invalid) {
         return printable(violations(invalid));
       } else if (cause instanceof BindException binding) {
-        subject = "the property " + binding.getName() + from(binding.getProperty());
-        subject += ", of the type " + binding.getTarget().getType() + ",";
+        subject = "property " + binding.getName() + from(binding.getProperty());
+        subject += " (type " + binding.getTarget().getType() + ")";
       } else if (cause instanceof BeanCreationException creation
           && creation.getBeanName() != null) {
-        subject = "the bean " + beanName(creation.getBeanName());
+        subject = "bean " + beanName(creation.getBeanName());
       }
     }
     return printable(Objects.requireNonNullElse(subject, "the application") + " " + fault(failure));
@@ -90,7 +90,9 @@ final class ConfigRefusal extends IllegalStateException {
     }
     Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
     StackTraceElement[] stack = root.getStackTrace();
-    return "fails with " + root.getClass().getName() + (stack.length == 0 ? "" : " at " + stack[0]);
+    return "failed with "
+        + root.getClass().getName()
+        + (stack.length == 0 ? "" : " at " + stack[0]);
   }
 
   /** Returns a bean's name as the application has written it. */
@@ -109,7 +111,7 @@ final class ConfigRefusal extends IllegalStateException {
 
   private static String violation(String prefix, ObjectError error) {
     String name = error instanceof FieldError field ? prefix + "." + field.getField() : prefix;
-    return "the property " + name + from(error) + " violates the constraint " + error.getCode();
+    return "property " + name + from(error) + " violates constraint " + error.getCode();
   }
 
   private static String from(@Nullable Object originProvider) {

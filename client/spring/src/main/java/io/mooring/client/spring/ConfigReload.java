@@ -67,7 +67,7 @@ final class ConfigReload implements SmartInitializingSingleton {
       // By the first reload a file may be gone, and its source would not be known as removable.
       var unused = processed();
     } catch (ConfigRefusal e) {
-      LOG.log(Level.DEBUG, "Cannot prepare for reloads yet, since " + e.reason());
+      LOG.log(Level.DEBUG, "Cannot prepare for configuration reloads yet: " + e.reason());
     }
   }
 
@@ -117,7 +117,7 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   private Set<String> reload(ConfigSnapshot next, boolean refreshAll) {
     Set<String> keys = next.changedSince(applied);
-    String what = keys.isEmpty() ? "the refresh" : "the change of " + String.join(", ", keys);
+    String what = keys.isEmpty() ? "the refresh" : "the change to " + String.join(", ", keys);
     what += " at revision " + next.revision();
     Set<String> names;
     try {
@@ -125,7 +125,7 @@ final class ConfigReload implements SmartInitializingSingleton {
     } catch (RuntimeException e) {
       ConfigRefusal refusal =
           new ConfigRefusal(
-              what + " is refused: " + ConfigRefusal.reasonOf(e),
+              what + " was rejected: " + ConfigRefusal.reasonOf(e),
               e instanceof ConfigRefusal cause && cause.isRetryable());
       List<String> refused = new ArrayList<>(malformedIn(next));
       refused.add(refusal.reason());
@@ -190,11 +190,11 @@ final class ConfigReload implements SmartInitializingSingleton {
     List<String> known = status.refused();
     for (String reason : refused) {
       if (!known.contains(reason)) {
-        LOG.log(Level.WARNING, "Keeping the last good configuration, since " + reason);
+        LOG.log(Level.WARNING, "Keeping the last good configuration: " + reason);
       }
     }
     if (refused.isEmpty() && !known.isEmpty()) {
-      LOG.log(Level.INFO, "The configuration agrees with Mooring again");
+      LOG.log(Level.INFO, "The configuration is in sync with Mooring again");
     }
     status = new Status(applied.revision(), List.copyOf(refused));
   }

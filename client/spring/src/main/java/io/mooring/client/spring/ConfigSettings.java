@@ -43,12 +43,12 @@ record ConfigSettings(boolean enabled, MooringProperties properties, String name
             });
     if (!different.isEmpty()) {
       throw new ConfigRefusal(
-          "the import of the configuration has used another value of "
+          "the config import used a different value for "
               + String.join(" and ", different)
-              + " than the application has. Set it in the application's files, its command line,"
-              + " its environment variables or a system property. A key in Mooring, a"
-              + " post-processor and @DynamicPropertySource come too late for the import; in a"
-              + " test, use MooringExtension.shared()");
+              + " than the application does. Set it in the application's configuration files, on"
+              + " the command line, in an environment variable or as a system property. Keys in"
+              + " Mooring, post-processors and @DynamicPropertySource are applied too late for the"
+              + " import; in tests, use MooringExtension.shared()");
     }
   }
 

@@ -37,8 +37,8 @@ record ConfigSnapshot(
     @Override
     public String toString() {
       return lastGood == null
-          ? reason + "; leaving it out"
-          : reason + "; using its revision " + lastGood.modRevision();
+          ? reason + "; skipping it"
+          : reason + "; falling back to revision " + lastGood.modRevision();
     }
   }
 

@@ -138,7 +138,9 @@ final class ConfigSwitch {
       failed.undo.restore();
       beans.rebind(failed.change);
     } catch (RuntimeException e) {
-      LOG.log(Level.WARNING, "Also with the earlier configuration, " + ConfigRefusal.reasonOf(e));
+      LOG.log(
+          Level.WARNING,
+          "Still failing after rolling back the configuration: " + ConfigRefusal.reasonOf(e));
     }
   }
 

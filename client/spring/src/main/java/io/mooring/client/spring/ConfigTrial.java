@@ -130,7 +130,7 @@ final class ConfigTrial implements AutoCloseable {
         var unused = scratchBeans.resolveDependency(point, null);
       } catch (RuntimeException e) {
         throw new ConfigRefusal(
-            "@Value(\"%s\") in the bean %s, of the type %s, %s"
+            "@Value(\"%s\") in bean %s (type %s) %s"
                 .formatted(
                     expression,
                     ConfigRefusal.beanName(name),

@@ -57,7 +57,7 @@ final class ConfigUndo {
       try {
         step.run();
       } catch (RuntimeException e) {
-        LOG.log(Level.WARNING, "Cannot restore a property, which " + ConfigRefusal.fault(e));
+        LOG.log(Level.WARNING, "Cannot roll back a property: it " + ConfigRefusal.fault(e));
       }
     }
   }
@@ -113,7 +113,9 @@ final class ConfigUndo {
           });
     } catch (RuntimeException e) {
       // A getter may throw while its property is unset, which must not stop the change.
-      LOG.log(Level.DEBUG, "Cannot save " + property.name + ", which " + ConfigRefusal.fault(e));
+      LOG.log(
+          Level.DEBUG,
+          "Cannot save " + property.name + " for rollback: it " + ConfigRefusal.fault(e));
     }
   }
 

@@ -111,7 +111,7 @@ final class ConfigWatch implements SmartLifecycle {
         update(retryS);
         if (failing) {
           failing = false;
-          LOG.log(Level.INFO, "Following the configuration again");
+          LOG.log(Level.INFO, "Resumed watching the configuration");
         }
       } catch (MooringException e) {
         retry(e, this::updateSoon);
@@ -140,7 +140,7 @@ final class ConfigWatch implements SmartLifecycle {
         failing = true;
         String access = "read " + String.join(" and ", imported.directories());
         String cause = Diagnosis.of(error, imported.settings().properties(), access);
-        LOG.log(Level.WARNING, "Cannot follow the configuration, and trying again: " + cause);
+        LOG.log(Level.WARNING, "Cannot watch the configuration; retrying: " + cause);
       }
       var unused = thread.schedule(task, RETRY_S, TimeUnit.SECONDS);
     }

@@ -34,21 +34,22 @@ final class Diagnosis {
   private static String denial(MooringProperties settings, String access) {
     String user =
         settings.username() == null
-            ? "the user that the client certificate names"
-            : "the user " + settings.username();
-    return "permission denied: %s needs the permission to %s".formatted(user, access)
+            ? "the user named in the client certificate"
+            : "user " + settings.username();
+    return "permission denied: %s needs permission to %s".formatted(user, access)
         + ". Grant it with `mooring role grant-permission`";
   }
 
   private static String login(MooringProperties settings) {
     if (settings.username() == null) {
-      return "Mooring requires a login. Set mooring.username and mooring.password";
+      return "authentication is enabled in Mooring. Set mooring.username and mooring.password";
     }
     if (settings.password() != null && settings.password().startsWith("ENC(")) {
-      return "mooring.password is encrypted for Jasypt, which starts only after the import of the"
-          + " configuration. Pass it in an environment variable, or as a {cipher} value";
+      return "mooring.password is encrypted with Jasypt, which is not initialized until after the"
+          + " config import. Pass the password in an environment variable or as a {cipher}"
+          + " value";
     }
-    return "the password of the user %s is wrong, or there is no such user"
+    return "authentication failed for user %s: invalid username or password"
             .formatted(settings.username())
         + ". Check mooring.username and mooring.password";
   }
@@ -61,19 +62,19 @@ final class Diagnosis {
     boolean tls = usesTls(settings);
 
     if (mentions(message, "speaks plaintext", "TLS failed: StacklessClosedChannel")) {
-      return "the member does not answer the TLS handshake, so it probably does not use TLS"
+      return "the member did not respond to the TLS handshake, so it probably does not use TLS"
           + detail
           + "Use http:// in mooring.endpoints, and remove mooring.tls.*";
     }
     if (!tls && (closed || mentions(message, "may need TLS"))) {
-      return "the member closes connections without TLS, so it probably requires TLS"
+      return "the member closed the plaintext connection, so it probably requires TLS"
           + detail
           + "Use https:// in mooring.endpoints, and set mooring.tls.ca-file";
     }
     if (mentions(message, "subject alternative", "no name matching")) {
-      return "the member's certificate is for another host"
+      return "the member's certificate does not match the host name"
           + detail
-          + "Use a host of that certificate in mooring.endpoints";
+          + "Use a host name from that certificate in mooring.endpoints";
     }
     if (mentions(message, "PKIX", "certification path", "trust anchor")) {
       return "the member's certificate is not trusted"
@@ -82,17 +83,18 @@ final class Diagnosis {
     }
     if (tls && (closed || mentions(message, "certificate_", "bad_certificate", "unknown_ca"))) {
       return settings.tls().certFile() == null
-          ? "the member ends the TLS handshake, so it probably requires a client certificate"
+          ? "the member aborted the TLS handshake, so it probably requires a client certificate"
               + detail
               + "Set mooring.tls.cert-file and mooring.tls.key-file"
-          : "the member ends the TLS handshake, so it probably rejects the client certificate"
+          : "the member aborted the TLS handshake, so it probably rejected the client certificate"
               + detail
-              + "Check that mooring.tls.cert-file has not expired, and is from a CA that it trusts";
+              + "Check that mooring.tls.cert-file has not expired and is signed by a CA that the"
+              + " member trusts";
     }
     if (mentions(message, "TLS failed")) {
-      return "the TLS handshake fails" + detail + "Check mooring.tls.*";
+      return "the TLS handshake failed" + detail + "Check mooring.tls.*";
     }
-    return AWAY + detail + "Check mooring.endpoints, and that the members run";
+    return AWAY + detail + "Check mooring.endpoints, and that the members are running";
   }
 
   /** An endpoint without a scheme uses TLS if a PEM file is set. */

@@ -64,7 +64,7 @@ final class Heartbeats implements SmartLifecycle, AutoCloseable {
         // Not a number: listeners skip a value that equals the last, which may be Eureka's count.
         publisher.publishEvent(new HeartbeatEvent(this, "mooring-" + ++count));
       } catch (RuntimeException e) {
-        LOG.log(Level.WARNING, "A listener of HeartbeatEvent failed", e);
+        LOG.log(Level.WARNING, "A HeartbeatEvent listener failed", e);
       }
     }
   }

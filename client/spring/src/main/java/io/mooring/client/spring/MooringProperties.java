@@ -15,18 +15,18 @@ import org.springframework.util.StringUtils;
 /**
  * The properties of the starter. Their descriptions here are what an IDE shows.
  *
- * @param endpoints Members to begin with, each as host:port or as a URL.
- * @param namespace Namespace in which the application registers, discovers, and finds its
+ * @param endpoints Members to connect to initially, each as host:port or a URL.
+ * @param namespace Namespace in which the application registers, discovers services and reads its
  *     configuration.
  * @param discoverMembers Whether to also use the URLs that the members advertise.
- * @param timeout Time for a call, for the registration, and for the first list of a service.
- * @param failoverTimeout Time that a member may be silent before the client leaves it.
- * @param sessionTtl Time after which an application that has died leaves the registry.
- * @param ejectionTime Time for which an instance is left out after a load-balanced call could not
- *     connect to it. 0 turns that off.
- * @param username User to log in as.
- * @param password Password of the user.
- * @param tls Files for TLS, in PEM format. Each is a path, or begins with classpath:.
+ * @param timeout Timeout for each call, for registration, and for the first lookup of a service.
+ * @param failoverTimeout How long a member may be unresponsive before the client fails over.
+ * @param sessionTtl How long an instance stays registered after its application crashes.
+ * @param ejectionTime How long the load balancer skips an instance after failing to connect to it.
+ *     Set to 0 to disable.
+ * @param username Username for authentication.
+ * @param password Password for authentication.
+ * @param tls TLS files in PEM format, each given as a path or a classpath: location.
  * @param registration How this application appears in the registry.
  * @param config How spring.config.import=mooring: reads the configuration.
  */
@@ -46,9 +46,9 @@ record MooringProperties(
     @DefaultValue Config config) {
 
   /**
-   * @param caFile Certificates of the CAs to trust, instead of those of the JVM.
-   * @param certFile Certificate of this client.
-   * @param keyFile Private key of that certificate.
+   * @param caFile CA certificates to trust instead of the JVM's default trust store.
+   * @param certFile Client certificate for mutual TLS.
+   * @param keyFile Private key of the client certificate.
    */
   record TlsFiles(@Nullable String caFile, @Nullable String certFile, @Nullable String keyFile) {
     /** An empty value, as of {@code ${CA_FILE:}}, means no file. */
@@ -61,25 +61,26 @@ record MooringProperties(
 
   /**
    * @param enabled Whether to register this application.
-   * @param failFast Whether the application fails to start if it cannot register. Otherwise it
-   *     starts, and registers when it can.
-   * @param readinessInterval Time between two checks of the actuator's health group "readiness". 0
-   *     turns them off.
-   * @param name Name of the service. Defaults to spring.application.name.
-   * @param id Id of this instance. Defaults to host:port.
-   * @param host Host at which others reach it. Defaults to server.address, or to the first address
-   *     of the machine that is not a loopback address.
-   * @param port Port at which others reach it. Defaults to that of the web server.
-   * @param scheme Scheme of its URL. Defaults to https if server.ssl is set, otherwise to http.
-   * @param endpoints Further endpoints, as URLs such as grpc://10.0.0.7:9090.
+   * @param failFast Whether startup fails if the application cannot register. If false, the
+   *     application starts and keeps retrying in the background.
+   * @param readinessInterval Interval between checks of the Actuator "readiness" health group. Set
+   *     to 0 to disable.
+   * @param name Service name. Defaults to spring.application.name.
+   * @param id Instance ID. Defaults to host:port.
+   * @param host Host to advertise. Defaults to server.address, or to the machine's first
+   *     non-loopback address.
+   * @param port Port to advertise. Defaults to the web server's port.
+   * @param scheme URL scheme to advertise. Defaults to https if server.ssl is set, otherwise to
+   *     http.
+   * @param endpoints Additional endpoints, as URLs such as grpc://10.0.0.7:9090.
    * @param version Version of the application.
-   * @param weight Its share of the traffic, relative to the other weights. Defaults to 100.
-   * @param zone Its zone. Defaults to spring.cloud.loadbalancer.zone.
-   * @param metadata Further metadata.
-   * @param healthCheck What the members probe: a URL, or a path such as /actuator/health/readiness,
-   *     to which the port, the context path and the actuator's base path are added. While that
-   *     fails, the instance is down.
-   * @param healthCheckInterval Time between two of those probes.
+   * @param weight Relative share of traffic that this instance receives. Defaults to 100.
+   * @param zone Zone of this instance. Defaults to spring.cloud.loadbalancer.zone.
+   * @param metadata Additional instance metadata.
+   * @param healthCheck Health check that the members probe: a URL, or a path such as
+   *     /actuator/health/readiness, which is resolved against the port, context path and Actuator
+   *     base path. The instance is marked as down while the check fails.
+   * @param healthCheckInterval Interval between health check probes.
    */
   record Instance(
       @DefaultValue("true") boolean enabled,
@@ -108,9 +109,9 @@ record MooringProperties(
   }
 
   /**
-   * @param name Name of the application's own directory of configuration. Defaults to
+   * @param name Name of the application's configuration directory. Defaults to
    *     spring.application.name.
-   * @param watch Whether changes of the configuration reach the running application.
+   * @param watch Whether to apply configuration changes to the running application.
    */
   record Config(@Nullable String name, @DefaultValue("true") boolean watch) {}
 

@@ -105,7 +105,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             .exceptionally(
                 failure -> {
                   String cause = explain(failure, entry.service);
-                  LOG.log(Level.WARNING, "The changed registration is not stored: " + cause);
+                  LOG.log(Level.WARNING, "The registration update was not stored: " + cause);
                   return null;
                 });
   }
@@ -121,7 +121,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     Status wanted = STATUSES.get(status.toUpperCase(Locale.ROOT));
     if (wanted == null) {
       throw new IllegalArgumentException(
-          "unknown status \"" + status + "\": use UP, STARTING, DOWN or OUT_OF_SERVICE");
+          "unknown status: expected UP, STARTING, DOWN or OUT_OF_SERVICE");
     }
     CompletableFuture<Void> stored;
     synchronized (this) {
@@ -195,7 +195,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                   try {
                     whenStored.run();
                   } catch (RuntimeException e) {
-                    LOG.log(Level.WARNING, "A listener of the registration failed", e);
+                    LOG.log(Level.WARNING, "A registration listener failed", e);
                   }
                 },
                 retries);

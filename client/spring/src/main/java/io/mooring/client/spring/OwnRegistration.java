@@ -91,8 +91,8 @@ final class OwnRegistration implements Registration {
   ServiceInstance describe() {
     if (name() == null) {
       throw new IllegalStateException(
-          "to register in Mooring, set spring.application.name or mooring.registration.name;"
-              + " or set mooring.registration.enabled=false");
+          "cannot register in Mooring without a service name: set spring.application.name or"
+              + " mooring.registration.name, or set mooring.registration.enabled=false");
     }
     ServiceInstance.Builder builder =
         ServiceInstance.builder(getServiceId(), url()).id(getInstanceId());
@@ -212,7 +212,8 @@ final class OwnRegistration implements Registration {
       address = network.findFirstNonLoopbackAddress();
     }
     if (address == null) {
-      throw new IllegalStateException("no address to register: set mooring.registration.host");
+      throw new IllegalStateException(
+          "cannot determine the address to register: set mooring.registration.host");
     }
     return address.getHostAddress();
   }

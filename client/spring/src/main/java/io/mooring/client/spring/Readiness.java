@@ -93,9 +93,9 @@ final class Readiness
     }
     ReadinessProbe polled = probe;
     if (state != ReadinessState.ACCEPTING_TRAFFIC) {
-      report(since, Status.DOWN, "the application refuses traffic");
+      report(since, Status.DOWN, "the application is refusing traffic");
     } else if (polled == null) {
-      report(since, Status.UP, "the application accepts traffic");
+      report(since, Status.UP, "the application is accepting traffic");
     } else {
       polling =
           thread.scheduleWithFixedDelay(
@@ -110,16 +110,16 @@ final class Readiness
             .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .exceptionally(
                 late -> {
-                  report(since, Status.DOWN, "the readiness probe does not answer");
+                  report(since, Status.DOWN, "the readiness probe timed out");
                   return null;
                 });
     Status result = Status.DOWN;
     String reason;
     try {
       result = polled.passes() ? Status.UP : Status.DOWN;
-      reason = result == Status.UP ? "the readiness probe passes" : "the readiness probe fails";
+      reason = result == Status.UP ? "the readiness probe passed" : "the readiness probe failed";
     } catch (RuntimeException | Error e) { // An escaping one would end the polling.
-      reason = "the readiness probe throws " + e;
+      reason = "the readiness probe threw " + e.getClass().getName();
     }
     answered.complete(null);
     report(since, result, reason);
@@ -127,7 +127,7 @@ final class Readiness
 
   private synchronized void report(long since, Status now, String reason) {
     if (since == epoch && now != status) {
-      LOG.log(Level.INFO, "Status for Mooring is " + now + ": " + reason);
+      LOG.log(Level.INFO, "Instance status in Mooring is " + now + ": " + reason);
       status = now;
       listener.accept(now);
     }

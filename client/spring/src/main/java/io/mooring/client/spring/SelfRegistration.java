@@ -37,7 +37,9 @@ final class SelfRegistration implements SmartLifecycle, AutoServiceRegistration 
   public void start() {
     if (!own.hasPort()) {
       LOG.log(
-          Level.INFO, "Not registering in Mooring: no web server, no mooring.registration.port");
+          Level.INFO,
+          "Not registering in Mooring: the application has no web server and"
+              + " mooring.registration.port is not set");
       return;
     }
     Eureka.link(own, context);

@@ -186,7 +186,7 @@ final class ServiceNames implements AutoCloseable {
         failing = true;
         LOG.log(
             Level.WARNING,
-            "Cannot list the services below " + prefix + "; trying again: " + failure.getMessage());
+            "Cannot list the services under " + prefix + "; retrying: " + failure.getMessage());
       }
     }
   }

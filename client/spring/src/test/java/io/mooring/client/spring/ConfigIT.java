@@ -148,7 +148,8 @@ class ConfigIT extends StarterFixture {
 
     ConfigReload reload = context.getBean(ConfigReload.class);
     Callable<String> refused = () -> reload.status().refused().toString();
-    assertThat(refused.call()).contains(DOCUMENT + " does not parse in line 1; using its revision");
+    assertThat(refused.call())
+        .contains("cannot parse document " + DOCUMENT + " at line 1; falling back to revision");
     cluster.compact();
     put("/config/shop/marker", "2");
     soon().until(() -> context.getEnvironment().getProperty("marker"), "2"::equals);
@@ -167,7 +168,7 @@ class ConfigIT extends StarterFixture {
 
     put("/config/shop/new.yml", "just a text");
     assertThatThrownBy(() -> start("optional:mooring:"))
-        .hasStackTraceContaining("/config/shop/new.yml does not parse");
+        .hasStackTraceContaining("cannot parse document /config/shop/new.yml");
   }
 
   @Test

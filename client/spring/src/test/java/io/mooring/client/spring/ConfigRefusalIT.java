@@ -164,17 +164,17 @@ class ConfigRefusalIT extends StarterFixture {
     assertRefused(
         "application.yml",
         "stock:\n  limit: " + SECRET,
-        "stock.limit (Mooring key '/config/shop/application.yml' - 2:10), of the type int, has a"
+        "stock.limit (Mooring key '/config/shop/application.yml' - 2:10) (type int) has a"
             + " value that cannot be converted");
-    assertRefused("stock/limit", "-1", "violates the constraint Positive");
-    assertRefused("delivery/days", SECRET, "the property delivery.days");
-    assertRefused("pool/size", SECRET, "@Value(\"${pool.size:1}\") in the bean pool");
+    assertRefused("stock/limit", "-1", "violates constraint Positive");
+    assertRefused("delivery/days", SECRET, "property delivery.days");
+    assertRefused("pool/size", SECRET, "@Value(\"${pool.size:1}\") in bean pool");
     assertRefused("pool/mode", SECRET + "${missing}", "a placeholder that cannot be resolved");
     assertRefused("old.yml", "spring.profiles: prod\na: b", "'spring.profiles' imported from");
-    assertRefused("typo.yml", "spring.config.activate.on-profil: prod", "the only conditions are");
-    assertRefused("broken.yml", "a: b\nc: [" + SECRET, "does not parse in line 2");
+    assertRefused("typo.yml", "spring.config.activate.on-profil: prod", "unsupported condition");
+    assertRefused("broken.yml", "a: b\nc: [" + SECRET, "broken.yml at line 2");
     assertRefused("token", "{cipher}" + SECRET, "Cannot decrypt: key=token");
-    assertRefused("mooring/namespace", SECRET, "another value of mooring.namespace");
+    assertRefused("mooring/namespace", SECRET, "a different value for mooring.namespace");
     assertThat(events).isEmpty();
     assertThat(context.getBean(Stock.class).getLimit()).isZero();
 
@@ -200,7 +200,7 @@ class ConfigRefusalIT extends StarterFixture {
     try {
       for (int round = 0; round < 5; round++) {
         assertRefused(
-            "pool/mode", SECRET, "the bean pool fails with java.lang.IllegalArgumentException");
+            "pool/mode", SECRET, "bean pool failed with java.lang.IllegalArgumentException");
       }
     } finally {
       done.set(true);
@@ -213,7 +213,7 @@ class ConfigRefusalIT extends StarterFixture {
     assertRefused(
         "application.yml",
         "shelf: {max-size: 0, labels.low: rice, aisles: [south], reserve: {limit: 3, price: '2'}}",
-        "Shelf fails with java.lang.IllegalStateException");
+        "Shelf failed with java.lang.IllegalStateException");
     Shelf shelf = context.getBean(Shelf.class);
     assertThat(shelf.maxSize).isEqualTo(5);
     assertThat(shelf.getLabels()).isEqualTo(Map.of("top", "tea"));

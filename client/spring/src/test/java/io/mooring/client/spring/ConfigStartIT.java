@@ -79,10 +79,10 @@ class ConfigStartIT extends StarterFixture {
                 .initializers(
                     (ConfigurableApplicationContext context) ->
                         context.getEnvironment().getPropertySources().addFirst(late)))
-        .hasMessageContaining("another value of mooring.namespace");
+        .hasMessageContaining("a different value for mooring.namespace");
 
     mooring.put("/config/shop/mooring/enabled", "false").join();
-    assertFails(importing()).hasMessageContaining("another value of mooring.enabled");
+    assertFails(importing()).hasMessageContaining("a different value for mooring.enabled");
   }
 
   @Test
@@ -90,9 +90,9 @@ class ConfigStartIT extends StarterFixture {
     try (MooringCluster cluster =
         MooringCluster.builder().user("clerk", "right", "/config/shop/").start()) {
       String endpoints = "mooring.endpoints=" + cluster.endpoints();
-      assertFails(importing(endpoints)).hasMessageContaining("requires a login");
+      assertFails(importing(endpoints)).hasMessageContaining("authentication is enabled");
       assertFails(importing(endpoints, "mooring.username=clerk", "mooring.password=guess"))
-          .hasMessageContaining("the password of the user clerk is wrong")
+          .hasMessageContaining("authentication failed for user clerk")
           .hasMessageNotContainingAny("guess", "mooring.endpoints", "optional:");
 
       // A denial shows that the login has worked, and so that the password was decrypted.
@@ -103,7 +103,7 @@ class ConfigStartIT extends StarterFixture {
                   "encrypt.key=key",
                   "mooring.username=clerk",
                   "mooring.password={cipher}" + encrypted))
-          .hasMessageContaining("clerk needs the permission to read /config/application/")
+          .hasMessageContaining("clerk needs permission to read /config/application/")
           .hasMessageNotContainingAny("/config/shop/", "mooring.endpoints", "optional:");
     }
   }
@@ -121,7 +121,7 @@ class ConfigStartIT extends StarterFixture {
       assertCannotConnect("the member's certificate is not trusted", https);
       assertCannotConnect("requires a client certificate", https, ca);
       assertCannotConnect(
-          "rejects the client certificate",
+          "rejected the client certificate",
           https,
           ca,
           "mooring.tls.cert-file=" + stranger.certificateFile(),

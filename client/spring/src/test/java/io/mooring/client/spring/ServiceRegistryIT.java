@@ -48,7 +48,7 @@ class ServiceRegistryIT extends StarterFixture {
     actuator.setStatus("UP");
     assertThat(statuses()).containsExactly(Status.UP);
     assertThatThrownBy(() -> actuator.setStatus("asleep"))
-        .hasMessageContaining("unknown status \"asleep\"");
+        .hasMessageContaining("unknown status: expected UP");
   }
 
   @Test

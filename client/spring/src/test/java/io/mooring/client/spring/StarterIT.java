@@ -196,7 +196,7 @@ class StarterIT extends StarterFixture {
               () -> run(shop().properties("mooring.username=app", "mooring.password=secret")))
           .cause()
           .hasMessageContainingAll(
-              "the user app needs the permission",
+              "user app needs permission",
               "/services/shop/",
               "/mooring/registry/standby/shop/",
               "/mooring/registry/control/shop/")

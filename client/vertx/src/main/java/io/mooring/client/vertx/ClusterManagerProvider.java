@@ -30,7 +30,7 @@ public final class ClusterManagerProvider implements VertxServiceProvider {
     String ttl = System.getProperty("vertx.mooring.node-ttl");
     if (ttl != null) {
       if (!ttl.matches("[0-9]{1,9}")) {
-        throw new IllegalArgumentException("vertx.mooring.node-ttl is not in seconds: " + ttl);
+        throw new IllegalArgumentException("vertx.mooring.node-ttl must be a number of seconds");
       }
       builder.nodeTtl(Duration.ofSeconds(Long.parseLong(ttl)));
     }

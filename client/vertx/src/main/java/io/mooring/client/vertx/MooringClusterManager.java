@@ -99,7 +99,8 @@ public final class MooringClusterManager implements ClusterManager {
   @Override
   public synchronized void init(Vertx vertx) {
     if (node != null) {
-      throw new IllegalStateException("a cluster manager serves one Vert.x instance: make another");
+      throw new IllegalStateException(
+          "this cluster manager is already in use; create one for each Vert.x instance");
     }
     MooringClient client = clients.get();
     SharedLocks locks = new SharedLocks(client, keys, nodeTtl, loop);
@@ -278,7 +279,7 @@ public final class MooringClusterManager implements ClusterManager {
   }
 
   private Node node() {
-    return Objects.requireNonNull(node, "the cluster manager belongs to no Vert.x instance");
+    return Objects.requireNonNull(node, "the cluster manager is not attached to a Vert.x instance");
   }
 
   /**
@@ -313,7 +314,7 @@ public final class MooringClusterManager implements ClusterManager {
      */
     public Builder nodeTtl(Duration ttl) {
       if (ttl.isNegative() || ttl.isZero()) {
-        throw new IllegalArgumentException("the TTL of a node must be positive: " + ttl);
+        throw new IllegalArgumentException("the node TTL must be positive: " + ttl);
       }
       nodeTtl = ttl;
       return this;

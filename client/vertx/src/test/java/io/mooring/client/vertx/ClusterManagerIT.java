@@ -222,7 +222,7 @@ class ClusterManagerIT {
     assertThatThrownBy(() -> map.put("k", URI.create("a:b")).await())
         .hasMessageContaining("java.net.URI is not allowed");
     assertThatThrownBy(() -> map.get("foreign").await())
-        .hasMessageContaining("no cluster manager wrote it");
+        .hasMessageContaining("not written by a cluster manager");
     assertThatThrownBy(() -> map.put("k", "v", 0).await()).hasMessageContaining("at least 1 ms");
     Vertx vertx = nodes.start(MooringClusterManager.create(mooring));
     assertThatThrownBy(

@@ -90,9 +90,9 @@ final class ChildServer implements Server {
       int status = process.onExit().join().exitValue();
       keep(new String(Files.readAllBytes(errors), Charset.defaultCharset()));
       throw new IllegalStateException(
-          "the child JVM has exited with status " + status + "\n" + output.toString().strip());
+          "the child JVM exited with status " + status + "\n" + output.toString().strip());
     } catch (IOException e) {
-      throw new IllegalStateException("the connection to the child JVM has failed: " + e, e);
+      throw new IllegalStateException("the connection to the child JVM failed: " + e, e);
     }
   }
 
@@ -103,7 +103,8 @@ final class ChildServer implements Server {
 
   private static String kitLocation() {
     CodeSource source = ChildMain.class.getProtectionDomain().getCodeSource();
-    String problem = "a child process needs the test kit as a file on the class path";
+    String problem =
+        "running in a child process requires the test kit to be a file on the class path";
     if (source == null || source.getLocation() == null) {
       throw new IllegalStateException(problem);
     }

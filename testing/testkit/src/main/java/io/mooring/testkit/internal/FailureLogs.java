@@ -87,7 +87,8 @@ public final class FailureLogs {
     }
     if (!logs.isEmpty()) {
       List<?> urls = cluster.members().stream().map(MemberIdentity::clientUrl).toList();
-      System.err.printf("%s failed. The logs of the Mooring cluster at %s:%n%s", test, urls, logs);
+      System.err.printf(
+          "%s failed. Server logs of the Mooring cluster at %s:%n%s", test, urls, logs);
     }
   }
 }

@@ -67,7 +67,7 @@ final class Workspace {
     deleteAbandoned(directory, ownPrefix);
     try (InputStream jar = Workspace.class.getResourceAsStream(SERVER_JAR)) {
       if (jar == null) {
-        throw new IOException("the test kit's jar lacks " + SERVER_JAR);
+        throw new IOException("the test kit jar is missing " + SERVER_JAR);
       }
       copy(jar, workspace.serverJar());
     }

@@ -161,7 +161,7 @@ class ClientCallsIT {
 
     TxnResult created = store.execute(create);
     assertThat(created.succeeded()).isTrue();
-    assertThatThrownBy(() -> created.result(read)).hasMessageContaining("not in the branch");
+    assertThatThrownBy(() -> created.result(read)).hasMessageContaining("was not executed");
     KeyValue found = store.execute(create).result(read).first().orElseThrow();
     assertThat(found.modRevision()).isEqualTo(created.revision());
 

@@ -131,13 +131,13 @@ class ClientLogIT {
       registration.update(instance.toBuilder().version("2").build()).join();
       status.set(200);
       cluster.advance(INTERVAL);
-      await().atMost(PATIENCE).until(() -> linesWith("Mooring lists", id).size() > 1);
+      await().atMost(PATIENCE).until(() -> linesWith("Mooring marked", id).size() > 1);
 
-      assertThat(linesWith("Mooring lists", id))
+      assertThat(linesWith("Mooring marked", id))
           .containsExactly(
-              "WARNING Mooring lists pay/%s as DOWN, so it gets no calls:".formatted(id)
-                  + " its health check %s fails: HTTP 404".formatted(url),
-              "INFO Mooring lists pay/%s as UP: its health check no longer fails".formatted(id));
+              "WARNING Mooring marked pay/%s as DOWN, so it gets no traffic.".formatted(id)
+                  + " Its health check failed: HTTP 404",
+              "INFO Mooring marked pay/%s as UP: its health check has recovered".formatted(id));
     } finally {
       server.stop(0);
     }

@@ -111,7 +111,8 @@ class ClientRestoreIT {
 
     restore(store -> {});
 
-    assertThat(assertFails(plain.end, Reason.COMPACTED)).hasMessageContaining("another history");
+    assertThat(assertFails(plain.end, Reason.COMPACTED))
+        .hasMessageContaining("history has changed");
     until(() -> cache.snapshot().isEmpty());
   }
 

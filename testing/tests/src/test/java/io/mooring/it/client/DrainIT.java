@@ -140,7 +140,7 @@ class DrainIT {
     cluster.member(0).fillDisk();
     try {
       get(client.delete(controlKey("a")));
-      eventually("the warning").until(() -> cluster.logs().contains("cannot apply a drain"));
+      eventually("the warning").until(() -> cluster.logs().contains("cannot apply an override"));
       cluster.member(0).stop();
       cluster.member(0).restart();
     } finally {

@@ -79,7 +79,7 @@ class RegistryOnKitIT extends RegistryCases {
         get(registration.setStatus(Status.DOWN));
         assertFails(registration.update(moved), Reason.OUTCOME_UNKNOWN);
         assertThatThrownBy(() -> get(registration.update(moved)))
-            .hasMessageContainingAll("will be repeated", "space exceeded");
+            .hasMessageContainingAll("will be retried", "space exceeded");
         assertFails(registry.register(instance("b")), Reason.NO_SPACE);
       } finally {
         cluster.member(0).restoreDisk();

@@ -115,7 +115,9 @@ final class CallOrder {
     if (System.nanoTime() - deadlineNs > 0) {
       throw new MooringException(
           MooringException.Reason.UNAVAILABLE,
-          "other calls on the key have kept this one waiting for " + DEADLINE.toSeconds() + " s");
+          "timed out after "
+              + DEADLINE.toSeconds()
+              + " s waiting for earlier calls on the same key");
     }
   }
 }

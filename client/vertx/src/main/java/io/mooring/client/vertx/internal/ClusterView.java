@@ -94,7 +94,10 @@ public final class ClusterView {
 
               @Override
               public void onError(MooringException error) {
-                LOG.log(Level.ERROR, "this node cannot follow the cluster, and leaves it", error);
+                LOG.log(
+                    Level.ERROR,
+                    "cannot watch the cluster state; this node is leaving the cluster",
+                    error);
                 loop.execute(
                     () -> {
                       close();
@@ -200,7 +203,8 @@ public final class ClusterView {
           changed.add(consumer.address());
           owner = consumer.info().nodeId();
         } catch (IllegalArgumentException e) {
-          LOG.log(Level.WARNING, "skipping a key that names no consumer, at " + event.revision());
+          LOG.log(
+              Level.WARNING, "skipping a malformed consumer key at revision " + event.revision());
         }
       }
       if (nodeId.equals(owner)) {
@@ -211,7 +215,7 @@ public final class ClusterView {
     changed.forEach(this::announce);
     release(restored ? Long.MAX_VALUE : revision);
     if (restored) {
-      presence.rejoin("the store has another history");
+      presence.rejoin("the store's history has changed");
     }
   }
 

@@ -39,7 +39,7 @@ public final class Loop implements Executor {
           try {
             task.run();
           } catch (RuntimeException e) {
-            LOG.log(Level.ERROR, "a task of the cluster manager failed", e);
+            LOG.log(Level.ERROR, "a cluster manager task failed", e);
           }
         });
   }

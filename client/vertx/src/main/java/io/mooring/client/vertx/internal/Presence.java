@@ -56,7 +56,8 @@ public final class Presence {
     this.client = client;
     this.loop = loop;
     this.locks = locks;
-    lease = new NodeLease(client.leases(), ttl, loop, () -> rejoin("its lease is gone"));
+    lease =
+        new NodeLease(client.leases(), ttl, loop, () -> rejoin("its lease expired or was revoked"));
   }
 
   /**
@@ -95,7 +96,7 @@ public final class Presence {
     if (closed) {
       return;
     }
-    LOG.log(Level.WARNING, "this node has lost its locks, and joins again: " + reason);
+    LOG.log(Level.WARNING, "this node lost its locks and is rejoining the cluster: " + reason);
     var unused = locks.releaseAll();
     writeFirst(wanted.keySet());
     write();
@@ -149,7 +150,7 @@ public final class Presence {
           lease.onFailure(used, failure);
           closed |= Futures.isReason(failure, Reason.CLOSED);
           if (!closed) {
-            LOG.log(Level.WARNING, "cannot write this node's keys, will retry: " + failure);
+            LOG.log(Level.WARNING, "cannot write this node's keys; retrying: " + failure);
             long delayMs = ThreadLocalRandom.current().nextLong(250, 750);
             loop.schedule(Duration.ofMillis(delayMs), this::writeNext);
           }

@@ -77,10 +77,14 @@ public final class Serializer {
         case 'S' -> new String(bytes, start, bytes.length - start, UTF_8);
         case 'C' -> readOwn(bytes, start);
         case 'J' -> readJava(bytes, start);
-        default -> throw new IOException("no cluster manager wrote it");
+        default -> throw new IOException("the entry was not written by a cluster manager");
       };
-    } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+    } catch (IOException | ReflectiveOperationException e) {
       throw new IllegalStateException("cannot read an entry of a shared map: " + e, e);
+    } catch (RuntimeException e) {
+      // Not chained: a parser's message may quote the entry.
+      throw new IllegalStateException(
+          "cannot read an entry of a shared map: " + e.getClass().getName());
     }
   }
 

@@ -114,7 +114,7 @@ public final class SharedLocks {
 
   private static void warnIfLost(Session.State last) {
     if (last == Session.State.LOST) {
-      LOG.log(Level.WARNING, "this node has lost its locks: their session has expired");
+      LOG.log(Level.WARNING, "this node lost its locks because their session expired");
     }
   }
 

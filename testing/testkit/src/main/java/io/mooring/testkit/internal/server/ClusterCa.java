@@ -61,7 +61,7 @@ final class ClusterCa {
     try {
       client.write(certificateFile(file), keyFile(file));
     } catch (IOException e) {
-      throw new IllegalStateException("cannot write the certificate of a client: " + e, e);
+      throw new IllegalStateException("cannot write a client certificate: " + e, e);
     }
     return new ClientCredentials(
         caFile().toString(), certificateFile(file).toString(), keyFile(file).toString());

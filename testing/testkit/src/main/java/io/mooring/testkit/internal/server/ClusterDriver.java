@@ -167,7 +167,8 @@ public final class ClusterDriver implements ClusterControl {
   @Override
   public void slowDisk(int member, Duration perSync) {
     if (perSync.isNegative() || perSync.compareTo(MAX_TIME) > 0) {
-      throw new IllegalArgumentException("the delay must be from 0 to 100 years, not " + perSync);
+      throw new IllegalArgumentException(
+          "the delay must be between 0 and 100 years, not " + perSync);
     }
     noted("delay by " + perSync + " each sync of", member).slowDisk(perSync);
   }
@@ -179,7 +180,7 @@ public final class ClusterDriver implements ClusterControl {
     if (members.majority().contains(member)) {
       members.awaitLeader();
       AlarmMember alarm = Store.noSpaceAlarm(member.id());
-      members.await("the alarm NOSPACE", () -> member.view().alarms().contains(alarm));
+      members.await("the NOSPACE alarm", () -> member.view().alarms().contains(alarm));
       members.awaitApplied(member.view().appliedIndex());
     }
   }
@@ -192,13 +193,13 @@ public final class ClusterDriver implements ClusterControl {
     if (members.majority().contains(member)) {
       // The member would clear its alarm by itself, but only after a second.
       List<AlarmMember> alarm = List.of(Store.noSpaceAlarm(member.id()));
-      Proposals.run(members, "the end of the alarm", leader -> Store.clear(leader, alarm));
+      Proposals.run(members, "the alarm to clear", leader -> Store.clear(leader, alarm));
     }
   }
 
   @Override
   public void partition(List<Integer> side) {
-    log.note("cut off " + side.stream().map(ClusterDriver::nameOf).toList());
+    log.note("partition " + side.stream().map(ClusterDriver::nameOf).toList());
     members.partition(side.stream().map(members::get).toList());
   }
 
@@ -214,7 +215,8 @@ public final class ClusterDriver implements ClusterControl {
       throw new IllegalArgumentException("time cannot go backwards: " + time);
     }
     if (time.compareTo(MAX_TIME.minus(members.get(0).clockOffset())) > 0) {
-      throw new IllegalArgumentException("a cluster cannot advance by more than 100 years in all");
+      throw new IllegalArgumentException(
+          "a cluster cannot advance by more than 100 years in total");
     }
     log.note("advance by " + time);
     MemberSlot leader = members.awaitLeader();
@@ -238,10 +240,10 @@ public final class ClusterDriver implements ClusterControl {
     List<CompletableFuture<Long>> all =
         members.all().stream().map(member -> member.advance(time)).toList();
     CompletableFuture<Long> expired = all.get(members.all().indexOf(leader));
-    members.await("the expiry of leases", expired::isDone);
+    members.await("lease expiry", expired::isDone);
     if (expired.join() == 0) {
       throw new IllegalStateException(
-          leader.name() + " lost its leadership while time advanced, which extends the leases");
+          leader.name() + " lost leadership while time was advancing, which extends the leases");
     }
     // A follower runs the health checks if the leader lacks their flag.
     for (MemberSlot member : members.majority()) {
@@ -289,7 +291,7 @@ public final class ClusterDriver implements ClusterControl {
   }
 
   private void foundAgain() {
-    log.note("found the cluster again: its membership has changed, or a member has failed");
+    log.note("bootstrap the cluster again because its membership changed or a member failed");
     members.killAll();
     members.all().forEach(MemberSlot::forgetMembership);
     for (Path directory : dataDirectories) {

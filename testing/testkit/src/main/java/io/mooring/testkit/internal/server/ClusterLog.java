@@ -30,8 +30,7 @@ final class ClusterLog {
             case "warn" -> Level.WARN;
             case "error", "dpanic", "panic", "fatal" -> Level.ERROR;
             default ->
-                throw new IllegalArgumentException(
-                    "log-level: " + level + ": must be debug, info, warn or error");
+                throw new IllegalArgumentException("log-level: must be debug, info, warn or error");
           };
       return new Source(log, name, threshold);
     }

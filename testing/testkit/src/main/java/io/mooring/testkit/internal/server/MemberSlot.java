@@ -270,7 +270,7 @@ final class MemberSlot {
     ControlledMember member = member();
     return "%s%s in term %s at index %s"
         .formatted(
-            isPaused() ? "paused, " : cutOff.isEmpty() ? "" : "in a partition, ",
+            isPaused() ? "paused, " : cutOff.isEmpty() ? "" : "partitioned, ",
             member.leaderId() == 0 ? "without a leader" : leads() ? "leader" : "follower",
             member.term(),
             member.appliedIndex());

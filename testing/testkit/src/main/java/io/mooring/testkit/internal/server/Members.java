@@ -88,7 +88,7 @@ final class Members {
   MemberSlot awaitLeader() {
     List<MemberSlot> leader = new ArrayList<>(1);
     await(
-        "the election of a leader",
+        "a leader election",
         () -> {
           List<MemberSlot> majority = requireMajority();
           if (majority.stream().allMatch(MemberSlot::isServing)) {
@@ -102,8 +102,7 @@ final class Members {
   private List<MemberSlot> requireMajority() {
     List<MemberSlot> majority = majority();
     if (majority.isEmpty()) {
-      throw new IllegalStateException(
-          "no majority of the members is running and connected: " + states());
+      throw new IllegalStateException("no quorum of members is running and connected: " + states());
     }
     return majority;
   }
@@ -120,7 +119,7 @@ final class Members {
   /** Waits until these members serve. */
   void awaitServing(List<MemberSlot> starting) {
     await(
-        "the start",
+        "startup",
         () -> {
           for (MemberSlot member : starting) {
             Throwable failure = member.failure();
@@ -153,7 +152,7 @@ final class Members {
       long waitedNs = System.nanoTime() - beginNs;
       if (waitedNs > PATIENCE.toNanos()) {
         throw new IllegalStateException(
-            "waited " + PATIENCE.toSeconds() + " s for " + what + ": " + states());
+            "timed out after " + PATIENCE.toSeconds() + " s waiting for " + what + ": " + states());
       }
       LockSupport.parkNanos(Math.min(MAX_POLL_NS, MIN_POLL_NS + waitedNs / POLL_PART));
     }

@@ -70,7 +70,7 @@ final class Proposals {
       for (CompletableFuture<Outcome> outcome : batch) {
         WireError refusal = outcome.join().refusal();
         if (refusal != null && !List.of(harmless).contains(refusal)) {
-          throw new IllegalStateException("the cluster has refused a write: " + refusal.text());
+          throw new IllegalStateException("the cluster rejected a write: " + refusal.text());
         }
       }
     }

@@ -31,7 +31,8 @@ final class ReservedPort {
       port = OperatingSystem.SHARES_BOUND_PORTS ? hold(host) : FreePorts.reserve(host);
     } catch (IOException e) {
       close();
-      throw new IllegalStateException("found no free port on " + HOST + ": " + e.getMessage(), e);
+      throw new IllegalStateException(
+          "cannot find a free port on " + HOST + ": " + e.getMessage(), e);
     }
   }
 

@@ -109,7 +109,7 @@ final class Users {
     byte[] password = user.password().getBytes(StandardCharsets.UTF_8);
     if (password.length > MAX_PASSWORD_BYTES) {
       throw new IllegalArgumentException(
-          "the password of " + user.name() + " has more than " + MAX_PASSWORD_BYTES + " bytes");
+          "the password of " + user.name() + " exceeds " + MAX_PASSWORD_BYTES + " bytes");
     }
     return Base64.getEncoder()
         .encodeToString(BCrypt.withDefaults().hash(BCrypt.MIN_COST, password));
