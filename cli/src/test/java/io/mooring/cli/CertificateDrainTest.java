@@ -113,7 +113,7 @@ class CertificateDrainTest {
   void aDrainEndsAfterItsInstanceHasLeft() {
     root.output("put /microservices/cart/b", "{\"endpoints\":[\"grpc://10.0.0.1:9000\"]}");
     assertThat(root.output("drain cart b")).isEqualTo("cart b is DRAINED\n");
-    assertThat(root.err()).contains("still call it");
+    assertThat(root.err()).contains("still send it traffic");
     root.output("del /microservices/cart/b");
     assertThat(root.output("undrain cart b")).isEqualTo("cart b is not currently registered\n");
     assertThat(root.run("undrain cart b")).isEqualTo(3);

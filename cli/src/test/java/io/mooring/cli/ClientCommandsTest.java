@@ -162,7 +162,7 @@ class ClientCommandsTest {
       textBlock =
           """
           /config/slip/a.yml        | a: [1        | does not parse: line 1
-          /config/slip/a.yml        | - a          | names with values
+          /config/slip/a.yml        | - a          | must be a mapping
           /config/slip/a.yml        | a: 1~        | ''
           /config/slip/a.properties | a=\\uzz      | four hexadecimal digits
           slip.yaml                 | a: [1        | does not parse: line 1

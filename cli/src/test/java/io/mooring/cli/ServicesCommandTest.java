@@ -145,7 +145,7 @@ class ServicesCommandTest {
     assertThat(terminal.err()).isEmpty();
 
     assertThat(terminal.output("drain cart b")).contains("DRAINED");
-    assertThat(terminal.err()).contains("still call it");
+    assertThat(terminal.err()).contains("still send it traffic");
     terminal.output("del --prefix /microservices/");
     assertThat(terminal.output("undrain cart b")).isEqualTo("cart b is not currently registered\n");
     assertThat(api.each("controls", "id")).isEmpty();

@@ -152,7 +152,7 @@ public class ConsoleAccessTest {
         HttpResponse<String> reply =
             http.send(row.line(), "", "Authorization", root, site.get(0), site.get(1));
         assertThat(reply.statusCode()).as("%s", row).isEqualTo(403);
-        assertThat(reply.body()).contains("other sites may not call the console");
+        assertThat(reply.body()).contains("cross-origin requests to the console are not allowed");
         assertThat(reply.headers().firstValue("Access-Control-Allow-Origin")).isEmpty();
       }
     }
@@ -172,7 +172,7 @@ public class ConsoleAccessTest {
     HttpResponse<String> reply = http.send("GET /console/api/", "");
     assertThat(reply.statusCode()).isEqualTo(404);
     String message = new JsonObject(reply.body()).getString("message");
-    return List.of(message.substring(message.indexOf(" has ") + 5).split(", "));
+    return List.of(message.substring(message.indexOf(" are ") + 5).split(", "));
   }
 
   private static JsonObject session(String user) {

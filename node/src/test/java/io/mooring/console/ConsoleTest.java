@@ -91,7 +91,7 @@ class ConsoleTest {
     String route = "POST /console/api/keys/tree";
     assertThat(http.send(route, "[]").body()).contains("must be a JSON object");
     assertThat(http.send(route, "{\"a\":\"b\",\n}").body())
-        .contains("not well-formed JSON at line 2, column 1");
+        .contains("not well-formed JSON: line 2, column 1");
     assertThat(http.send(route, "[".repeat(1_000)).body()).contains("nested more than");
     // Together more than a loop takes at a time, so each must have given its memory back.
     for (int i = 0; i < 3; i++) {

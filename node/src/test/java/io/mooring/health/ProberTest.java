@@ -160,10 +160,10 @@ class ProberTest {
           'http://HERE/unescaped?x=|'               | passing
           http://HERE/to?url=/200                   | passing
           http://HERE/to?url=http://OTHER/500       | critical HTTP 500
-          http://HERE/to?url=http://127.0.0.2:1/    | critical it redirects to an address that may not be probed
-          http://HERE/to?url=tcp://HERE             | critical its redirects cannot be followed
-          http://HERE/loop                          | critical its redirects cannot be followed
-          http://JUNK/                              | critical the connection ended without a valid answer
+          http://HERE/to?url=http://127.0.0.2:1/    | critical redirected to an address that is not allowed for probes
+          http://HERE/to?url=tcp://HERE             | critical cannot follow the redirects
+          http://HERE/loop                          | critical cannot follow the redirects
+          http://JUNK/                              | critical the connection closed without a valid response
           https://JUNK/                             | critical the TLS handshake failed
           http://CLOSED/                            | critical connection refused
           http://127.0.0.2:1/                       | not probed
@@ -214,7 +214,7 @@ class ProberTest {
       assertThat(probe(probe.url(), 30_000, probe.options())).as(path).isEqualTo("passing");
     }
     assertThat(probe("http://HERE/to?url=" + own + "/200", 30_000, Probe.Options.DEFAULT))
-        .isEqualTo("critical it redirects to an address that may not be probed");
+        .isEqualTo("critical redirected to an address that is not allowed for probes");
   }
 
   @Test

@@ -64,7 +64,8 @@ final class ApiRoutes extends JsonApi {
             .map(route -> route.method() + " " + route.pattern().substring(PREFIX.length()))
             .sorted()
             .collect(Collectors.joining(", "));
-    return refusal(HttpErrors.of(Code.NOT_FOUND, "no such route; the console has " + known));
+    return refusal(
+        HttpErrors.of(Code.NOT_FOUND, "unknown route; the available routes are " + known));
   }
 
   @Override

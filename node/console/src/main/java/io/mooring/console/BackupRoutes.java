@@ -30,7 +30,8 @@ final class BackupRoutes {
   private static final WireError NO_TICKET =
       new TransportError(
           Code.PERMISSION_DENIED,
-          "mooring: the ticket is used, expired or of another member; begin the download again");
+          "mooring: the download link has expired, was already used, or was issued by another"
+              + " member; start the download again");
 
   /** The SHA-256 that follows the pages of the file, and that no message counts as remaining. */
   private static final int DIGEST_BYTES = 32;
@@ -139,7 +140,7 @@ final class BackupRoutes {
 
     @Override
     public void fail(Throwable cause) {
-      fail(StatusMapper.errorOf(cause, "the download of a backup"));
+      fail(StatusMapper.errorOf(cause, "a backup download"));
     }
 
     private void close() {

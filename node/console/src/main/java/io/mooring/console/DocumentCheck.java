@@ -1,5 +1,6 @@
 package io.mooring.console;
 
+import io.mooring.base.ParseFailure;
 import java.io.IOException;
 import java.io.StringReader;
 import java.util.Map;
@@ -8,7 +9,6 @@ import java.util.regex.Pattern;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
@@ -58,17 +58,16 @@ public final class DocumentCheck {
       Iterable<?> parsed = forSpring ? yaml.loadAll(text) : yaml.parse(new StringReader(text));
       for (Object document : parsed) {
         if (forSpring && document != null && !(document instanceof Map)) {
-          return "a document must consist of names with values, as in \"name: value\"";
+          return "the top level must be a mapping, such as \"name: value\"";
         }
       }
       return "";
-    } catch (MarkedYAMLException e) {
-      return (e.getProblemMark() == null ? "" : "line " + (e.getProblemMark().getLine() + 1) + ": ")
-          + e.getProblem();
-    } catch (YAMLException | IllegalArgumentException | ClassCastException e) {
-      return String.valueOf(e.getMessage());
+    } catch (ExcessiveExpansion e) {
+      return "aliases make the document too large or too deeply nested";
+    } catch (YAMLException e) {
+      return ParseFailure.describe(e);
     } catch (RuntimeException e) {
-      return "a value does not fit its tag"; // SnakeYAML checks few of them
+      return "a value does not match its tag"; // SnakeYAML checks few of them
     }
   }
 
@@ -77,8 +76,12 @@ public final class DocumentCheck {
       new Properties().load(new StringReader(text));
       return "";
     } catch (IOException | IllegalArgumentException e) {
-      return "a backslash and u must be followed by four hexadecimal digits";
+      return "invalid escape: \\u must be followed by four hexadecimal digits";
     }
+  }
+
+  private static final class ExcessiveExpansion extends RuntimeException {
+    private static final long serialVersionUID = 1L;
   }
 
   /**
@@ -100,7 +103,7 @@ public final class DocumentCheck {
     void add(Node node, int depth) {
       remainingChars -= 1 + (node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
       if (remainingChars < 0 || depth > MAX_DEPTH) {
-        throw new YAMLException("its aliases make the document too large or too deep");
+        throw new ExcessiveExpansion();
       }
       if (node instanceof SequenceNode list) {
         list.getValue().forEach(item -> add(item, depth + 1));

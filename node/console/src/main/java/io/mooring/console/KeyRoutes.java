@@ -68,7 +68,7 @@ final class KeyRoutes {
             call.arguments().number("values", 0) != 0);
     if (search.text().size() > KeySearch.MAX_TEXT_BYTES) {
       throw Arguments.invalid(
-          "the text of a search may have at most " + KeySearch.MAX_TEXT_BYTES + " bytes");
+          "the search text must not exceed " + KeySearch.MAX_TEXT_BYTES + " bytes");
     }
     ByteString from = call.arguments().bytes("from");
     long revision = call.arguments().number("revision", 0);

@@ -53,7 +53,7 @@ final class LeaderRoutes {
     try {
       to = Long.parseUnsignedLong(call.arguments().required("to"), 16);
     } catch (NumberFormatException e) {
-      throw Arguments.invalid("to must be the id of a member, in hexadecimal");
+      throw Arguments.invalid("\"to\" must be a hexadecimal member ID");
     }
     long leaderId = parts.consensus().status().leaderId();
     if (leaderId == 0) {

@@ -34,6 +34,13 @@ class DocumentCheckTest {
 
   @Test
   void deepNestingIsAProblem() {
-    assertThat(DocumentCheck.yamlProblem("[".repeat(10_000), true)).contains("Nesting");
+    assertThat(DocumentCheck.yamlProblem("[".repeat(10_000), true)).contains("nested too deeply");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"a: *hunter2", "a: !hunter2 b", "a: !!int hunter2", "hunter2: 1\nhunter2: 2"})
+  void aProblemDoesNotQuoteTheDocument(String text) {
+    assertThat(DocumentCheck.yamlProblem(text, true)).isNotBlank().doesNotContain("hunter2");
   }
 }

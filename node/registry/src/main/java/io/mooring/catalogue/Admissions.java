@@ -44,7 +44,7 @@ public final class Admissions {
       return grant;
     }
     String reason =
-        "the namespace %s has used its share of the catalogue; deregister instances, or raise"
+        "namespace %s has reached its catalog memory limit; deregister instances or raise"
                 .formatted(service.namespace())
             + " --catalogue-max-bytes";
     refusals.incrementAndGet();
@@ -78,7 +78,7 @@ public final class Admissions {
 
   private void warnNowAndThen(String reason) {
     if (warnings.tryAcquire(System.nanoTime())) {
-      LOG.warn("registrations are refused: {}", reason);
+      LOG.warn("rejecting registrations: {}", reason);
     }
   }
 }

@@ -281,7 +281,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     try {
       var unused = thread.schedule(task, delayNs, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException closed) {
-      LOG.debug("the catalogue is closed", closed);
+      LOG.debug("the catalog is closed", closed);
     }
   }
 
@@ -389,14 +389,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     for (Namespace namespace : view.shares().incomplete().named()) {
       if (!wasIncomplete.contains(namespace)) {
         LOG.warn(
-            "the catalogue of services is incomplete: the namespace {} exceeds its share of {}"
-                + " bytes, and its newest instances are left out; see --catalogue-max-bytes",
+            "the service catalog is incomplete: namespace {} exceeds its limit of {} bytes, so its"
+                + " newest instances are omitted; raise --catalogue-max-bytes",
             namespace,
             maxBytes);
       }
     }
     if (!wasIncomplete.isEmpty() && !view.incomplete()) {
-      LOG.info("the catalogue of services is complete again");
+      LOG.info("the service catalog is complete again");
     }
     listeners.forEach(Runnable::run);
   }
@@ -407,7 +407,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     boolean replaced =
         cause instanceof EngineException fault && fault.kind() == EngineException.Kind.CLOSED;
     if (!replaced) {
-      LOG.error("the catalogue of services has failed, and is read again", cause);
+      LOG.error("the service catalog failed; reloading it", cause);
     }
     taken.stream().filter(Waiter.class::isInstance).forEach(queue::add);
     reloadWanted.set(true);
@@ -420,7 +420,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     thread.shutdown();
     try {
       if (!thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        LOG.warn("the catalogue is still reading after {} s", CLOSE_TIMEOUT_SECONDS);
+        LOG.warn("the catalog is still loading {} s after shutdown began", CLOSE_TIMEOUT_SECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

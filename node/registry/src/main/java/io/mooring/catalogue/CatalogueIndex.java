@@ -123,7 +123,7 @@ public final class CatalogueIndex {
 
   private static void checkSize(int bytes) throws MalformedException {
     if (bytes > Limits.CATALOGUE_ENTRY_BYTES) {
-      throw new MalformedException("it is too large for the catalogue");
+      throw new MalformedException("the instance is too large for the catalog");
     }
   }
 

@@ -48,7 +48,7 @@ public final class Draft {
       InstanceName name, String via, List<String> endpoints, Map<String, String> metadata) {
     Probe.require(
         ServiceName.isSegment(name.service().name()) && ServiceName.isSegment(name.id()),
-        "a name or an id must not be empty, nor contain '/' or control characters");
+        "a service name or instance ID must not be empty or contain '/' or control characters");
     Probe.require(!endpoints.isEmpty(), "an instance needs an endpoint");
     List<Endpoint> parsed = endpoints.stream().map(Draft::endpoint).toList();
     InstanceRecord record =
@@ -184,7 +184,7 @@ public final class Draft {
     checks().forEach(other -> all.put(other.id(), other));
     Probe.require(
         check.fitsBeside(all.keySet()),
-        "an instance has at most " + Limits.INSTANCE_CHECKS + " checks");
+        "an instance can have at most " + Limits.INSTANCE_CHECKS + " checks");
     all.put(check.id(), check);
     return setChecks(all.values());
   }

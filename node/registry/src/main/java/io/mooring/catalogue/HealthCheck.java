@@ -69,14 +69,15 @@ public record HealthCheck(
   public HealthCheck {
     Probe.require(
         ServiceName.isSegment(id.replace('/', '_')),
-        "the id of a check must be text without control characters");
-    Probe.require(probe == null || ttlSeconds == 0, "a check has a URL or a TTL, not both");
+        "a check ID must not be empty or contain control characters");
+    Probe.require(
+        probe == null || ttlSeconds == 0, "a check can have a URL or a TTL, but not both");
     Probe.require(
         ttlSeconds >= 0
             && ttlSeconds <= MAX_SECONDS
             && removeAfterMs >= 0
             && removeAfterMs / 1_000 <= MAX_SECONDS,
-        "the times of a check must be at most 365 days");
+        "check durations must not exceed 365 days");
     if (reason.length() > MAX_REASON_CHARS) {
       boolean inPair = Character.isHighSurrogate(reason.charAt(MAX_REASON_CHARS - 1));
       reason = reason.substring(0, inPair ? MAX_REASON_CHARS - 1 : MAX_REASON_CHARS);

@@ -26,7 +26,7 @@ final class KeyNames {
     String path = pathOf(namespace, source, key);
     if (Nodes.SOURCES.contains(source)) {
       if (!ServiceName.isSegment(path)) {
-        throw new MalformedException("the key does not end with the name of a node");
+        throw new MalformedException("the key does not end with a node name");
       }
       return ServiceName.nodesOf(namespace);
     }
@@ -54,13 +54,13 @@ final class KeyNames {
   private static String pathOf(Namespace namespace, Source source, byte[] key)
       throws MalformedException {
     if (!UnsafeByteOperations.unsafeWrap(key).isValidUtf8()) {
-      throw new MalformedException("the key is not UTF-8");
+      throw new MalformedException("the key is not valid UTF-8");
     }
     String path =
         new String(key, UTF_8).substring(namespace.root().length() + source.prefix().length());
     for (int i = 0; i < path.length(); i++) {
       if (Character.isISOControl(path.charAt(i))) {
-        throw new MalformedException("the key has a control character");
+        throw new MalformedException("the key contains a control character");
       }
     }
     return path;
@@ -116,7 +116,7 @@ final class KeyNames {
     }
     String name = directory(path);
     if (name.contains("/")) {
-      throw new MalformedException("the name or the id contains a slash");
+      throw new MalformedException("the service name or instance ID contains a slash");
     }
     return name;
   }

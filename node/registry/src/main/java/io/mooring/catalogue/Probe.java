@@ -60,15 +60,17 @@ public record Probe(
     public Options {
       require(
           method.matches("[A-Z]{1,16}") && !method.equals("CONNECT"),
-          "the method of a check must be one such as GET or HEAD");
+          "the check method must be an HTTP method such as GET or HEAD");
       headers.forEach(
           (name, value) ->
               require(
                   TOKEN.matcher(name).matches()
                       && PRINTABLE.matcher(value).matches()
                       && !FRAMING.contains(name.toLowerCase(Locale.ROOT)),
-                  "a header of a check must be printable ASCII, and not frame the request"));
-      require(serverName.matches("[\\w.-]{0,253}"), "the server name of a check is no host name");
+                  "check headers must be printable ASCII and must not control request framing"));
+      require(
+          serverName.matches("[\\w.-]{0,253}"),
+          "the check's server name must be a valid host name");
     }
   }
 
@@ -80,17 +82,17 @@ public record Probe(
             && SCHEMES.contains(target.scheme())
             && target.port() > 0
             && url.matches("[a-z]+://[^/?#@%]++(?:[/?#][!-~]*+)?"),
-        "the URL of a check must be like http://HOST:PORT/PATH, https://..., tcp://HOST:PORT,"
-            + " grpc://HOST:PORT/SERVICE or grpcs://..., in ASCII and without a user");
+        "the check URL must be http://HOST:PORT/PATH, https://..., tcp://HOST:PORT,"
+            + " grpc://HOST:PORT/SERVICE or grpcs://..., in ASCII and without credentials");
     require(
         intervalMs >= 1_000 && intervalMs <= TimeUnit.DAYS.toMillis(1),
-        "the interval of a check must be from 1s to 24h");
+        "the check interval must be between 1s and 24h");
     require(
         timeoutMs > 0 && timeoutMs <= MAX_TIMEOUT_MS,
-        "the timeout of a check must be from 1ms to " + Limits.PROBE_TIMEOUT_SECONDS + "s");
+        "the check timeout must be between 1ms and " + Limits.PROBE_TIMEOUT_SECONDS + "s");
     require(
         Math.min(passes, failures) >= 1 && Math.max(passes, failures) <= MAX_IN_A_ROW,
-        "the results in a row must be from 1 to " + MAX_IN_A_ROW);
+        "the number of consecutive passes or failures must be between 1 and " + MAX_IN_A_ROW);
   }
 
   static void require(boolean condition, String rule) {

@@ -71,7 +71,8 @@ public interface Dialect extends ControlKeys.Undrainer {
         return dialect;
       }
     }
-    throw new StartException("listen-" + name + ": the protocol is not on the class path");
+    throw new StartException(
+        "listen-" + name + ": the module for this API is not on the class path");
   }
 
   /** Returns the {@link #format} of each protocol, also of those that do not listen. */

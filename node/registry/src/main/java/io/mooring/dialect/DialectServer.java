@@ -46,7 +46,7 @@ public final class DialectServer implements Handler<RoutingContext> {
         && !request.method().equals(HttpMethod.GET)
         && warnings.tryAcquire(loop.nowNs())) {
       LOG.warn(
-          "{}: a write of {} was refused with {}: {}",
+          "{}: rejected a write from {} with status {}: {}",
           name,
           request.remoteAddress().hostAddress(),
           status,

@@ -158,7 +158,9 @@ final class HealthChecker implements LeaderTask.Duty {
                 meter.skipped.increment();
               }
               if (done.failed()) {
-                policy.warn("a health check keeps its status: " + done.cause().getMessage());
+                policy.warn(
+                    "cannot run a health check, so its status is unchanged: "
+                        + done.cause().getMessage());
               }
               queue.release(task);
               schedule.plan(task, clock.nowNs(), silent.holdEndsNs(task));

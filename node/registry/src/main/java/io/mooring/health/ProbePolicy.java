@@ -96,7 +96,7 @@ public final class ProbePolicy {
   }
 
   private EtcdException refuse(Throwable cause) {
-    warn(refusals, "a registration is refused: " + cause.getMessage());
+    warn(refusals, "rejected a registration: " + cause.getMessage());
     return new TransportError(Code.FAILED_PRECONDITION, "mooring: " + cause.getMessage())
         .exception();
   }
@@ -122,7 +122,7 @@ public final class ProbePolicy {
     if (isOff()) {
       return Future.failedFuture(
           new NotProbedException(
-              "probes are off until --health-check-networks names the networks"));
+              "health check probes are disabled; set --health-check-networks to enable them"));
     }
     return resolver
         .resolve(context, target.host())
@@ -145,7 +145,7 @@ public final class ProbePolicy {
       }
     }
     if (allowed.isEmpty()) {
-      throw new NotProbedException(target.address() + " may not be probed: " + refusal);
+      throw new NotProbedException("probing " + target.address() + " is not allowed: " + refusal);
     }
     return allowed;
   }
@@ -156,12 +156,12 @@ public final class ProbePolicy {
         || address.isAnyLocalAddress()
         || address.isMulticastAddress()
         || isIn(FORBIDDEN, address)) {
-      return "its address is link-local, or otherwise reserved";
+      return "its address is link-local or otherwise reserved";
     }
     if (!isIn(networks, address)) {
       return "its address is outside --health-check-networks";
     }
-    return isMember.test(address) ? "it is a port of a member" : null;
+    return isMember.test(address) ? "the port belongs to a cluster member" : null;
   }
 
   private static boolean isIn(List<Network> networks, InetAddress address) {

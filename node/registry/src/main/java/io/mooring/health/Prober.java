@@ -183,13 +183,15 @@ final class Prober {
         return;
       }
       if (cause instanceof NotProbedException && redirects > 0) {
-        result.tryComplete(Verdict.critical("it redirects to an address that may not be probed"));
+        result.tryComplete(
+            Verdict.critical("redirected to an address that is not allowed for probes"));
       } else if (cause instanceof NotProbedException) {
         result.tryFail(cause);
       } else if (cause instanceof HostResolver.BusyException
           || cause instanceof ChannelException
           || cause instanceof BindException) {
-        result.tryFail(new NotProbedException("the member lacks sockets or lookups for probes"));
+        result.tryFail(
+            new NotProbedException("the member has run out of sockets or DNS lookups for probes"));
       } else if (!repeated && !ConnectFailure.isRefused(cause) && pausedNs() >= NOTABLE_PAUSE_NS) {
         // The timeouts of Vert.x and of the server have not allowed for the pause.
         repeated = true;
@@ -303,7 +305,7 @@ final class Prober {
         close();
         Probe next = Redirects.follow(probe, location);
         return next == null || ++redirects > MAX_REDIRECTS
-            ? Future.succeededFuture(Verdict.critical("its redirects cannot be followed"))
+            ? Future.succeededFuture(Verdict.critical("cannot follow the redirects"))
             : send(next);
       }
       atTimeout =
@@ -375,7 +377,7 @@ final class Prober {
             response.getTrailer("grpc-status"), String.valueOf(response.getHeader("grpc-status")));
     if (!code.equals("0")) {
       return Verdict.critical(
-          code.matches("[0-9]{1,2}") ? "gRPC status " + code : "the answer is not gRPC");
+          code.matches("[0-9]{1,2}") ? "gRPC status " + code : "not a gRPC response");
     }
     try {
       HealthCheckResponse.ServingStatus status =
@@ -386,7 +388,7 @@ final class Prober {
           ? Verdict.PASSING
           : Verdict.critical("gRPC health " + status);
     } catch (InvalidProtocolBufferException e) {
-      return Verdict.critical("the answer is not gRPC");
+      return Verdict.critical("not a gRPC response");
     }
   }
 
@@ -403,7 +405,7 @@ final class Prober {
     return Verdict.critical(
         cause instanceof SSLException
             ? "the TLS handshake failed"
-            : "the connection ended without a valid answer");
+            : "the connection closed without a valid response");
   }
 
   private static boolean isUnanswered(@Nullable Throwable cause) {

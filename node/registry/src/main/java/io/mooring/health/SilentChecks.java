@@ -94,7 +94,8 @@ final class SilentChecks {
     this.dependents = holds.dependents();
     this.meter = meter;
     this.danger =
-        dangers.declare("probes-held", "Many probed instances are silent, and stay up for now");
+        dangers.declare(
+            "probes-held", "Many probed instances are unresponsive but are still marked as up");
   }
 
   // Which checks are silent.
@@ -184,7 +185,7 @@ final class SilentChecks {
   }
 
   private static String describe(ServiceName service) {
-    return "instances of " + service.name() + " in the namespace " + service.namespace();
+    return "instances of " + service.name() + " in namespace " + service.namespace();
   }
 
   private int percentOf(InstanceName name) {
@@ -286,8 +287,8 @@ final class SilentChecks {
       danger.clear();
     } else {
       danger.raise(
-          "The expiry guard holds their status, since the members may have lost the way to them."
-              + " Check the network and the name service. The log names the services.");
+          "The expiry guard is preserving their status because the members may be partitioned from"
+              + " them. Check the network and DNS. The server log lists the affected services.");
     }
   }
 }

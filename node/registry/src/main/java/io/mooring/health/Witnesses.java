@@ -93,8 +93,8 @@ final class Witnesses {
       } else if (awaited == 0) {
         result.tryFail(
             new NotProbedException(
-                "no other member repeats a probe that has failed; each needs"
-                    + " --health-check-networks"));
+                "no other member can confirm the failed probe; set --health-check-networks on every"
+                    + " member"));
       }
     }
 

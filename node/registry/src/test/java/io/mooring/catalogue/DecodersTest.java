@@ -294,7 +294,7 @@ class DecodersTest {
 
     Keys binary = keys();
     binary.index.put("/services/a/\u00ff".getBytes(StandardCharsets.ISO_8859_1), new byte[0], 0, 2);
-    assertThat(binary.view().skipped().valueAt(0).reason()).isEqualTo("the key is not UTF-8");
+    assertThat(binary.view().skipped().valueAt(0).reason()).isEqualTo("the key is not valid UTF-8");
   }
 
   @Test

@@ -74,7 +74,7 @@ class ProbePolicyTest {
       delimiter = '|',
       textBlock =
           """
-          none           | db:80                       | probes are off
+          none           | db:80                       | probes are disabled
           10.0.0.0/8     | db:80                       | [10.0.0.7]
           10.0.0.0/29    | 10.0.0.8:80                 | outside
           10.0.0.0/8     | both:80                     | [10.0.0.8]
@@ -88,10 +88,10 @@ class ProbePolicyTest {
           ::/0           | [fd00:ec2::254]:80          | reserved
           0.0.0.0/0      | 0.0.0.0:80                  | reserved
           0.0.0.0/0      | 224.0.0.1:80                | reserved
-          0.0.0.0/0      | 10.0.0.2:2380               | a port of a member
-          0.0.0.0/0      | peer:2379                   | a port of a member
-          0.0.0.0/0      | 10.0.0.3:8600               | a port of a member
-          0.0.0.0/0      | 127.0.0.9:8600              | a port of a member
+          0.0.0.0/0      | 10.0.0.2:2380               | belongs to a cluster member
+          0.0.0.0/0      | peer:2379                   | belongs to a cluster member
+          0.0.0.0/0      | 10.0.0.3:8600               | belongs to a cluster member
+          0.0.0.0/0      | 127.0.0.9:8600              | belongs to a cluster member
           0.0.0.0/0      | db:2379                     | [10.0.0.7]
           0.0.0.0/0      | peer:80                     | [10.0.0.2]
           """)

@@ -197,7 +197,7 @@ class CatalogueApiTest {
 
     JsonObject drained = api.call("POST drain", "{'service':'foreign','id':'a'}");
     assertThat(drained.getBoolean("ownerObeys")).isFalse();
-    assertThat(drained.getString("warning")).contains("kratos", "still call it");
+    assertThat(drained.getString("warning")).contains("kratos", "still send it traffic");
     assertThat(api.each("services?search=foreign", "drained")).containsExactly(1);
     assertThat(api.each("controls?service=foreign&orphaned=true", "id")).isEmpty();
 
@@ -220,6 +220,9 @@ class CatalogueApiTest {
   @Test
   void badRequestsAreToldWhy() {
     assertThat(api.outcome("GET instances?servce=a", "")).contains("400", "servce", "service, id");
+    assertThat(api.outcome("GET instances?ann:hunter2", ""))
+        .contains("400", "unknown parameter")
+        .doesNotContain("hunter2");
     assertThat(api.outcome("GET instances?limit=0", "")).contains("400", "from 1 to 1000");
     assertThat(api.outcome("GET instances?status=well", "")).contains("400", "UP, STARTING");
     assertThat(api.outcome("GET instances?ttl=1", "")).contains("400", "true or false");
@@ -227,11 +230,11 @@ class CatalogueApiTest {
     assertThat(api.outcome("GET watch?meta=zone", "")).contains("400", "KEY=VALUE");
     assertThat(api.outcome("GET watch?service=a&service=b", "")).contains("400", "more than once");
     assertThat(api.outcome("GET nothing", "")).contains("404", "/catalogue/v1/services");
-    assertThat(api.outcome("GET drain", "")).contains("405", "takes POST");
+    assertThat(api.outcome("GET drain", "")).contains("405", "use POST");
     assertThat(api.outcome("POST drain", "")).contains("400", "JSON object");
     assertThat(api.outcome("POST drain", "{'service':'a'}")).contains("400", "id", "missing");
     assertThat(api.outcome("POST drain", "{'service':'a','id':7}"))
-        .contains("400", "a string, in quotes");
+        .contains("400", "must be a quoted string");
     assertThat(api.outcome("POST drain", "{'service':'a','id':'b'}"))
         .contains("404", "no instance");
     assertThat(api.outcome("POST drain", " ".repeat(9_000))).contains("413", "8192");

@@ -131,7 +131,7 @@ class RegistrationApiTest {
         .endsWith("09");
     api.rpc("lease/revoke", "{'ID':9}");
     assertThat(api.each("problems?namespace=leased", "reason"))
-        .containsExactly("the last instance, a, has stopped: its lease has ended");
+        .containsExactly("the last instance, a, stopped: its lease expired or was revoked");
   }
 
   @Test
@@ -152,24 +152,24 @@ class RegistrationApiTest {
       quoteCharacter = '"',
       textBlock =
           """
-          'namespace':'A'                                          | small letters
+          'namespace':'A'                                          | lowercase letters
           'service':'a/b'                                          | '/'
           'endpoints':['h:1']                                      | a URL with a scheme
           'endpoints':['tcp://h']                                  | with ports
           'endpoints':'tcp://h:1'                                  | an array of strings
-          'metadata':{'a':1}                                       | strings as values
+          'metadata':{'a':1}                                       | only string values
           'metadata':{'a':'\\ud800'}                               | Unicode
-          'weight':0                                               | whole number
+          'weight':0                                               | an integer
           'lease':'77'                                             | lease not found
           'checks':[{}]                                            | needs a
-          'checks':[{'ttl':'1s','tll':'x'}]                        | is none of
+          'checks':[{'ttl':'1s','tll':'x'}]                        | unknown parameter
           'checks':[{'ttl':'5'}]                                   | a duration
           'checks':[{'ttl':'5s'},{'ttl':'6s'}]                     | each
           'checks':[{'ttl':'5s','url':'tcp://h:1'}]                | not both
-          'checks':[{'url':'file:///etc/passwd'}]                  | the URL of a check
-          'checks':[{'url':'http://u:p@h/'}]                       | without a user
-          'checks':[{'url':'http://h/a b'}]                        | the URL of a check
-          'checks':[{'url':'http://h/','interval':'10ms'}]         | from 1s
+          'checks':[{'url':'file:///etc/passwd'}]                  | the check URL
+          'checks':[{'url':'http://u:p@h/'}]                       | without credentials
+          'checks':[{'url':'http://h/a b'}]                        | the check URL
+          'checks':[{'url':'http://h/','interval':'10ms'}]         | between 1s
           'checks':[{'url':'http://h/','headers':{'A':'b\\r\\nc'}}] | printable
           'checks':[{'url':'tcp://10.0.0.7:1'}]                    | --health-check-networks
           """)

@@ -18,14 +18,14 @@ public final class ConsulFlags extends Flags {
         text(
             ConsulSettings.DATACENTER_FLAG,
             "dc1",
-            "the name of the only datacenter",
+            "datacenter name that the Consul API reports; there is only one datacenter",
             "[a-z0-9_-]{1,63}",
-            "must be small letters, digits, hyphens and underscores"),
+            "must contain only lowercase letters, digits, hyphens and underscores"),
         text(
             ConsulSettings.NODES_FLAG,
             "caller",
-            "a client's node, which is the scope of its ids. caller: its address; host: its host"
-                + " name; shared: one for all",
+            "how Consul clients map to nodes, which scope service and check IDs: caller (by IP"
+                + " address), host (by host name) or shared (one node for all)",
             "caller|host|shared",
             "must be caller, host or shared"));
   }

@@ -75,11 +75,11 @@ final class EurekaApi implements WebApi {
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     String path = routedPath(exchange.rawPath());
     if (!path.startsWith(BASE) || path.equals(BASE)) {
-      return HttpReply.text(404, "Eureka's routes are below /eureka/\n");
+      return HttpReply.text(404, "The Eureka API is served under /eureka/\n");
     }
     if (!exchange.method().equals("GET") && AT_OR_BELOW_INSTANCE.matcher(path).matches()) {
       return HttpReply.empty(405);
     }
-    return HttpReply.text(404, "Mooring has no such route of Eureka\n");
+    return HttpReply.text(404, "Mooring does not support this Eureka API endpoint\n");
   }
 }

@@ -27,7 +27,7 @@ public final class EurekaFlags extends Flags {
         secret(
             PEERS,
             "",
-            "URLs of all Eureka servers that exchange instances with Mooring, with commas",
+            "comma-separated URLs of all Eureka servers to replicate instances with",
             "(" + URL + "(," + URL + ")*)?",
             "must be URLs like http://USER:PASSWORD@HOST:8761/eureka/, separated by commas"));
   }

@@ -134,7 +134,8 @@ final class Instances {
     ServiceName service = new ServiceName(namespace, FoldedNames.fold(app));
     InstanceName name = new InstanceName(service, RegistryAccess.segment(id));
     if (!ServiceName.isSegment(service.name()) || !ServiceName.isSegment(name.id())) {
-      throw Exchange.invalid("an app or an id must be text; an app has no slash");
+      throw Exchange.invalid(
+          "the app name and instance ID must be valid text, and the app name must not contain '/'");
     }
     return name;
   }

@@ -155,7 +155,7 @@ final class Peer implements LeaderTask.Duty {
 
   private void answered(List<Item> batch, JsonArray results) {
     if (state == State.RETRYING) {
-      LOG.info("the Eureka server {} takes instances again", server.name());
+      LOG.info("replication to Eureka server {} has resumed", server.name());
     }
     state = State.IDLE;
     view = cursor.deliver(queue);
@@ -165,7 +165,7 @@ final class Peer implements LeaderTask.Duty {
 
   private void failed(List<Item> batch, Throwable cause) {
     if (state == State.SENDING) {
-      LOG.warn("the Eureka server {} does not take instances: {}", server.name(), cause.toString());
+      LOG.warn("cannot replicate to Eureka server {}: {}", server.name(), cause.toString());
     }
     state = State.BACKING_OFF;
     queue.failed(batch);

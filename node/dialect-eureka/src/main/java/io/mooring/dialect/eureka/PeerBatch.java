@@ -84,7 +84,8 @@ final class PeerBatch {
         }
         registration = Registration.parse(document);
         if (!registration.app().equalsIgnoreCase(sent.text("appName"))) {
-          throw Exchange.invalid("Mismatched appName: the item and its document differ");
+          throw Exchange.invalid(
+              "Mismatched appName: the replication item and its instanceInfo differ");
         }
       }
       Heartbeat heartbeat = Heartbeat.parse(sent, Sender.PEER);
@@ -109,7 +110,8 @@ final class PeerBatch {
     if (!(batch.getValue("replicationList") instanceof JsonArray items)
         || items.size() > MAX_ITEMS
         || !items.stream().allMatch(JsonObject.class::isInstance)) {
-      throw Exchange.invalid("replicationList must have at most " + MAX_ITEMS + " objects");
+      throw Exchange.invalid(
+          "replicationList must be an array of at most " + MAX_ITEMS + " objects");
     }
     return new Fields(batch, Registration.SYNTAX).objects("replicationList");
   }

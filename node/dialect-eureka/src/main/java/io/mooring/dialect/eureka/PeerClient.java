@@ -2,6 +2,7 @@ package io.mooring.dialect.eureka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.registry.web.Exchange;
@@ -13,6 +14,7 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpResponseExpectation;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
@@ -50,7 +52,7 @@ final class PeerClient implements Peer.Server {
     static Address parse(String text) {
       Matcher parts = URL.matcher(text);
       if (!parts.matches()) {
-        throw new IllegalArgumentException("not the URL of an Eureka server");
+        throw new IllegalArgumentException("invalid Eureka server URL");
       }
       String url = parts.group("scheme") + parts.group("base") + "/";
       if (parts.group("login") == null) {
@@ -89,6 +91,7 @@ final class PeerClient implements Peer.Server {
   public Future<JsonArray> post(JsonArray items) {
     return request(HttpMethod.POST, "peerreplication/batch/")
         .compose(request -> send(request, items))
+        .recover(PeerClient::withoutBody)
         .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .onFailure(cause -> failures++);
   }
@@ -101,6 +104,7 @@ final class PeerClient implements Peer.Server {
                 fetch(request)
                     .expecting(HttpResponseExpectation.SC_OK)
                     .compose(response -> PeerList.read(response, refusals))
+                    .recover(PeerClient::withoutBody)
                     .timeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onFailure(cause -> request.reset()))
         .onFailure(cause -> failures++);
@@ -114,8 +118,16 @@ final class PeerClient implements Peer.Server {
             request ->
                 fetch(request)
                     .compose(PeerClient::documentOf)
+                    .recover(PeerClient::withoutBody)
                     .timeout(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                     .onFailure(cause -> request.reset()));
+  }
+
+  /** Replaces a JSON parser's failure, which quotes the response and would reach the log. */
+  private static <T> Future<T> withoutBody(Throwable cause) {
+    return cause instanceof DecodeException || cause instanceof JsonProcessingException
+        ? Future.failedFuture("invalid JSON in the response")
+        : Future.failedFuture(cause);
   }
 
   /** A failed fetch is reset, which Vert.x logs as an error unless the response has a handler. */
@@ -128,7 +140,7 @@ final class PeerClient implements Peer.Server {
       case 200 ->
           response.body().map(body -> Optional.of(body.toJsonObject().getJsonObject("instance")));
       case 404 -> response.end().map(Optional.empty());
-      default -> Future.failedFuture("the status of the response is " + response.statusCode());
+      default -> Future.failedFuture("unexpected HTTP status " + response.statusCode());
     };
   }
 

@@ -125,10 +125,10 @@ final class PeerCopier implements LeaderTask.Duty {
         .andThen(
             fetched -> {
               if (fetched.succeeded() && away.remove(server)) {
-                LOG.info("the Eureka server {} gives its list again", server.name());
+                LOG.info("fetching the registry from Eureka server {} has resumed", server.name());
               } else if (fetched.failed() && !stopped && away.add(server)) {
                 LOG.warn(
-                    "the Eureka server {} does not give its list: {}",
+                    "cannot fetch the registry from Eureka server {}: {}",
                     server.name(),
                     fetched.cause().toString());
               }
@@ -159,7 +159,7 @@ final class PeerCopier implements LeaderTask.Duty {
     failedRounds = 0;
     if (firstCopy.state() != State.DONE) {
       firstCopy.enter(State.DONE);
-      LOG.info("the instances of the Eureka servers are copied");
+      LOG.info("copied the instances from the Eureka servers");
     }
   }
 
@@ -167,7 +167,7 @@ final class PeerCopier implements LeaderTask.Duty {
     failedRounds++;
     if (failedRounds == MAX_FAILED_ROUNDS && !stopped) {
       firstCopy.enter(State.FAILED);
-      LOG.warn("the instances of the Eureka servers cannot be copied: {}", cause.toString());
+      LOG.warn("cannot copy the instances from the Eureka servers: {}", cause.toString());
     }
   }
 }

@@ -78,7 +78,7 @@ final class PeerList {
             end ->
                 hasRoot
                     ? Future.succeededFuture(entries)
-                    : Future.failedFuture("the response is no list of applications"));
+                    : Future.failedFuture("the response is not a list of applications"));
   }
 
   private void next(JsonEvent event) {

@@ -41,7 +41,7 @@ final class PeerRefusals {
     String name = instance.substring(0, Math.min(instance.length(), MAX_NAME_CHARS));
     if (logged.size() < MAX_LINES_IN_PERIOD && logged.add(name)) {
       LOG.warn(
-          "eureka: a peer's write of {} was refused: {}",
+          "eureka: rejected a replicated write for {}: {}",
           name.replaceAll("\\p{Cc}", " "),
           reason.text());
     }

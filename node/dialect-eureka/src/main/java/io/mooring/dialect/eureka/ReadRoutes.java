@@ -156,7 +156,7 @@ final class ReadRoutes {
     // Before the read, whose view must have all that was copied.
     if (!firstCopy.allowsLists(registry)) {
       throw Exchange.error(
-          Code.UNAVAILABLE, "the instances of the Eureka servers are not copied yet");
+          Code.UNAVAILABLE, "the initial sync from the Eureka servers has not finished");
     }
     return registry
         .read(exchange.requester(), consistency)

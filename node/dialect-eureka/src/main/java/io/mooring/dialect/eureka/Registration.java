@@ -74,7 +74,8 @@ record Registration(
     String app = fields.getString("app");
     String id = idOf(fields);
     if (app.length() > MAX_NAME_CHARS || id.length() > MAX_NAME_CHARS) {
-      throw Exchange.invalid("an app or an id has at most " + MAX_NAME_CHARS + " characters");
+      throw Exchange.invalid(
+          "the app name and instance ID must not exceed " + MAX_NAME_CHARS + " characters");
     }
     // Python's client and XML spell the override in lower case.
     String override = sent.text("overriddenStatus", sent.text("overriddenstatus"));
@@ -257,7 +258,7 @@ record Registration(
     // Some clients say with -1 that they have no such port.
     int parsed = integer(name, number, defaults.getInteger("$"));
     if (isEnabled && !isPort(parsed)) {
-      throw Exchange.invalid(name + " must be a whole number from 0 to " + MAX_PORT);
+      throw Exchange.invalid(name + " must be an integer from 0 to " + MAX_PORT);
     }
     return port(parsed, isEnabled);
   }
@@ -270,7 +271,7 @@ record Registration(
     }
     long number = new Fields(new JsonObject().put(name, whole), SYNTAX).number(name, absent);
     if (number != (int) number) {
-      throw Exchange.invalid(name + " must fit into 32 bits");
+      throw Exchange.invalid(name + " must be a 32-bit integer");
     }
     return (int) number;
   }

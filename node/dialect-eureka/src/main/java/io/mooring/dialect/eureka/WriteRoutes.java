@@ -63,7 +63,7 @@ final class WriteRoutes {
     }
     Registration sent = Registration.parse(document);
     if (!sent.app().equalsIgnoreCase(exchange.path("app"))) {
-      throw Exchange.invalid("Mismatched appName: the path and the document differ");
+      throw Exchange.invalid("Mismatched appName: the path and the request body differ");
     }
     // The clients for Java and JavaScript take 200 for a failure.
     return instances

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControlKeys {
 
   private static final String DRAINED_BY_PROGRAM =
-      "the instance's own program has drained it, and only that can end the drain";
+      "the application drained this instance itself, and only the application can undrain it";
 
   /** The drains that a door keeps in its own instances. Any thread. */
   public interface Undrainer {

@@ -68,7 +68,7 @@ public final class InstanceRegistrar {
 
   private static final WireError TOO_LARGE =
       new TransportError(
-          Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalogue");
+          Code.INVALID_ARGUMENT, "mooring: the instance is too large for the catalog");
 
   /** Makes the instance that a door registers. */
   @FunctionalInterface

@@ -119,7 +119,7 @@ public final class OrphanedControls {
     return swept
         .future()
         .onSuccess(done -> sweptAtMs = startMs)
-        .onFailure(cause -> LOG.debug("orphaned control keys are not swept yet", cause))
+        .onFailure(cause -> LOG.debug("failed to delete orphaned overrides; will retry", cause))
         .otherwiseEmpty();
   }
 

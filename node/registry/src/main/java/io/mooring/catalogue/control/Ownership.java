@@ -28,13 +28,13 @@ public final class Ownership {
   public static final WireError KEPT_BY_PROGRAM =
       new TransportError(
           Code.ABORTED,
-          "mooring: a running program keeps this instance, and would write it again; drain it"
-              + " instead");
+          "mooring: this instance belongs to a running application, which would register it again;"
+              + " drain it instead");
 
   /** Refuses a change in place. */
   public static final WireError OTHER_PROTOCOL =
       new TransportError(
-          Code.INVALID_ARGUMENT, "this instance is registered through another protocol");
+          Code.INVALID_ARGUMENT, "this instance was registered through a different API");
 
   private Ownership() {}
 

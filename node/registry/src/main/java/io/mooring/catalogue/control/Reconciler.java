@@ -92,7 +92,7 @@ public final class Reconciler {
     if (!warned) {
       warned = true;
       LOG.warn(
-          "cannot apply a drain, a weight or a check yet; trying again: {}", cause.getMessage());
+          "cannot apply an override or a health check result; retrying: {}", cause.getMessage());
     }
     var unused = loop.timer(RETRY_NS, () -> retry(instance));
   }

@@ -131,7 +131,7 @@ public final class CatalogueJson {
           instance.leaseId() != 0 && reader.view().leases().get(instance.leaseId()) == null;
       return "the last instance, "
           + instance.id()
-          + (ended ? ", has stopped: its lease has ended" : ", was removed");
+          + (ended ? ", stopped: its lease expired or was revoked" : ", was removed");
     }
     Control control = instance.control();
     String cause =
@@ -218,10 +218,10 @@ public final class CatalogueJson {
         ? answer
         : answer.put(
             "warning",
-            "This holds in the catalogue and in DNS only. The instance's key stays, so clients"
-                + " that read the keys, such as those of "
+            "This applies only to the catalog and DNS. The instance's key is unchanged, so clients"
+                + " that read keys directly, such as "
                 + String.join(" and ", foreign)
-                + ", still call it as before.");
+                + " clients, still send it traffic.");
   }
 
   /** Returns whether the reader sees no instance to which a control key applies. */

@@ -35,9 +35,9 @@ public final class CatalogueRoutes extends JsonApi {
   private static final int MAX_BODY_BYTES = 8 << 10;
 
   private static final WireError TOO_LARGE =
-      HttpErrors.of(Code.INVALID_ARGUMENT, "the body has more than " + MAX_BODY_BYTES + " bytes");
+      HttpErrors.of(Code.INVALID_ARGUMENT, "the request body exceeds " + MAX_BODY_BYTES + " bytes");
   private static final WireError NOT_JSON =
-      HttpErrors.of(Code.INVALID_ARGUMENT, "a POST needs Content-Type: application/json");
+      HttpErrors.of(Code.INVALID_ARGUMENT, "POST requires Content-Type: application/json");
 
   private static final Set<String> NO_STRINGS = Set.of("endpoints", "weight", "metadata", "checks");
 
@@ -189,14 +189,16 @@ public final class CatalogueRoutes extends JsonApi {
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     if (!enabled) {
-      return refusal(HttpErrors.of(Code.NOT_FOUND, "the catalogue is off; see --catalogue"));
+      return refusal(HttpErrors.of(Code.NOT_FOUND, "the catalog is disabled; see --catalogue"));
     }
     if (allowedMethods.isEmpty()) {
       List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();
-      return refusal(HttpErrors.of(Code.NOT_FOUND, "the paths are " + String.join(", ", paths)));
+      return refusal(
+          HttpErrors.of(
+              Code.NOT_FOUND, "unknown path; the available paths are " + String.join(", ", paths)));
     }
     String allowed = String.join(", ", allowedMethods);
-    WireError wrongMethod = HttpErrors.of(Code.UNIMPLEMENTED, "this path takes " + allowed);
+    WireError wrongMethod = HttpErrors.of(Code.UNIMPLEMENTED, "method not allowed; use " + allowed);
     return reply(405, JsonErrors.ofUnary(wrongMethod)).with("Allow", allowed);
   }
 

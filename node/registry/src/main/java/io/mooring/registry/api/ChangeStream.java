@@ -148,8 +148,7 @@ final class ChangeStream {
     access
         .refresh(context, reader)
         .andThen(checked -> checkingLogin = false)
-        .onComplete(
-            this::deliver, cause -> end(StatusMapper.errorOf(cause, "a stream of changes")));
+        .onComplete(this::deliver, cause -> end(StatusMapper.errorOf(cause, "a change stream")));
   }
 
   private boolean isWritable() {

@@ -100,7 +100,7 @@ public final class Controls {
             ? List.of()
             : found.withId(id).stream().filter(Selection.of(caller::mayRead)::has).toList();
     if (instances.isEmpty()) {
-      String text = "mooring: the service \"" + name + "\" has no instance \"" + id + "\"";
+      String text = "mooring: service \"" + name + "\" has no instance \"" + id + "\"";
       throw new TransportError(Code.NOT_FOUND, text).exception();
     }
     return instances;
@@ -128,7 +128,7 @@ public final class Controls {
       throw new TransportError(Code.ABORTED, "mooring: " + obstacle).exception();
     }
     return control(caller, name)
-        .map(answer -> answer.put("warning", "It stays drained: " + obstacle + "."));
+        .map(answer -> answer.put("warning", "The instance remains drained: " + obstacle + "."));
   }
 
   Future<Buffer> deleteControl(CallContext context, Arguments arguments) {
@@ -154,7 +154,7 @@ public final class Controls {
   private static InstanceName nameOf(Arguments arguments) {
     String id = arguments.required("id");
     if (id.contains("/")) {
-      throw Arguments.invalid("an id has no slash");
+      throw Arguments.invalid("an instance ID must not contain '/'");
     }
     return new InstanceName(arguments.service(), id);
   }

@@ -49,7 +49,7 @@ final class Page<T> {
         group = HEX.parseHex(token, 0, dot);
         key = HEX.parseHex(token, dot + 1, token.length());
       } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-        throw Arguments.invalid("\"page\" must be the nextPage of an earlier answer");
+        throw Arguments.invalid("\"page\" must be the nextPage of an earlier response");
       }
     }
   }

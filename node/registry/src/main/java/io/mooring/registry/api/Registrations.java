@@ -118,7 +118,7 @@ public final class Registrations {
       for (JsonObject json : arguments.array("checks", JsonObject.class)) {
         HealthCheck check = check(Arguments.ofJson(json, CHECK_FIELDS, TYPED_CHECK_FIELDS));
         if (draft.check(check.id()) != null) {
-          throw Arguments.invalid("checks of the same kind need an \"id\" each");
+          throw Arguments.invalid("checks of the same type must each have a unique \"id\"");
         }
         draft.register(check);
       }
@@ -205,7 +205,7 @@ public final class Registrations {
               if (!found) {
                 throw HttpErrors.of(
                         Code.NOT_FOUND,
-                        "there is no such instance with the TTL check \"" + check + "\"")
+                        "instance not found, or it has no TTL check \"" + check + "\"")
                     .exception();
               }
               return JsonObject.of("status", state.text()).toBuffer();
@@ -215,7 +215,8 @@ public final class Registrations {
   private static InstanceName nameOf(Arguments arguments) {
     InstanceName name = new InstanceName(arguments.service(), arguments.required("id"));
     if (!ServiceName.isSegment(name.service().name()) || !ServiceName.isSegment(name.id())) {
-      throw Arguments.invalid("a name or an id has no slash and no control characters");
+      throw Arguments.invalid(
+          "a service name or instance ID must not contain '/' or control characters");
     }
     return name;
   }

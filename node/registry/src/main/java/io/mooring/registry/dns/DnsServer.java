@@ -119,7 +119,7 @@ public final class DnsServer implements AutoCloseable {
         server.loop.scheduleWithFixedDelay(
             server.index::update, UPDATE_MS, UPDATE_MS, TimeUnit.MILLISECONDS);
     LOG.info(
-        "answering DNS for {} at {}",
+        "serving DNS for {} on {}",
         String.join(".", settings.domain()),
         NetUtil.toSocketAddressString(server.address));
     return server;

@@ -95,7 +95,7 @@ public final class LabelFile implements AutoCloseable {
       }
     }
     if (claims.size() < lines.size()) {
-      LOG.warn("{} is damaged: {} DNS labels are free again", file, lines.size() - claims.size());
+      LOG.warn("{} is corrupt: released {} DNS labels", file, lines.size() - claims.size());
     }
   }
 
@@ -135,7 +135,7 @@ public final class LabelFile implements AutoCloseable {
     try {
       writer.replace(file, text.toString().getBytes(ISO_8859_1));
     } catch (IOException e) {
-      LOG.warn("the owners of DNS labels are not saved in {}: {}", file, e.toString());
+      LOG.warn("cannot save the DNS label owners to {}: {}", file, e.toString());
       saveAfter(RETRY_MS);
     }
   }

@@ -64,7 +64,7 @@ final class LabelOwners {
       ServiceName name = configured(text);
       String label = Labels.allOf(name).get(0);
       if (configured.add(idOf(name)) && !labels.add(label)) {
-        throw new StartException("dns-label-owners: two of the services have the label " + label);
+        throw new StartException("dns-label-owners: two services map to the same label " + label);
       }
       Claim claim = new Claim(idOf(name), true);
       claims.put(label, claim);
@@ -101,8 +101,8 @@ final class LabelOwners {
       if (earlier != null && !earlier.owner().equals(id)) {
         // Labels, unlike names, cannot forge a line of the log.
         LOG.warn(
-            "the names of several services map to the DNS label {}; the one that has just arrived"
-                + " is also {}. --dns-label-owners decides which gets the label",
+            "multiple service names map to DNS label {}; the newest is also available as {}. Use"
+                + " --dns-label-owners to choose which one gets the label",
             label,
             checksummed);
       }

@@ -52,7 +52,8 @@ final class Responder {
     } catch (RuntimeException defect) {
       if (!defectLogged) {
         defectLogged = true; // a client could fill the log
-        LOG.error("answering a DNS query failed; further failures are only counted", defect);
+        LOG.error(
+            "failed to answer a DNS query; later failures will be counted but not logged", defect);
       }
       out.begin(query, maxBytes);
       rcode = Rcode.SERVFAIL;

@@ -120,7 +120,7 @@ final class ServiceIndex {
   private boolean isHiddenByUsers() {
     boolean hidden = !served.areNamed() && usersEnabled.getAsBoolean();
     if (hidden && !hiddenByUsers) {
-      LOG.warn("DNS serves no service: users are enabled, and dns-prefixes names no prefix");
+      LOG.warn("DNS serves no services: authentication is enabled and --dns-prefixes is empty");
     }
     hiddenByUsers = hidden;
     return hidden;

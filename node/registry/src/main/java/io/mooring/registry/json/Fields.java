@@ -166,7 +166,7 @@ public class Fields {
     if (value instanceof String || (syntax.types == Types.CONVERTED && isScalar(value))) {
       return value.toString();
     }
-    refuse(Fault.Kind.TYPE, name, "must be text");
+    refuse(Fault.Kind.TYPE, name, "must be a string");
     return null;
   }
 
@@ -218,7 +218,7 @@ public class Fields {
         // Refused below, like a value of another type.
       }
     }
-    refuse(Fault.Kind.TYPE, name, "must be a whole number");
+    refuse(Fault.Kind.TYPE, name, "must be an integer");
     return absent;
   }
 
@@ -239,7 +239,7 @@ public class Fields {
     }
     boolean whole = digits || value instanceof Integer || value instanceof Long;
     String range = max == Long.MAX_VALUE ? "of at least " + min : "from " + min + " to " + max;
-    refuse(whole ? Fault.Kind.RANGE : Fault.Kind.TYPE, name, "must be a whole number " + range);
+    refuse(whole ? Fault.Kind.RANGE : Fault.Kind.TYPE, name, "must be an integer " + range);
     return absent;
   }
 
@@ -295,7 +295,7 @@ public class Fields {
     for (Map.Entry<String, Object> entry : object(name).json) {
       Object value = Objects.requireNonNullElse(entry.getValue(), "");
       if (!(value instanceof String || (syntax.types == Types.CONVERTED && isScalar(value)))) {
-        refuse(Fault.Kind.TYPE, name, "must have strings as values");
+        refuse(Fault.Kind.TYPE, name, "must have only string values");
       }
       strings.put(entry.getKey(), value.toString());
     }

@@ -68,13 +68,13 @@ public final class Arguments extends Fields {
       }
       checkKnown(name, known);
       if (!(value instanceof String || typed.contains(name))) {
-        throw invalid("\"" + name + "\" must be a string, in quotes");
+        throw invalid("\"" + name + "\" must be a quoted string");
       }
       if (!isUnicode(value)) {
-        throw invalid("\"" + name + "\" must be a string of Unicode");
+        throw invalid("\"" + name + "\" must be valid Unicode");
       }
       if (value instanceof JsonObject map && !hasOnlyStrings(map)) {
-        throw invalid("\"" + name + "\" must have strings as values");
+        throw invalid("\"" + name + "\" must have only string values");
       }
       if (!value.equals("")) {
         values.put(name, value);
@@ -96,8 +96,10 @@ public final class Arguments extends Fields {
 
   private static void checkKnown(String name, List<String> known) {
     if (!known.contains(name)) {
-      String all = String.join(", ", known);
-      throw invalid("\"" + name + (all.isEmpty() ? "\" is unknown" : "\" is none of " + all));
+      // Anything but a plain word may be a stray value, such as USER:PASSWORD.
+      String shown = name.matches("[A-Za-z_]{1,32}") ? " \"" + name + "\"" : "";
+      String expected = known.isEmpty() ? "" : "; expected one of " + String.join(", ", known);
+      throw invalid("unknown parameter" + shown + expected);
     }
   }
 
@@ -149,7 +151,7 @@ public final class Arguments extends Fields {
   public ServiceName service() {
     String name = required("service");
     if (name.chars().anyMatch(Character::isISOControl)) {
-      throw error(Fault.Kind.RANGE, "service", "must have no control characters");
+      throw error(Fault.Kind.RANGE, "service", "must not contain control characters");
     }
     return new ServiceName(namespace(), name);
   }
@@ -174,7 +176,8 @@ public final class Arguments extends Fields {
       // The gateway writes the same ids in decimal.
       String hint =
           text.matches("[0-9]{17,19}")
-              ? "; this decimal id is " + Long.toHexString(Long.parseUnsignedLong(text))
+              ? "; this looks like a decimal ID, which in hexadecimal is "
+                  + Long.toHexString(Long.parseUnsignedLong(text))
               : "";
       throw error(Fault.Kind.TYPE, name, "must be up to 16 hexadecimal digits" + hint);
     }
@@ -186,7 +189,7 @@ public final class Arguments extends Fields {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(text(name)));
     } catch (IllegalArgumentException e) {
-      throw error(Fault.Kind.TYPE, name, "must be in base64");
+      throw error(Fault.Kind.TYPE, name, "must be base64-encoded");
     }
   }
 }

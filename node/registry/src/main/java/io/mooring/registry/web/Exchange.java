@@ -2,14 +2,13 @@ package io.mooring.registry.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
+import io.mooring.base.ParseFailure;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.client.internal.JsonText;
@@ -110,7 +109,7 @@ public final class Exchange {
       try {
         parameters = new QueryStringDecoder(query, UTF_8, false, MAX_PARAMETERS, true).parameters();
       } catch (IllegalArgumentException e) {
-        throw invalid("the query has a malformed escape");
+        throw invalid("invalid percent-encoding in the query string");
       }
       reserve(query.length() + (long) PARAMETER_BYTES * parameters.size());
     }
@@ -163,17 +162,8 @@ public final class Exchange {
     try {
       return JsonText.value(text.getBytes());
     } catch (DecodeException malformed) {
-      throw invalid("the body is not well-formed JSON" + placeOf(malformed));
+      throw invalid("the body is not well-formed JSON: " + ParseFailure.describe(malformed));
     }
-  }
-
-  /** The parser's own text would quote the body, which may have a secret. */
-  private static String placeOf(DecodeException malformed) {
-    JsonLocation place =
-        malformed.getCause() instanceof JsonProcessingException parser
-            ? parser.getLocation()
-            : null;
-    return place == null ? "" : " at line " + place.getLineNr() + ", column " + place.getColumnNr();
   }
 
   // Memory and time.
@@ -187,7 +177,7 @@ public final class Exchange {
    */
   public void reserve(long bytes) {
     if (!call.reservation.couldHold(bytes)) {
-      throw error(Code.OUT_OF_RANGE, "the request needs more memory than a member has for one");
+      throw error(Code.OUT_OF_RANGE, "the request exceeds the member's per-request memory limit");
     }
     if (!call.reservation.tryReserve(bytes)) {
       throw BackPressure.Reason.HTTP_MEMORY.exception();

@@ -48,7 +48,7 @@ public final class HttpPipeline implements Handler<RoutingContext> {
   private static final WireError REPLY_DOES_NOT_FIT =
       HttpErrors.of(
           Code.RESOURCE_EXHAUSTED,
-          "the request was carried out, but the member has no memory for its reply");
+          "the request was executed, but the member does not have enough memory for the response");
 
   /**
    * What the pipelines of one loop share.

@@ -40,7 +40,9 @@ public abstract class JsonApi implements WebApi {
   protected JsonApi(String name, HttpPipeline.Parts parts) {
     this.name = name;
     this.parts = parts;
-    this.otherSite = HttpErrors.of(Code.PERMISSION_DENIED, "other sites may not call the " + name);
+    this.otherSite =
+        HttpErrors.of(
+            Code.PERMISSION_DENIED, "cross-origin requests to the " + name + " are not allowed");
   }
 
   /** Serves a request below the path of the API. */

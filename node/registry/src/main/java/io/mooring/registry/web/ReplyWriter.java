@@ -188,7 +188,7 @@ final class ReplyWriter {
 
   private void abort(Throwable cause) {
     if (!(cause instanceof EtcdException) && !response.closed()) {
-      LOG.warn("a streamed reply broke off: {}", cause.toString());
+      LOG.warn("a streaming response was interrupted: {}", cause.toString());
     }
     reset();
   }

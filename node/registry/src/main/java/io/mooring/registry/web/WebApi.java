@@ -38,6 +38,6 @@ public interface WebApi {
 
   /** Returns the error for a body beyond the limit of its route. */
   default WireError tooLarge(int maxBytes) {
-    return new TransportError(Code.OUT_OF_RANGE, "the body has more than " + maxBytes + " bytes");
+    return new TransportError(Code.OUT_OF_RANGE, "the request body exceeds " + maxBytes + " bytes");
   }
 }

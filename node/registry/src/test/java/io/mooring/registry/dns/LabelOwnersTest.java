@@ -117,6 +117,6 @@ class LabelOwnersTest {
   void twoConfiguredOwnersOfOneLabelAreRefused() {
     assertThatThrownBy(
             () -> new LabelOwners(DnsFixture.unsavedLabels(), List.of("a.b", "a_b"), dns.meter))
-        .hasMessage("dns-label-owners: two of the services have the label a-b");
+        .hasMessage("dns-label-owners: two services map to the same label a-b");
   }
 }

@@ -33,10 +33,10 @@ class FieldsTest {
   @Test
   void aStrictReaderRefusesEveryOtherType() {
     Fields fields = read(Names.EXACT, Types.STRICT, "{'n':-1,'t':'7','a':['x',1],'m':{'k':1}}");
-    assertThatThrownBy(() -> fields.text("n")).hasMessage("TYPE: n must be text");
+    assertThatThrownBy(() -> fields.text("n")).hasMessage("TYPE: n must be a string");
     assertThatThrownBy(() -> fields.number("t", 0, 9, 0)).hasMessageStartingWith("TYPE");
     assertThatThrownBy(() -> fields.number("n", 0, 9, 0))
-        .hasMessage("RANGE: n must be a whole number from 0 to 9");
+        .hasMessage("RANGE: n must be an integer from 0 to 9");
     assertThatThrownBy(() -> fields.isTrue("t")).hasMessageStartingWith("TYPE");
     assertThatThrownBy(() -> fields.texts("a")).hasMessage("TYPE: a must be an array of strings");
     assertThatThrownBy(() -> fields.strings("m")).hasMessageStartingWith("TYPE");
@@ -53,7 +53,7 @@ class FieldsTest {
     assertThat(fields.number("e", 5)).isEqualTo(5);
     assertThat(fields.strings("e")).isEmpty();
     assertThat(fields.strings("m")).isEqualTo(Map.of("k", "1"));
-    assertThatThrownBy(() -> fields.text("m")).hasMessage("TYPE: m must be text");
+    assertThatThrownBy(() -> fields.text("m")).hasMessage("TYPE: m must be a string");
   }
 
   @Test

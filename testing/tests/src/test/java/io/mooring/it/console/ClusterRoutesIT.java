@@ -108,7 +108,7 @@ class ClusterRoutesIT {
     assertThat(root.call("POST /console/api/leader?to=1").getString("message"))
         .isEqualTo("etcdserver: bad leader transferee");
     assertThat(root.call("POST /console/api/leader?to=x").getString("message"))
-        .contains("to must be the id of a member");
+        .contains("must be a hexadecimal member ID");
     assertThat(root.call("POST /console/api/leader?to=" + to).getMap()).isEmpty();
     await()
         .untilAsserted(
@@ -185,7 +185,7 @@ class ClusterRoutesIT {
     assertThat(file)
         .endsWith(
             MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(file, file.length - 32)));
-    assertThat(browser.call(link).getString("message")).contains("the ticket is used");
+    assertThat(browser.call(link).getString("message")).contains("was already used");
 
     // Far more than may be open at a time: one that the browser cancels is released.
     for (int i = 0; i < 10; i++) {

@@ -277,6 +277,14 @@ class ConsulIT {
   }
 
   @Test
+  void theRootPageServesAsAHealthCheck() {
+    assertThat(consul.ok("GET /", "")).isEqualTo("Consul Agent");
+    assertThat(consul.code("HEAD /")).isEqualTo(200);
+    assertThat(consul.code("OPTIONS /")).isEqualTo(200);
+    assertThat(consul.code("GET /other")).isEqualTo(404);
+  }
+
+  @Test
   void aBodyThatNamesAnotherPlaceChangesNothing() {
     consul.put(
         "catalog/register",
@@ -285,14 +293,14 @@ class ConsulIT {
     assertThat(consul.send("PUT catalog/deregister", "{'Datacenter':'dc2','Node':'n'}").body())
         .contains("No path to datacenter");
     assertThat(consul.send("PUT " + REGISTER, "{'Name':'a','Namespace':'test'}").body())
-        .contains("another Namespace");
+        .contains("does not match the request's namespace");
     assertThat(
             consul
                 .send(
                     "PUT catalog/register",
                     "{'Node':'n','Address':'h','Service':{'Service':'b','Partition':'p'}}")
                 .body())
-        .contains("no partitions");
+        .contains("partitions and cluster peering are not supported");
     assertThat(consul.get("catalog/services")).isEqualTo("{\"pay\":[]}");
   }
 

@@ -91,10 +91,12 @@ class DoorsIT {
   @Test
   void anUndrainSaysThatTheProgramHasDrainedItself() {
     eureka.register(EurekaClient.instance("shy", "a").put("status", "OUT_OF_SERVICE"));
-    assertThat(call("undrain", "shy", "a")).startsWith("409").contains("own program");
+    assertThat(call("undrain", "shy", "a"))
+        .startsWith("409")
+        .contains("only the application can undrain");
 
     call("drain", "shy", "a");
-    assertThat(call("undrain", "shy", "a")).startsWith("200").contains("It stays drained");
+    assertThat(call("undrain", "shy", "a")).startsWith("200").contains("remains drained");
     assertThat(api.each("controls?service=shy", "id")).isEmpty();
     assertThat(statuses("shy")).containsExactly("DRAINED");
   }

@@ -1,6 +1,7 @@
 package io.mooring.it.dialect;
 
 import static io.mooring.it.dialect.EurekaClient.instance;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -104,7 +105,7 @@ class EurekaCopyIT {
   @Test
   void aMemberWaitsForServersThatAreAwayOnlyWhileItHasNoInstance() {
     first.statusCode = 403;
-    second.statusCode = 503;
+    second.bodyPrefix = "{\"password\": hunter2} ";
     first.add(instance("pay", "a"));
     try (MooringCluster cluster = start(1)) {
       ClusterMember member = cluster.member(0);
@@ -113,7 +114,12 @@ class EurekaCopyIT {
 
       first.statusCode = 200;
       assertThat(firstList(member)).containsExactly("a UP");
-      assertThat(cluster.logs()).contains("does not give its list").doesNotContain("Stream reset");
+      assertThat(cluster.logs())
+          .contains("cannot fetch the registry")
+          .doesNotContain("Stream reset");
+      await().until(() -> cluster.logs().contains("invalid JSON in the response"));
+      assertThat(cluster.logs()).doesNotContain("hunter2");
+      second.statusCode = 503;
 
       // The server restarts, and wants the list of a member that has restarted, too.
       first.statusCode = 403;
@@ -240,6 +246,7 @@ class EurekaCopyIT {
     final AtomicInteger listCount = new AtomicInteger();
     volatile CompletableFuture<Boolean> mayAnswer = CompletableFuture.completedFuture(true);
     volatile int statusCode = 200;
+    volatile String bodyPrefix = "";
 
     private final HttpServer http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
 
@@ -283,7 +290,7 @@ class EurekaCopyIT {
       }
       boolean absent = body.containsKey("instance") && body.getValue("instance") == null;
       call.sendResponseHeaders(absent ? 404 : statusCode, 0);
-      call.getResponseBody().write(body.toBuffer().getBytes());
+      call.getResponseBody().write((bodyPrefix + body.encode()).getBytes(UTF_8));
       call.close();
     }
 

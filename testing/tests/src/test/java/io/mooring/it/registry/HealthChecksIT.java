@@ -135,7 +135,7 @@ class HealthChecksIT {
       assertThat(client.blocking().instances("db"))
           .extracting(ServiceInstance::status)
           .containsExactly(Status.UP);
-      assertThat(cluster.logs()).contains("no other member repeats a probe");
+      assertThat(cluster.logs()).contains("no other member can confirm the failed probe");
     }
   }
 
@@ -226,7 +226,7 @@ class HealthChecksIT {
   void aMembersOwnPortIsRefusedAtRegistration() {
     try (MooringCluster cluster = MooringCluster.builder().healthChecks().start()) {
       assertThatThrownBy(() -> register(cluster, "'url':'" + cluster.endpoints() + "/v3/kv/range'"))
-          .hasMessageContaining("it is a port of a member");
+          .hasMessageContaining("the port belongs to a cluster member");
     }
   }
 

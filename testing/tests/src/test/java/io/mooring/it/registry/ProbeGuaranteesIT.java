@@ -126,7 +126,7 @@ class ProbeGuaranteesIT {
       assertThat(held).as("none is removed").hasSize(6);
       assertThat(Collections.frequency(held, "UP")).isGreaterThanOrEqualTo(3);
       assertThat(cluster.logs())
-          .contains("instances of db in the namespace default are not responding");
+          .contains("instances of db in namespace default are not responding");
       assertThat(metrics(cluster))
           .contains("mooring_danger{danger=\"probes-held\"} 1")
           .contains("mooring_health_checks_held " + Collections.frequency(held, "UP"));

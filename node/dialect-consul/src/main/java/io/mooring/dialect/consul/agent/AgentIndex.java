@@ -104,7 +104,8 @@ public final class AgentIndex {
     boolean elsewhere =
         table.findAtAnyAgent(call.namespace(), id).stream()
             .anyMatch(name -> mayRead(reading, name));
-    String hint = elsewhere ? ". Another address has this id; see --consul-nodes=shared" : "";
+    String hint =
+        elsewhere ? ". This ID was registered from another address; see --consul-nodes=shared" : "";
     return requireWriteOfAnyInstance(call)
         .compose(
             allowed -> Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownText(id) + hint)));

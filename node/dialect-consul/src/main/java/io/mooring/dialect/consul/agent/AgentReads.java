@@ -135,7 +135,8 @@ public final class AgentReads {
   private Future<HttpReply> service(Call call) {
     String id = call.requiredRest("service ID");
     if (call.has("hash")) {
-      throw Exchange.invalid("Mooring does not block on a hash; use health/service with an index");
+      throw Exchange.invalid(
+          "hash-based blocking queries are not supported; use health/service with an index");
     }
     return serveOne(
         call,

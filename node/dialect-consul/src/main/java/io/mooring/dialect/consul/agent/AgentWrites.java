@@ -214,7 +214,9 @@ public final class AgentWrites {
         .map(
             outcome -> {
               if (outcome.byProgram()) {
-                throw Exchange.invalid("The value of this instance itself says that it is drained");
+                throw Exchange.invalid(
+                    "Cannot disable maintenance mode: the instance is marked as drained in its own"
+                        + " registration");
               }
               return true;
             });

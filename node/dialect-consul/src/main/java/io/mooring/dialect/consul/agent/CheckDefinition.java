@@ -57,7 +57,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   static CheckDefinition ofAgent(Fields fields, String id, String caller) {
     for (String field : UNSUPPORTED_FIELDS) {
       if (fields.isSet(field)) {
-        throw Exchange.invalid("Mooring has TTL, HTTP, TCP and gRPC checks, and no " + field);
+        throw Exchange.invalid(
+            "Unsupported check field "
+                + field
+                + ": Mooring supports only TTL, HTTP, TCP and gRPC checks");
       }
     }
     long ttlSeconds = (millis(fields, "TTL") + 999) / 1_000;
@@ -65,7 +68,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     boolean hasTtl = ttlSeconds > 0;
     boolean hasProbe = !url.isEmpty();
     if (hasTtl == hasProbe) {
-      throw Exchange.invalid("Invalid check: it needs either a TTL, or one of HTTP, TCP and GRPC");
+      throw Exchange.invalid("Invalid check: specify exactly one of TTL, HTTP, TCP or GRPC");
     }
     long removalMs = removalMs(fields);
     Probe probe = hasProbe ? valid(() -> probeOf(fields, escaped(url)).onBehalfOf(caller)) : null;

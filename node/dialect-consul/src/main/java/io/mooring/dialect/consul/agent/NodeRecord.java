@@ -98,7 +98,7 @@ public final class NodeRecord {
       Agent agent, String address, Map<String, String> meta, @Nullable Draft earlier) {
     if (agent.node().length() > ConsulLimits.NAME_CHARS) {
       throw Exchange.invalid(
-          "The name of a node has at most " + ConsulLimits.NAME_CHARS + " characters");
+          "Node name must not exceed " + ConsulLimits.NAME_CHARS + " characters");
     }
     Draft node = Draft.of(keyOf(agent), ConsulSettings.DIALECT, List.of(urlOf(address)), meta);
     if (earlier != null) {

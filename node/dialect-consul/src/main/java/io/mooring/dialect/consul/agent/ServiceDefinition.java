@@ -77,7 +77,7 @@ public record ServiceDefinition(
     int longestName = Math.max(name.length(), id.length() + node.name().length());
     if (name.isEmpty() || longestName > ConsulLimits.NAME_CHARS) {
       throw Exchange.invalid(
-          "Missing service name, or a name or an id of more than "
+          "Missing service name, or the name or ID exceeds "
               + ConsulLimits.NAME_CHARS
               + " characters");
     }
@@ -124,11 +124,10 @@ public record ServiceDefinition(
         || service.isSet("Proxy")
         || service.isSet("Connect")
         || service.object("Connect").has("SidecarService")) {
-      throw Exchange.invalid("Mooring has no service mesh: leave out Kind, Proxy and Connect");
+      throw Exchange.invalid("Service mesh is not supported: omit Kind, Proxy and Connect");
     }
     if (service.isSet("SocketPath") || service.isSet("Ports")) {
-      throw Exchange.invalid(
-          "A service has one Address and one Port here: no SocketPath, no Ports");
+      throw Exchange.invalid("SocketPath and Ports are not supported: use Address and Port");
     }
   }
 

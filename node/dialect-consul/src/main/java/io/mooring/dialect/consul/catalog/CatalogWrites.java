@@ -241,7 +241,8 @@ public final class CatalogWrites {
               found -> {
                 if (!found.isEmpty()) {
                   throw Exchange.invalid(
-                      "This check only shows the status of its service; change or remove that");
+                      "This check mirrors the status of its service; update or deregister the"
+                          + " service instead");
                 }
                 return found;
               });
@@ -273,7 +274,7 @@ public final class CatalogWrites {
       String key = new String(named.instance().key(), StandardCharsets.UTF_8);
       if (!key.equals(named.name().servingKey()) && !key.equals(named.name().standbyKey())) {
         throw Exchange.invalid(
-            "This instance is a key that another framework has written; stop or drain it there");
+            "This instance was registered by another framework; stop or drain it there");
       }
       return instances.deregister(call.requester(), named.name());
     }

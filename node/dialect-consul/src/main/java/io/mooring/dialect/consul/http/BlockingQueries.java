@@ -213,7 +213,7 @@ public final class BlockingQueries {
     /** Ends the wait of a client that has gone. */
     void cancel() {
       if (leave()) {
-        answer.fail(Exchange.error(Code.CANCELLED, "the client has gone"));
+        answer.fail(Exchange.error(Code.CANCELLED, "the client disconnected"));
       }
     }
 

@@ -137,7 +137,8 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
         fields.text("Datacenter"), fields.text("Partition"), fields.text("PeerName"));
     List<String> allowed = List.of("", Namespace.DEFAULT.name(), namespace().name());
     if (!allowed.contains(fields.text("Namespace"))) {
-      throw Exchange.invalid("The body has another Namespace than the request; use ?ns=");
+      throw Exchange.invalid(
+          "The Namespace in the body does not match the request's namespace; use ?ns=");
     }
   }
 

@@ -54,7 +54,7 @@ public final class ConsulApi implements WebApi {
   private final Map<String, Set<String>> methodsByPattern = new HashMap<>();
 
   /**
-   * Creates an API without routes.
+   * Creates an API that serves only the root page.
    *
    * @param callerNode names the node of a caller after its host
    */
@@ -63,6 +63,11 @@ public final class ConsulApi implements WebApi {
     this.callerNode = callerNode;
     this.registry = registry;
     this.settings = settings;
+    // Load balancers use this page as their health check, and some match its text.
+    routes.add(
+        RouteTable.ANY_METHOD,
+        "/",
+        exchange -> Future.succeededFuture(HttpReply.text(200, "Consul Agent")));
   }
 
   /**
@@ -123,7 +128,7 @@ public final class ConsulApi implements WebApi {
       try {
         login = ofToken(request.getParam("token"));
       } catch (IllegalArgumentException e) {
-        throw Exchange.invalid("the query has a malformed escape");
+        throw Exchange.invalid("invalid percent-encoding in the query string");
       }
     }
     return login;
@@ -148,9 +153,9 @@ public final class ConsulApi implements WebApi {
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     if (exchange.rawPath().startsWith(ROOT + "acl/")) {
-      return HttpReply.text(401, "ACL support disabled: a token is USER:PASSWORD of Mooring");
+      return HttpReply.text(401, "ACL support disabled: use a Mooring USER:PASSWORD as the token");
     }
-    return HttpReply.text(404, "Mooring does not have this part of Consul's API");
+    return HttpReply.text(404, "Mooring does not support this Consul API endpoint");
   }
 
   /** Consul redirects these paths. A 404 would tell a client that there are no keys. */

@@ -43,10 +43,11 @@ public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes
   /** Throws unless a request means this cluster. Each name may be empty. */
   void requireLocal(String wantedDatacenter, String partition, String peer) {
     if (!wantedDatacenter.isEmpty() && !wantedDatacenter.equals(datacenter)) {
-      throw Exchange.error(Code.INTERNAL, "No path to datacenter: there is only " + datacenter);
+      throw Exchange.error(
+          Code.INTERNAL, "No path to datacenter: the only datacenter is " + datacenter);
     }
     if (!Set.of("", "default").contains(partition) || !peer.isEmpty()) {
-      throw Exchange.invalid("Mooring has no partitions and no peerings");
+      throw Exchange.invalid("Admin partitions and cluster peering are not supported");
     }
   }
 

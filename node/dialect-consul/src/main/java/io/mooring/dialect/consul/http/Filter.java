@@ -74,6 +74,10 @@ public final class Filter {
               + "|(?s:\\[.*)[\\x00-\\u1c7f]-(?:\\\\?[^\\x00-\\u1c7f]|\\\\x\\{0*+\\p{XDigit}{4})");
 
   private final List<String> tokens = new ArrayList<>();
+
+  /** Where each token starts. Errors give positions, because a token may be a secret. */
+  private final List<Integer> starts = new ArrayList<>();
+
   private final JsonObject sample;
   private final LongConsumer reserve;
   private int next;
@@ -85,9 +89,10 @@ public final class Filter {
     Matcher token = TOKEN.matcher(text);
     for (int at = 0; at < text.length(); at = token.end()) {
       if (!token.region(at, text.length()).lookingAt()) {
-        throw refuse("unexpected character at " + (at + 1));
+        throw refuse("unexpected character at position " + (at + 1));
       }
       tokens.add(token.group(1));
+      starts.add(token.start(1));
     }
   }
 
@@ -103,13 +108,13 @@ public final class Filter {
       return any -> true;
     }
     if (text.length() > ConsulLimits.FILTER_CHARS) {
-      throw refuse("it has more than " + ConsulLimits.FILTER_CHARS + " characters");
+      throw refuse("the expression exceeds " + ConsulLimits.FILTER_CHARS + " characters");
     }
     reserve.accept((long) CHAR_BYTES * text.length());
     Filter parser = new Filter(text, sample, reserve);
     Predicate<JsonObject> test = parser.expression(0);
     if (parser.next < parser.tokens.size()) {
-      throw refuse("unexpected " + parser.take());
+      throw parser.refuseAt(parser.next, "unexpected token");
     }
     return test;
   }
@@ -118,9 +123,13 @@ public final class Filter {
     return Exchange.invalid("Failed to create boolean expression evaluator: " + reason);
   }
 
+  private EtcdException refuseAt(int token, String reason) {
+    return refuse(reason + " at position " + (starts.get(token) + 1));
+  }
+
   private String take() {
     if (next == tokens.size()) {
-      throw refuse("it ends too early");
+      throw refuse("unexpected end of expression");
     }
     return tokens.get(next++);
   }
@@ -153,7 +162,7 @@ public final class Filter {
 
   private Predicate<JsonObject> factor(int depth) {
     if (depth > MAX_DEPTH) {
-      throw refuse("it is nested too deeply");
+      throw refuse("the expression is nested too deeply");
     }
     if (accept("not")) {
       return factor(depth + 1).negate();
@@ -174,6 +183,7 @@ public final class Filter {
       return selecting(left, negatedIf(negated, Filter::isEmpty));
     }
     boolean negated = accept("not");
+    int operatorToken = next;
     String operator = take();
     List<String> right = path();
     if (operator.equals("in")) {
@@ -181,17 +191,17 @@ public final class Filter {
       return selecting(right, negatedIf(negated, found -> contains(found, element)));
     }
     if (negated && (operator.equals("==") || operator.equals("!="))) {
-      throw refuse("unknown operator " + operator);
+      throw refuseAt(operatorToken, "unknown operator");
     }
-    return selecting(left, negatedIf(negated, comparison(operator, String.join(".", right))));
+    return selecting(left, negatedIf(negated, comparison(operatorToken, String.join(".", right))));
   }
 
   private static Predicate<Object> negatedIf(boolean negated, Predicate<Object> test) {
     return negated ? test.negate() : test;
   }
 
-  private Predicate<Object> comparison(String operator, String value) {
-    return switch (operator) {
+  private Predicate<Object> comparison(int operatorToken, String value) {
+    return switch (tokens.get(operatorToken)) {
       case "==" -> found -> isEqual(found, value);
       case "!=" -> found -> !isEqual(found, value);
       case "contains" -> found -> contains(found, value);
@@ -199,7 +209,7 @@ public final class Filter {
         com.google.re2j.Pattern pattern = compile(value);
         yield found -> found instanceof String text && pattern.matcher(text).find();
       }
-      default -> throw refuse("unknown operator " + operator);
+      default -> throw refuseAt(operatorToken, "unknown operator");
     };
   }
 
@@ -221,7 +231,8 @@ public final class Filter {
       throw refuse("the regular expression is too large");
     }
     if (IGNORES_CASE.matcher(expression).find() && UNFOLDABLE.matcher(expression).find()) {
-      throw refuse("(?i) cannot be combined with U+1C80 to U+1C88, or a range that may have them");
+      throw refuse(
+          "(?i) cannot be combined with U+1C80 to U+1C88, or a range that may include them");
     }
     reserve.accept(size * INSTRUCTION_BYTES);
     try {
@@ -232,7 +243,7 @@ public final class Filter {
       }
       return pattern;
     } catch (PatternSyntaxException e) {
-      throw refuse(e.getDescription());
+      throw refuseAt(next - 1, "invalid regular expression");
     }
   }
 
@@ -260,11 +271,11 @@ public final class Filter {
       try {
         return String.valueOf(Json.decodeValue(token));
       } catch (DecodeException e) {
-        throw refuse("a malformed escape in " + token);
+        throw refuseAt(next - 1, "invalid escape sequence in the string");
       }
     }
     if (!token.matches("[\\w/-]+")) {
-      throw refuse("unexpected " + token);
+      throw refuseAt(next - 1, "unexpected token");
     }
     return token;
   }

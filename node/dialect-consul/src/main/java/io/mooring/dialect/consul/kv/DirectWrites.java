@@ -163,7 +163,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
     needsMarks(write)
         .compose(needed -> needed ? mark(write) : Future.succeededFuture())
         .andThen(ended -> marking = false)
-        .onFailure(cause -> LOG.debug("a write of the KV has no mark yet", cause))
+        .onFailure(cause -> LOG.debug("failed to mark a direct KV write; will retry", cause))
         .onSuccess(marked -> onMarked(write));
   }
 

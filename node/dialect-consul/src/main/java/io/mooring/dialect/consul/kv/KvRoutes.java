@@ -175,7 +175,7 @@ public final class KvRoutes {
   private static String sessionId(Call call, String parameter) {
     if (!JsonFields.isUuid(call.text(parameter))) {
       throw Exchange.error(
-          Code.INTERNAL, "invalid session: ?" + parameter + " needs the id of one");
+          Code.INTERNAL, "invalid session: ?" + parameter + " requires a session ID");
     }
     return call.text(parameter);
   }

@@ -58,7 +58,7 @@ public record TxnOperation(
       return Stream.of(values())
           .filter(verb -> verb.name().toLowerCase(Locale.ROOT).replace('_', '-').equals(word))
           .findAny()
-          .orElseThrow(() -> Exchange.invalid("Mooring has no KV verb \"" + word + "\""));
+          .orElseThrow(() -> Exchange.invalid("unknown or unsupported KV verb"));
     }
   }
 
@@ -76,7 +76,7 @@ public record TxnOperation(
     String session = verb.needsSession() ? kv.text("Session") : "";
     boolean checksThatUnlocked = verb == Verb.CHECK_SESSION && session.isEmpty();
     if (verb.needsSession() && !checksThatUnlocked && !JsonFields.isUuid(session)) {
-      throw Exchange.invalid("invalid session: this verb needs the id of one");
+      throw Exchange.invalid("invalid session: this verb requires a session ID");
     }
     return new TxnOperation(
         verb, root + name, valueOf(kv), unsigned(kv, "Flags"), unsigned(kv, "Index"), session);
@@ -95,7 +95,7 @@ public record TxnOperation(
     try {
       return value == null ? 0 : Long.parseUnsignedLong(value.toString());
     } catch (NumberFormatException malformed) {
-      throw Exchange.invalid(name + " must be a number of 64 bits without a sign");
+      throw Exchange.invalid(name + " must be an unsigned 64-bit integer");
     }
   }
 

@@ -89,7 +89,7 @@ public final class TxnRoute {
     for (Fields element : JsonFields.ofBody(JsonObject.of("body", body)).objects("body")) {
       if (!element.has("KV")
           || Stream.of("Node", "Service", "Check", "Session").anyMatch(element::has)) {
-        throw Exchange.invalid("A transaction has only operations of the KV here");
+        throw Exchange.invalid("Only KV operations are supported in transactions");
       }
       call.requireInScope(element.object("KV"));
       TxnOperation operation = TxnOperation.parse(element.object("KV"), root);

@@ -129,7 +129,7 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
     // A step has the values of its locks in memory, so all sweeps divide one step among them.
     sessions
         .finish(store.root(), id, () -> Sessions.LOCKS_PER_STEP / sweeping.size())
-        .onFailure(cause -> LOG.debug("a session is not destroyed yet", cause))
+        .onFailure(cause -> LOG.debug("failed to destroy a session; will retry", cause))
         .onComplete(done -> loop.execute(() -> onSwept(id)));
   }
 

@@ -87,7 +87,8 @@ public final class Sessions {
   private static void requireBelow(int limit, long count, String scope) {
     if (count >= limit) {
       throw Exchange.error(
-          Code.RESOURCE_EXHAUSTED, "there are " + limit + " sessions already in this " + scope);
+          Code.RESOURCE_EXHAUSTED,
+          "session limit reached: this " + scope + " already has " + limit + " sessions");
     }
   }
 

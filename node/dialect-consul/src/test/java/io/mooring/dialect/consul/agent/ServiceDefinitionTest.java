@@ -115,16 +115,16 @@ public class ServiceDefinitionTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "'Kind':'connect-proxy' | no service mesh",
-        "'Connect':{'SidecarService':{}} | no service mesh",
-        "'Check':{'Args':['ls'],'Interval':'1s'} | no Args",
+        "'Kind':'connect-proxy' | Service mesh is not supported",
+        "'Connect':{'SidecarService':{}} | Service mesh is not supported",
+        "'Check':{'Args':['ls'],'Interval':'1s'} | Unsupported check field Args",
         "'Check':{'TCP':'a:1'} | Interval must be > 0",
         "'Check':{'TTL':'5'} | must be a duration",
         "'Check':{'TTL':'5s','Status':'up'} | Invalid check status",
         "'Address':'0.0.0.0' | Invalid service address",
         "'Address':'a/b' | Invalid service address",
-        "'SocketPath':'/a' | no SocketPath",
-        "'Port':'80' | Port must be a whole number"
+        "'SocketPath':'/a' | SocketPath and Ports are not supported",
+        "'Port':'80' | Port must be an integer"
       })
   void whatCannotBeDoneIsRefused(String field, String reason) {
     assertThatThrownBy(() -> parse(("{'Name':'a'," + field + "}").replace('\'', '"')))

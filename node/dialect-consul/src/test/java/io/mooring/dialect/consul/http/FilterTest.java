@@ -32,6 +32,19 @@ class FilterTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "Service.Service == a hunter2",
+        "Service.Service hunter2 a",
+        "Service.Service == \"hunter2\\q\""
+      })
+  void aSyntaxErrorGivesThePositionInsteadOfTheText(String filter) {
+    assertThatThrownBy(() -> test(filter))
+        .hasMessageContaining("at position")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
         "Service.Service == pay",
         "Service.Port == 80 and Service.Meta.zone != `eu-2`",
         "\"a b\" in Service.Tags",

@@ -137,7 +137,7 @@ final class Faults implements AutoCloseable {
       cluster.advance(time);
     } catch (IllegalStateException e) {
       // A busy machine may cause an election at any time. The model sees it by the term.
-      if (!e.getMessage().contains("lost its leadership")) {
+      if (!e.getMessage().contains("lost leadership")) {
         throw e;
       }
     }

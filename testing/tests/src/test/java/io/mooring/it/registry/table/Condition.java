@@ -246,8 +246,8 @@ abstract class Condition {
       super(site);
       String large =
           "{\"Name\":\"big\",\"ID\":\"%d\",\"Meta\":{\"x\":\"" + "x".repeat(20_000) + "\"}}";
-      assertThat(untilRefused("agent/service/register", large)).contains("catalogue");
-      assertThat(untilRefused("session/create", "{}")).contains("sessions already");
+      assertThat(untilRefused("agent/service/register", large)).contains("catalog");
+      assertThat(untilRefused("session/create", "{}")).contains("session limit reached");
       assertThat(noisy.send("PUT /v1/kv/large", "x".repeat(400_000)).body()).isEqualTo("true");
     }
 
