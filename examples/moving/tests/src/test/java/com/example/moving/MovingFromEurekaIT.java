@@ -90,7 +90,7 @@ class MovingFromEurekaIT {
 
   @Test
   void noStepCostsAnApplicationItsInstances() throws Exception {
-    List<String> atEureka = guide.code("The way back");
+    List<String> atEureka = guide.code("Rolling back");
     List<String> atMooring = guide.code("3.");
     Process eureka = startEureka(atEureka);
     assertEquals(204, registerBatch(eurekaUrl));
