@@ -29,23 +29,23 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   ERROR_WORDING(
       "Consul's errors name its own code. The phrases that clients look for are the same",
-      "Errors and the default texts of checks have other words",
+      "Errors and default check texts are worded differently",
       ConsulDifference::isOtherWording),
 
   ERROR_STATUS(
       "Clients repeat a request after 500, which cannot help if the request is wrong",
-      "A wrong request gets 400 or 404",
+      "An invalid request gets 400 or 404",
       it -> it.hasStatuses(500, 400) || it.hasStatuses(500, 404)),
 
   MALFORMED_OPERATION(
       "409 tells a client that a condition has failed, and that it may try again",
-      "A wrong request gets 400 or 404",
+      "An invalid request gets 400 or 404",
       it -> it.hasStatuses(409, 400),
       put("txn", "[{'KV':{'Verb':'set'}}]")),
 
   UNKNOWN_ID(
       "Newer servers answer 404, too. It shows that the caller has reached another node",
-      "So does the deregistration of an unknown id",
+      "Deregistering an unknown ID gets 404",
       it -> it.on("agent/(service|check)/deregister/.*") && it.hasStatuses(200, 404)),
 
   NO_REDIRECT(
@@ -66,7 +66,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   MORE_FIELDS_OF_AGENT(
       "The agent's routes read the catalog, and so have its indexes and the types of checks",
-      "Reads below `agent` have the fields of the catalog",
+      "Reads under `agent` return the catalog's fields",
       it ->
           (it.on("agent/.*") && it.at("CreateIndex|ModifyIndex") && isEmpty(it.consul().value()))
               || (it.on("agent/health/.*") && it.at("Type") && isEmpty(it.consul().value()))),
@@ -85,7 +85,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   SESSION_BEFORE_DELAY(
       "A client whose session has ended should learn that, and not wait for the lock delay",
-      "`acquire` with an ended session fails, also during a lock delay",
+      "`acquire` with an invalidated session fails, even during a lock delay",
       it ->
           it.hasStatuses(200, 500)
               && it.consul().body().equals("false")
@@ -93,7 +93,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   TXN_ALWAYS_RAISES_INDEX(
       "To compare the values, a transaction would have to read them, within its limit",
-      "`set` raises the index even if the value stays",
+      "`set` raises the index even if the value is unchanged",
       it -> it.at("ModifyIndex") && it.consul().text().equals("unchanged"),
       put("kv/same"),
       Server.ALL_KEYS,
@@ -102,7 +102,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   TXN_KEEPS_CREATE_INDEX(
       "A transaction of the store writes a key only once, so a delete and a set become one put",
-      "A key that it deletes and sets again keeps its `CreateIndex`",
+      "A key that is deleted and set again keeps its `CreateIndex`",
       it ->
           it.at("CreateIndex")
               && it.consul().text().equals("raised")
@@ -117,7 +117,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   TXN_OF_KV_ONLY(
       "No known program needs the operations on nodes, services and checks",
-      "It has only the verbs of KV",
+      "Only KV verbs are supported",
       it -> it.hasStatuses(200, 400),
       put("txn", "[{'Node':{'Verb':'set','Node':{'Node':'n1','Address':'10.0.0.1'}}}]")),
 
@@ -155,13 +155,13 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   CHECKS_BESIDE_NO_NODE_CHECKS(
       "Consul drops Checks beside an empty NodeChecks, so that the session would outlast them",
-      "Its `Checks` always count",
+      "Its `Checks` always apply",
       it -> it.hasStatuses(200, 500),
       put("session/create", "{'Checks':['unknown'],'NodeChecks':[]}")),
 
   CHECKS_AS_NODE_CHECKS(
       "Checks is the older name of NodeChecks, and a session stores one list for both",
-      "and show among `NodeChecks`",
+      "and are listed in `NodeChecks`",
       ConsulDifference::isMergedListOfChecks),
 
   // Nodes.
@@ -189,7 +189,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   NODE_NAME_CASE(
       "The name is a part of the keys of the node's instances",
-      "Names of nodes match only in their own case",
+      "Node names are matched case-sensitively",
       it -> it.at("body") && it.mooring().value() == null,
       put("catalog/register", "{'Node':'n1','Address':'10.0.0.1'}"),
       get("catalog/node/N1")),
@@ -219,7 +219,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   DEFAULT_TEXTS(
       "No agent reports that it is alive, and only people read the default reason of maintenance",
-      "Errors and the default texts of checks have other words",
+      "Errors and default check texts are worded differently",
       it ->
           it.at("\\[.* serfHealth]/Output")
               || (it.at("Notes")
@@ -229,7 +229,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   CURRENT_TAGS_IN_CHECKS(
       "Consul's checks keep the name and the tags that their service had earlier",
-      "A check shows the present name and tags of its service",
+      "A check shows the current name and tags of its service",
       ConsulDifference::followsFromOutdatedCheck),
 
   DEFAULT_WEIGHT(
@@ -257,7 +257,7 @@ enum ConsulDifference implements KnownDifferences.Difference {
 
   ANY_META_KEY(
       "Other protocols have keys with dots",
-      "A key of `Meta` may have any characters",
+      "`Meta` keys may contain any characters",
       it -> it.hasStatuses(400, 200),
       put("agent/service/register", "{'Name':'pay','Meta':{'a.b':'c'}}")),
 

@@ -27,7 +27,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   TIMES(
       "Heartbeats write nothing, and a repeated registration must not change the stored value.",
-      "`lastRenewalTimestamp` and the other times of a lease are those of the first registration") {
+      "`lastRenewalTimestamp` and the other lease timestamps are those of the first registration") {
     @Override
     boolean explainsForm(Comparison both, String path) {
       boolean isServersTime = path.endsWith("Timestamp") && !path.endsWith("/lastDirtyTimestamp");
@@ -49,7 +49,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   EMPTY_VALUES(
       "Clients send an absent field in three ways. Java's client loads a class that is named.",
-      "Empty fields are left out, and metadata name no Java class") {
+      "Empty fields are omitted, and metadata does not name a Java class") {
     @Override
     boolean explainsForm(Comparison both, String path) {
       boolean isEmptyField =
@@ -91,7 +91,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   VIP_CASE(
       "Spring ignores the case, and names from other protocols have any.",
-      "A VIP matches in any case") {
+      "VIP lookups are case-insensitive") {
     @Override
     boolean explainsForm(Comparison both, String path) {
       if (!(both instanceof Read read) || !read.path().endsWith("vips/pay")) {
@@ -122,7 +122,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   MALFORMED_CALL(
       "The fault is the caller's, and 500 would send it to its next URL.",
-      "A malformed call gets 400, where Eureka may answer 500") {
+      "A malformed request gets 400, where Eureka may return 500") {
     @Override
     boolean explainsState(Write write, String path) {
       boolean unchangedAtEureka = write.eurekaKept(STATUS) && write.eurekaKept(TIMESTAMP);
@@ -173,7 +173,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   REMOVAL_SHOWS_OWN_STATUS(
       "Eureka forgets the own status, and the instance gets no calls until it registers again.",
-      "Removing an override shows the reported status at once") {
+      "Removing an override shows the reported status immediately") {
     @Override
     boolean explainsState(Write write, String path) {
       boolean removes =
@@ -240,7 +240,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   LATE_CANCEL(
       "It may be that of the process that used Eureka before, under the same id.",
-      "An Eureka server cannot cancel an instance that has moved to Mooring") {
+      "A Eureka server cannot cancel an instance that has migrated to Mooring") {
     @Override
     boolean explainsState(Write write, String path) {
       return write.is(CANCEL)
@@ -268,7 +268,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   PEER_REPAIRS_OVERRIDE(
       "Eureka's servers do not repeat a status call that was lost.",
-      "Its heartbeats and registrations repair a status or an override that was lost on the way") {
+      "Replicated heartbeats and registrations repair a status or override update that was lost") {
     @Override
     boolean explainsState(Write write, String path) {
       if (!write.call().isFromPeer() || !write.ofPeer()) {
@@ -287,7 +287,7 @@ enum EurekaDifference implements KnownDifferences.Difference {
 
   OVERRIDE_FROM_HERE_HOLDS(
       "A peer's document is older than an override that was set or removed here a moment ago.",
-      "An override that you set or remove at Mooring holds until the Eureka server has it, too") {
+      "An override set or removed in Mooring takes precedence until it has reached Eureka") {
     @Override
     boolean explainsState(Write write, String path) {
       if (!write.call().isFromPeer()) {
