@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  */
 enum JdkDifference {
   LEAF_USAGE(
-      "the key usage and Netscape's type of a leaf",
+      "a leaf's key usage and Netscape certificate type",
       "KeyUsage does not allow|incorrect KeyUsage|Netscape cert type",
       chain ->
           lacksDigitalSignature(chain.get(0))
               || has(chain.get(0), MiscObjectIdentifiers.netscapeCertType)),
 
   EMPTY_USAGE(
-      "a key usage or an extended key usage that names nothing",
+      "an empty key usage or extended key usage",
       "KeyUsage|key usage",
       any(JdkDifference::hasEmptyUsage)),
 
@@ -45,12 +45,12 @@ enum JdkDifference {
       any(JdkDifference::hasEmptyName)),
 
   KEY_IDENTIFIER(
-      "an authority key identifier that is not that of the issuer",
+      "an authority key identifier that does not match the issuer",
       "does not chain with any of the trust anchors",
       anyPair(JdkDifference::keyIdentifiersDiffer)),
 
   CRITICAL_DISTRIBUTION_POINTS(
-      "critical distribution points of revocation lists",
+      "critical CRL distribution points",
       "unrecognized critical extension",
       any(it -> isCritical(it, Extension.cRLDistributionPoints))),
 
@@ -65,7 +65,7 @@ enum JdkDifference {
       anyPair(JdkDifference::constrainsSubject)),
 
   SUBDOMAIN(
-      "a subdomain of a permitted host, in a URI or an address of e-mail",
+      "a subdomain of a permitted host in a URI or email address",
       "name constraints check failed",
       anyPair(JdkDifference::constrainsSubdomain)),
 
@@ -75,7 +75,7 @@ enum JdkDifference {
       any(JdkDifference::hasBaseDistance)),
 
   IRREGULAR_CONSTRAINT(
-      "irregular name constraints, and irregular names below them",
+      "irregular name constraints, and irregular names under them",
       // The JDK also throws runtime exceptions for these.
       "name constraint|RFC822Name|IndexOutOfBounds|NullPointer",
       anyPair(JdkDifference::hasIrregularNames)),
