@@ -19,7 +19,7 @@
     </license>
   </licenses>
 
-  <!-- The publisher sets these properties; see "A release" in CONTRIBUTING.md. -->
+  <!-- The publisher sets these properties; see "Making a release" in CONTRIBUTING.md. -->
   <url>${release.url}</url>
   <developers>
     <developer>
