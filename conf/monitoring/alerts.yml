@@ -243,14 +243,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: health warning {{ $labels.danger }} is active on {{ $labels.instance }}'
-          description: 'See the console overview for what to do, or search the server log for "{{ $labels.danger }}".'
+          description: 'See the console overview for what to do, or search the server log for "health warning {{ $labels.danger }}".'
       - alert: MooringClientsNearCapacity
         expr: mooring_client_share_held{job=~".*(mooring|etcd).*"} / mooring_client_share_capacity > 0.8
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: clients are using {{ $value | humanizePercentage }} of the {{ $labels.resource }} available on {{ $labels.instance }}'
-          description: 'New watchers or connections from the heaviest user are rejected, and large deletes may be too. The server log identifies that client. Fix its leak, or increase the heap or max-connections.'
+          description: 'New watchers or connections from the largest consumer are rejected, and large deletes may be too. The server log identifies that client. Fix its leak, or increase the heap or max-connections.'
       - alert: MooringProbesHeld
         expr: mooring_health_checks_held{job=~".*(mooring|etcd).*"} > 0
         labels: {severity: critical}

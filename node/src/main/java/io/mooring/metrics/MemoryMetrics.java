@@ -59,7 +59,7 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_client_share_capacity",
-        "Limit on each resource for all clients combined. The heaviest users are rejected before it"
+        "Limit on each resource for all clients combined. The largest consumers are rejected before it"
             + " is reached.",
         RESOURCE,
         series -> {

@@ -389,7 +389,7 @@ class BackupRestoreTest {
     bucket("key").remove(revision(399, ""));
     bucket("key").put(revision(400, ""), bytes("no protobuf"));
     store(backup, true);
-    assertRefusedWithoutHash("damaged: the value at revision 400.0");
+    assertRefusedWithoutHash("corrupted: the value at revision 400.0");
     assertThat(data).isEmptyDirectory();
     assertThat(directory.resolve(".data.restoring")).doesNotExist();
   }

@@ -133,7 +133,10 @@ public final class EngineGenerations implements EngineDirectories {
       if (isCommitted(announced, logBeginning)) {
         if (!Files.isDirectory(member.resolve(announced.name))) {
           throw DataDirectory.refuse(
-              root, "member/" + announced.name + ", which replaced the previous store, is missing");
+              root,
+              "member/"
+                  + announced.name
+                  + " is missing, but it has already replaced the previous store");
         }
         LOG.info("completing the installation of {} ({})", announced.name, announced.condition);
         adopt();

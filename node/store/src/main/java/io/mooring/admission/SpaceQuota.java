@@ -107,7 +107,7 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return MooringError.TOO_LITTLE_SPACE.error(
         "the heap for the memory engine: clients are using "
             + (lentBytes >> 20)
-            + " MiB of it, and the heaviest user is "
+            + " MiB of it, and the largest consumer is "
             + clients.largestHolder(ClientShares.Resource.MEMORY));
   }
 }

@@ -172,7 +172,7 @@ enum Mutant {
 
   LOG_NOT_SYNCED(
       "the log does not sync its writes",
-      "damaged|R2|R3|R11",
+      "damaged|corrupted|R2|R3|R11",
       "log.SegmentLog",
       "file.sync();",
       ""),
@@ -209,13 +209,13 @@ enum Mutant {
       "SegmentScanner.NOT_FOUND;"),
   SHORT_WRITE_IGNORED(
       "the log does not continue a short write",
-      "damaged|R2|R3|R11",
+      "damaged|corrupted|R2|R3|R11",
       "log.SegmentLog",
       "FileStore.writeFully(file, buffer, tail.position());",
       "file.write(buffer, tail.position());"),
   SYNC_RETRIED(
       "the log repeats a failed sync",
-      "damaged|R2|R3|R11",
+      "damaged|corrupted|R2|R3|R11",
       "log.SegmentLog",
       "file.sync();",
       "try { file.sync(); } catch (IOException first) { file.sync(); }"),

@@ -112,7 +112,7 @@ class ClientCapacityIT {
       keys += Stores.TXN_KEYS;
       reply = Stores.putKeys(writer, keys, 0);
     }
-    assertThat(reply.status().getDescription()).contains("the heaviest user is " + LEAK);
+    assertThat(reply.status().getDescription()).contains("the largest consumer is " + LEAK);
     assertThat(keys).isGreaterThan(10_000);
     return keys;
   }
