@@ -116,6 +116,15 @@ class LauncherTest {
   }
 
   @Test
+  void globalOptionsBeforeACommandDoNotMakeItAServer() throws Exception {
+    String shortLived = "-XX:TieredStopAtLevel=1";
+    assertThat(run("off", "--endpoints", "a:1", "-w=json", "get", "a")).contains(shortLived);
+    assertThat(run("off", "--insecure-skip-tls-verify", "defrag")).contains(shortLived);
+    assertThat(run("off", "--certs-dir", "get")).doesNotContain(shortLived);
+    assertThat(run("off", "--name", "get")).doesNotContain(shortLived);
+  }
+
+  @Test
   void onlyATrainedJava25WarmsUpAndThatCanBeTurnedOff() throws Exception {
     String warmsUp = "-Dmooring.warmUp=true";
     letExit(0);
@@ -146,7 +155,7 @@ class LauncherTest {
   void aFailedTrainingIsTriedAgainAfterAnHour() throws Exception {
     letExit(1);
     Process only = start("only");
-    assertThat(output(only)).contains("the training has failed");
+    assertThat(output(only)).contains("JVM training failed");
     assertThat(only.waitFor()).isEqualTo(1);
     assertThat(files(".jsa")).isEmpty();
     letExit(0);
