@@ -201,7 +201,7 @@ public final class Commands {
       out.append('\n').append(group.title()).append(":\n");
       for (Line line : group.lines()) {
         String names = String.join(", ", line.commands().stream().map(Commands::nameOf).toList());
-        out.append("  %-23s%s".formatted(names, line.summary())).append('\n');
+        out.append("  %-24s%s".formatted(names, line.summary())).append('\n');
       }
     }
     out.append(

@@ -49,6 +49,7 @@ class CommandSecretsTest {
  status --user ann -Sesame | unknown flag
  put password open Sesame | unexpected argument
  put password -Sesame | unknown flag
+ put --strict /config/a/b.yml password:~*Sesame | does not parse
  register db tcp://a:1 --meta Sesame | invalid value for --meta KEY=VALUE
  get a --endpoints http://ann:Sesame/x@a:b | endpoints
  get a --endpoints http://ann:Sesame,x@a:b | endpoints

@@ -24,8 +24,9 @@ import picocli.CommandLine.Option;
     description = {
       "Defragment the storage of the members at the given endpoints.",
       "",
-      "Returns unused space to the file system, one member at a time. Members keep serving"
-          + " requests. If a member fails, the command continues with the next one and exits with 1.",
+      "Returns unused space to the file system, one member at a time. Mooring members keep"
+          + " serving requests. If a member fails, the command continues with the next one and"
+          + " exits with 1.",
       "",
       "For this command, --command-timeout defaults to 30m per member. With authentication enabled,"
           + " it requires the root role."
@@ -76,7 +77,8 @@ public final class DefragCommand extends ClientCommand {
       await(cluster.client().cluster().defragment(url, timeout(TIMEOUT)));
     } catch (MooringException | IllegalArgumentException e) {
       Exception cause = e instanceof MooringException known ? cluster.explain(known, url) : e;
-      invocation.printError("failed to defragment " + url + ": " + cause.getMessage());
+      String reason = String.valueOf(cause.getMessage()).replace(url + ": ", "");
+      invocation.printError("failed to defragment " + url + ": " + reason);
       return false;
     }
     long tookMs = Duration.ofNanos(System.nanoTime() - startedNs).toMillis();

@@ -69,6 +69,6 @@ class HealthCommandTest {
         .hasMessageContaining("must be http://HOST:PORT");
     assertThatThrownBy(() -> run("http://localhost:port/health"))
         .isInstanceOf(UsageException.class)
-        .hasMessageContaining("localhost:port");
+        .hasMessageContainingAll("http://localhost:", "must be http://HOST:PORT");
   }
 }

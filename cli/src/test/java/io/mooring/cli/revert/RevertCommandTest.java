@@ -165,7 +165,7 @@ class RevertCommandTest {
         .hasMessageContaining("expected sha256");
     Files.writeString(file, "text");
     assertThatThrownBy(() -> terminal().run("revert --prefix b/ --from", file.toString()))
-        .hasMessageEndingWith("not a backup: it is text");
+        .hasMessageEndingWith("not a backup: it is a text file");
     assertThatThrownBy(() -> terminal().run("revert --prefix b/ --from", "" + file.getParent()))
         .hasMessageContaining("not a backup: it is a directory");
   }
