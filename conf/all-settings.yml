@@ -346,10 +346,10 @@
 # Namespace for Consul API requests that do not specify one.
 #consul-namespace: default
 
-# the name of the only datacenter
+# datacenter name that the Consul API reports; there is only one datacenter
 #consul-datacenter: dc1
 
-# a client's node, which is the scope of its ids. caller: its address; host: its host name; shared: one for all
+# how Consul clients map to nodes, which scope service and check IDs: caller (by IP address), host (by host name) or shared (one node for all)
 #consul-nodes: caller
 
 # IP address and port, or an https URL, on which to serve the Eureka API. If empty, the API is disabled.
@@ -358,7 +358,7 @@
 # Namespace for Eureka API requests that do not specify one.
 #eureka-namespace: default
 
-# URLs of all Eureka servers that exchange instances with Mooring, with commas
+# comma-separated URLs of all Eureka servers to replicate instances with
 #eureka-peers:
 
 # Other
