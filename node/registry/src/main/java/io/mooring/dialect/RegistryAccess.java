@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class RegistryAccess {
 
   private static final WireError LOADING =
-      new TransportError(Code.UNAVAILABLE, "mooring: the catalogue is still loading");
+      new TransportError(Code.UNAVAILABLE, "mooring: the catalog is still loading");
 
   /** The parts of the member that all loops share. */
   public record Shared(

@@ -272,7 +272,7 @@ class ConfigIT extends StarterFixture {
     ConfigurableApplicationContext context = start("mooring:");
     assertThat(greeting(context)).isEqualTo("good");
     assertThat(context.getBean(ConfigReload.class).status().refused().toString())
-        .contains(DOCUMENT, "on-profile is malformed");
+        .contains(DOCUMENT, "invalid value for spring.config.activate.on-profile");
   }
 
   @Test

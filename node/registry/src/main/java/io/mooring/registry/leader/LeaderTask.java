@@ -116,7 +116,7 @@ public final class LeaderTask {
     ticking = true;
     Future.succeededFuture(duty)
         .compose(Duty::tick)
-        .onFailure(cause -> LOG.debug("a duty has failed, and is tried again", cause))
+        .onFailure(cause -> LOG.debug("a leader task failed; retrying", cause))
         .onComplete(done -> ticking = false);
   }
 

@@ -85,7 +85,7 @@ public final class MemberSurvey {
 
   /** Declares the danger of members that differ. */
   public static Dangers.Danger declareIn(Dangers dangers) {
-    return dangers.declare("settings-differ", "The members differ in their registry settings");
+    return dangers.declare("settings-differ", "Members have different registry settings");
   }
 
   /** Looks for new connections from now on. */
@@ -183,7 +183,7 @@ public final class MemberSurvey {
       if (answer != null) {
         duties.put(member.getID(), answer.duties);
         if (!answer.difference.isEmpty()) {
-          differences.append("The member %s %s. ".formatted(nameOf(member), answer.difference));
+          differences.append("Member %s %s. ".formatted(nameOf(member), answer.difference));
         }
       }
     }
@@ -193,8 +193,8 @@ public final class MemberSurvey {
     } else {
       danger.raise(
           differences
-              + "Answers, probes and the expiry guard then depend on the member that is asked or"
-              + " leads. Start all members with the same release and the same settings.");
+              + "Responses, probes and the expiry guard may vary with the member that is queried"
+              + " or is the leader. Run all members with the same release and settings.");
     }
   }
 

@@ -8,6 +8,7 @@ import io.mooring.client.Delete;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.it.cluster.Leaders;
+import io.mooring.testing.JsonClient;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
 import io.vertx.core.json.JsonObject;
@@ -278,10 +279,11 @@ class ConsulIT {
 
   @Test
   void theRootPageServesAsAHealthCheck() {
-    assertThat(consul.ok("GET /", "")).isEqualTo("Consul Agent");
-    assertThat(consul.code("HEAD /")).isEqualTo(200);
-    assertThat(consul.code("OPTIONS /")).isEqualTo(200);
-    assertThat(consul.code("GET /other")).isEqualTo(404);
+    ConsulClient root = new ConsulClient(new JsonClient(cluster.member(0).consulUrl().getPort()));
+    assertThat(root.ok("GET /", "")).isEqualTo("Consul Agent");
+    assertThat(root.code("HEAD /")).isEqualTo(200);
+    assertThat(root.code("OPTIONS /")).isEqualTo(200);
+    assertThat(root.code("GET /other")).isEqualTo(404);
   }
 
   @Test

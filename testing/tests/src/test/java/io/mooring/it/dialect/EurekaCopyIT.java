@@ -96,7 +96,7 @@ class EurekaCopyIT {
             .containsExactly("a UP", "b UP", "changed UP", "odd/id UP", "own UP");
         assertThat(health(member)).isEqualTo(200);
       }
-      assertThat(cluster.logs()).contains("pay/refused was refused: port must be");
+      assertThat(cluster.logs()).contains("write for pay/refused: port must be");
       assertThat(new JsonClient(any.clientUrl().getPort()).get("/metrics").body())
           .contains("mooring_dialect_peer_refusals_total{dialect=\"eureka\"}");
     }

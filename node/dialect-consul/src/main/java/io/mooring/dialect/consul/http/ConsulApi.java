@@ -8,6 +8,7 @@ import io.mooring.catalogue.control.Ownership;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.registry.web.Exchange;
 import io.mooring.registry.web.HttpReply;
+import io.mooring.registry.web.HttpTraffic;
 import io.mooring.registry.web.Login;
 import io.mooring.registry.web.RouteTable;
 import io.mooring.registry.web.WebApi;
@@ -64,10 +65,12 @@ public final class ConsulApi implements WebApi {
     this.registry = registry;
     this.settings = settings;
     // Load balancers use this page as their health check, and some match its text.
-    routes.add(
-        RouteTable.ANY_METHOD,
-        "/",
-        exchange -> Future.succeededFuture(HttpReply.text(200, "Consul Agent")));
+    routes
+        .add(
+            RouteTable.ANY_METHOD,
+            "/",
+            exchange -> Future.succeededFuture(HttpReply.text(200, "Consul Agent")))
+        .countsAs(HttpTraffic.Type.LIST);
   }
 
   /**
