@@ -112,7 +112,7 @@ final class ConfigCommand {
           .out()
           .printf(
               "the configuration is valid: member %s, engine %s, data directory %s%n",
-              start.config.name(), start.engine, start.config.dataDir().toAbsolutePath());
+              Secrets.plainPart(start.config.name()), start.engine, Secrets.plainPart(start.config.dataDir().toAbsolutePath().toString()));
       return 0;
     }
   }
