@@ -241,9 +241,7 @@ public final class Commands {
     String hint = meant == null ? Nearest.hint(name, names, "") : Nearest.suggest(meant);
     throw UsageException.invalid(
         "unknown command "
-            + (afterCredentials
-                ? Hints.NOT_SHOWN
-                : ConfigException.quote(Secrets.hideAfterName(name)))
+            + (afterCredentials ? Hints.NOT_SHOWN : ConfigException.quote(name))
             + hint
             + " (see mooring help)");
   }

@@ -112,7 +112,9 @@ final class ConfigCommand {
           .out()
           .printf(
               "the configuration is valid: member %s, engine %s, data directory %s%n",
-              Secrets.plainPart(start.config.name()), start.engine, Secrets.plainPart(start.config.dataDir().toAbsolutePath().toString()));
+              Secrets.plainPart(start.config.name()),
+              start.engine,
+              Secrets.plainPart(start.config.dataDir().toAbsolutePath().toString()));
       return 0;
     }
   }

@@ -267,13 +267,13 @@ public final class ServiceInstance {
         parsed = new URI(url);
       } catch (URISyntaxException e) {
         // The message of the cause has the whole URL.
-        throw new IllegalArgumentException(e.getReason() + ": " + Secrets.hide(url));
+        throw new IllegalArgumentException(e.getReason() + ": " + Secrets.plainPart(url));
       }
       if (parsed.getScheme() == null || !Authority.of(parsed).isComplete()) {
         throw new IllegalArgumentException(
             "an endpoint needs a scheme, a host name or address, and a port from 1 to 65535,"
                 + " as in http://10.0.0.7:8080: \""
-                + Secrets.hide(url)
+                + Secrets.plainPart(url)
                 + "\"");
       }
       urls.add(url);

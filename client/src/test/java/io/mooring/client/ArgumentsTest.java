@@ -40,8 +40,8 @@ class ArgumentsTest {
   @Test
   void refusesSettings() {
     refuses("no endpoint", () -> MooringClient.builder().build());
-    refuses("\"http://...@a:1\"", () -> MooringClient.builder().endpoints("http://u:secret@a:1"));
-    refuses("\"http://...@a:1\"", () -> MooringClient.builder().endpoints("http://u:sec/ret@a:1"));
+    refuses("\"http://...\"", () -> MooringClient.builder().endpoints("http://u:secret@a:1"));
+    refuses("\"http://...\"", () -> MooringClient.builder().endpoints("http://u:sec/ret@a:1"));
     refuses("\"http://u:...\"", () -> MooringClient.builder().endpoints("http://u:sec,ret@a:1"));
     refuses("is plaintext", () -> MooringClient.connect("https://a:1", "http://b:1"));
     refuses("must be positive", () -> MooringClient.builder().timeout(Duration.ZERO));

@@ -25,11 +25,6 @@ public final class Secrets {
   private static final Pattern SECRET_OPTION = Pattern.compile("(?i)-[\\w.-]*" + SECRET_NAME);
   private static final Pattern USER_OPTION = Pattern.compile("-[\\w-]*user");
   private static final Pattern BEFORE_LOGIN = Pattern.compile("(?:[\\w.-]++=){0,3}+[\\w+.-]++://");
-  private static final Pattern BEFORE_VALUE = Pattern.compile("[=:\\s](?=.)", Pattern.DOTALL);
-
-  /** What a list leaves of a URL whose password has a comma: a port that is no number. */
-  private static final Pattern CUT_LOGIN =
-      Pattern.compile("(?:\\w++://)?+[\\w.-]++:(?!\\d*+(?:/|$))");
 
   /** Words, paths, addresses and lists of them. Every other separator may introduce a secret. */
   private static final Pattern PLAIN =
@@ -67,7 +62,8 @@ public final class Secrets {
   }
 
   /**
-   * Returns a value without the login of a URL, a key, and all after a name such as "password=".
+   * Removes URL credentials, keys, and everything after a name such as "password=". This is for
+   * valid options that a report must repeat in full; errors use {@link #plainPart}.
    */
   public static String hide(String value) {
     Matcher secret = BEFORE_SECRET.matcher(value);
@@ -82,25 +78,6 @@ public final class Secrets {
     return (scheme.lookingAt() ? scheme.group() : "")
         + HIDDEN
         + (at < end ? value.substring(at, end) + rest : "");
-  }
-
-  /** Like {@link #hide}, for one address of a list that was split at its commas. */
-  public static String hideInAddress(String address) {
-    int at = address.lastIndexOf('@');
-    if (at >= 0) {
-      return hide(address.contains("://") ? address : HIDDEN + address.substring(at));
-    }
-    Matcher cut = CUT_LOGIN.matcher(address);
-    return cut.lookingAt() ? cut.group() + HIDDEN : hide(address);
-  }
-
-  /** Returns an unknown name without a value that sticks to it, as in {@code ann:password}. */
-  public static String hideAfterName(String word) {
-    Matcher value = BEFORE_VALUE.matcher(word);
-    return hide(
-        value.find() && !word.startsWith("://", value.start())
-            ? word.substring(0, value.end()) + HIDDEN
-            : word);
   }
 
   /** Joins the words of a command line, without their secrets. */

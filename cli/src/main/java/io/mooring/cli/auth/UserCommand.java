@@ -58,7 +58,10 @@ public final class UserCommand {
       return switch (refusal) {
         case USER_NOT_FOUND ->
             "no such user: "
-                + SafeText.of(user.contains(":") ? Secrets.hideAfterName(user) : user)
+                + SafeText.of(
+                    user.contains(":")
+                        ? Secrets.plainPart(user.split(":", 2)[0]) + ":" + Secrets.HIDDEN
+                        : user)
                 + Hints.choices(user, cluster.await(cluster.client().auth().users()));
         case USER_EXISTS ->
             "user %s already exists; to change the password, run: %s"

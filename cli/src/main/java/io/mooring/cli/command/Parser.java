@@ -195,7 +195,7 @@ public final class Parser {
     if (!word.startsWith("-")) {
       return ConfigException.unexpectedArgument(word, mayBeSecret);
     }
-    String typed = Secrets.hideAfterName(word.split("=", 2)[0]); // the value may be a password
+    String typed = Secrets.plainPart(word.split("=", 2)[0]); // the value may be a password
     List<String> known =
         spec.options().stream()
             .filter(option -> !option.hidden())

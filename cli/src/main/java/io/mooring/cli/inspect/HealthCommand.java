@@ -75,7 +75,7 @@ public final class HealthCommand implements Command {
       String cause = reached ? TlsDiagnosis.explain(url.getHost(), port, tls) : null;
       throw new StartException(
           "health: "
-              + Secrets.hide(url.toString())
+              + Secrets.plainPart(url.toString())
               + (cause == null ? " is unreachable: " + e.getMessage() : ": " + cause));
     }
   }

@@ -2,7 +2,6 @@ package io.mooring.member.bootstrap;
 
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.Code;
-import io.mooring.api.error.Secrets;
 import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.base.StartException;
 import io.mooring.client.BlockingClient;
@@ -105,8 +104,7 @@ public final class RemoteCluster implements AutoCloseable {
     try {
       return Endpoint.parse(address.replaceFirst("^(https?://[^/]+)/.*", "$1"), false);
     } catch (IllegalArgumentException e) {
-      throw ConfigException.rule(
-          "endpoints", Secrets.hideInAddress(text), "must be host:port or a URL with both");
+      throw ConfigException.rule("endpoints", text, "must be host:port or a URL with both");
     }
   }
 
