@@ -111,7 +111,7 @@ class BadStartIT {
   @Covers({"B63", "B65", "B73", "B76"})
   void refusesInvalidSettings() throws IOException {
     assertRefused(2, with("--data-dri=x"), "unknown flag \"--data-dri\"", "--data-dir?");
-    assertRefused(1, with("stray"), "unexpected argument \"stray\"");
+    assertRefused(1, with("stray"), "unexpected argument at position");
     assertRefused(
         1,
         List.of("--data-dir=" + data(), "--listen-peer-urls=http://example.com:2380"),
