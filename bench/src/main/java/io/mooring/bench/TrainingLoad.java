@@ -13,6 +13,8 @@ import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.load.RegistryShape.Style;
 import io.mooring.bench.load.RetryStorm;
+import io.mooring.bench.load.Traffic;
+import io.mooring.bench.support.Waits;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +34,10 @@ public final class TrainingLoad {
   private static final KeySpace SPACE = KeySpace.of(5_000, VALUE_BYTES, CLIENTS);
   private static final String CALLS =
       "put=40,compare-and-put=10,get=15,range-10=5,renew=10,renew-each=5,lease=8,delete=4,txn=1";
+
+  private static final int NORMAL_RATE = 1_500;
+  private static final int NORMAL_IN_FLIGHT = 32;
+  private static final int NORMAL_MILLIS = 5_000;
 
   /** Puts in each second. The members recover in the last ones. */
   private static final double[] OVERLOAD_RATES = {2_000, 30_000, 30_000, 0, 0};
@@ -62,6 +68,7 @@ public final class TrainingLoad {
     List<Endpoint> members = endpoints(arguments[1]);
     try (Connector connector = new Connector(1, Connector.Credentials.NONE);
         Load load = Load.connect(connector, members, SPACE, CLIENTS, 1)) {
+      runNormalTraffic(connector, members);
       runRegistry(connector, members, Style.GO);
       runRegistry(connector, members, Style.JAVA);
       fill(connector, members);
@@ -131,9 +138,23 @@ public final class TrainingLoad {
   }
 
   /**
-   * A registry of quiet clients. It comes first, since the JVM notes the branches of a method only
-   * until it is busy, and calls that come alone take other branches than those in a crowd.
+   * Sends requests that arrive one at a time. They come first because the JVM profiles a method
+   * only until it is hot, and single requests take different branches than batches do.
    */
+  private static void runNormalTraffic(Connector connector, List<Endpoint> members)
+      throws IOException {
+    RegistryShape shape = RegistryShape.fleet(INSTANCES).unrenewed();
+    try (Registry registry = new Registry(connector, members, shape)) {
+      registry.register().join();
+      registry.watch().join();
+      Traffic traffic = new Traffic(registry);
+      traffic.start(NORMAL_RATE, NORMAL_IN_FLIGHT);
+      Waits.pause(NORMAL_MILLIS);
+      traffic.stop(TTL_SECONDS).join();
+    }
+  }
+
+  /** Runs a registry whose leases are renewed by timers, and expire. */
   private static void runRegistry(Connector connector, List<Endpoint> members, Style style) {
     RegistryShape shape =
         RegistryShape.quiet(INSTANCES, 4 * WATCHERS, WATCHERS, style).withTtl(TTL_SECONDS);

@@ -13,6 +13,7 @@ import io.mooring.bench.client.Connector.Credentials;
 import io.mooring.bench.client.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
@@ -34,14 +35,20 @@ public record Production(Path certificates) {
 
   /** Returns the flags of a member. */
   public List<String> flags() {
+    List<String> flags = new ArrayList<>(peerFlags());
+    flags.add("--cert-file=" + certificates.resolve("server.crt"));
+    flags.add("--key-file=" + certificates.resolve("server.key"));
+    flags.add("--auth-token-ttl=86400"); // a target idles while the others have their turns
+    return flags;
+  }
+
+  /** Returns the flags for mutual TLS between members. */
+  public List<String> peerFlags() {
     return List.of(
-        "--cert-file=" + certificates.resolve("server.crt"),
-        "--key-file=" + certificates.resolve("server.key"),
         "--peer-cert-file=" + certificates.resolve("peer.crt"),
         "--peer-key-file=" + certificates.resolve("peer.key"),
         "--peer-trusted-ca-file=" + certificates.resolve("peer-ca.crt"),
-        "--peer-client-cert-auth=true",
-        "--auth-token-ttl=86400"); // a target idles while the others have their turns
+        "--peer-client-cert-auth=true");
   }
 
   /** Returns the guide's settings for a registry, without those that name a place. */

@@ -10,6 +10,7 @@ import io.mooring.bench.load.Programs;
 import io.mooring.bench.load.Recorder;
 import io.mooring.bench.load.Registry;
 import io.mooring.bench.load.RegistryShape;
+import io.mooring.bench.load.Traffic;
 import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.Production;
 import io.mooring.cli.cert.CertCommand;
@@ -68,6 +69,9 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
   private static final int PROGRAMS_AT_ONCE = 16;
   private static final RegistryShape SERVICES = RegistryShape.fleet(200);
   private static final RegistryShape DEPLOYED = RegistryShape.fleet(20);
+  private static final RegistryShape NORMAL = RegistryShape.manyServices(40, 4, 4);
+  private static final int NORMAL_RATE = 1_000;
+  private static final int NORMAL_IN_FLIGHT = 8;
   private static final KeySpace KEYS = KeySpace.of(500, 256, CLIENTS);
   private static final String MIX = "put=6,compare-and-put=2,get=3,range-10=1,lease=1,renew-each=1";
   private static final long MEMORY_BYTES = EmbeddedMember.MIN_MEMORY_BYTES;
@@ -174,8 +178,14 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     }
   }
 
+  /** Sends requests in bulk, along with normal traffic. Closing the registry ends that traffic. */
   private void sendRequests(Connector connector, Endpoint member) throws IOException {
-    try (Load load = Load.connect(connector, List.of(member), KEYS, CLIENTS, 1)) {
+    try (Load load = Load.connect(connector, List.of(member), KEYS, CLIENTS, 1);
+        Registry registry = new Registry(connector, List.of(member), NORMAL)) {
+      var unused =
+          registry
+              .register()
+              .thenRun(() -> new Traffic(registry).start(NORMAL_RATE, NORMAL_IN_FLIGHT));
       load.prepare(1);
       Recorder phase =
           load.run(

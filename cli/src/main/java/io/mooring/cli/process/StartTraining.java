@@ -13,6 +13,8 @@ import io.mooring.base.Check;
 import io.mooring.bench.TrainingLoad;
 import io.mooring.bench.client.Connector;
 import io.mooring.bench.client.Endpoint;
+import io.mooring.bench.target.Production;
+import io.mooring.cli.cert.CertCommand;
 import io.mooring.config.CommandLineParser;
 import io.mooring.config.NodeConfig;
 import io.mooring.config.Settings;
@@ -49,10 +51,10 @@ import java.util.stream.IntStream;
  *   <li>Java 17 writes a class archive. Later starts map it instead of loading the classes one by
  *       one. For this a member on each engine, which gets a few requests, is enough.
  *   <li>Java 25 also writes which methods were busy, and how. Later starts compile these methods at
- *       once and well. For this a cluster of three members serves clients under full load for some
- *       seconds, so that the code of leaders, followers, watches, leases and dialects is all there.
- *       Then the members start again, for the code that recovers a store. A warm-up adds TLS and
- *       users.
+ *       once and well. For this three members with mutual TLS serve normal traffic and then full
+ *       load, so that the code of leaders, followers, watches, leases and dialects is all there.
+ *       Then the members start again, for the code that recovers a store. A warm-up adds client TLS
+ *       and users.
  * </ul>
  */
 public final class StartTraining {
@@ -114,9 +116,14 @@ public final class StartTraining {
   }
 
   private static NodeConfig config(Engines engines, String... flags) {
+    return config(engines, List.of(), flags);
+  }
+
+  private static NodeConfig config(Engines engines, List<String> shared, String... flags) {
     String url = "http://127.0.0.1:0";
     List<String> all =
         new ArrayList<>(List.of("--listen-client-urls=" + url, "--advertise-client-urls=" + url));
+    all.addAll(shared);
     all.addAll(List.of(flags));
     if (all.stream().noneMatch(flag -> flag.startsWith("--listen-peer-urls"))) {
       all.add("--listen-peer-urls=" + url);
@@ -130,7 +137,10 @@ public final class StartTraining {
     // Also for clients: a listener on port 0 could get a port that another is about to take.
     List<String> urls = freeLocalUrls(4 * MEMBERS);
     List<String> clients = urls.subList(3 * MEMBERS, 4 * MEMBERS);
-    List<String> peers = urls.subList(0, MEMBERS);
+    List<String> peers =
+        urls.subList(0, MEMBERS).stream().map(url -> url.replace("http:", "https:")).toList();
+    List<String> tls =
+        new Production(CertCommand.forLoopback(directory.resolve("certs"))).peerFlags();
     List<String> eureka = urls.subList(MEMBERS, 2 * MEMBERS);
     List<String> consul = urls.subList(2 * MEMBERS, 3 * MEMBERS);
     String cluster =
@@ -143,6 +153,7 @@ public final class StartTraining {
                 i ->
                     config(
                         engines,
+                        tls,
                         "--name=m" + i,
                         "--storage-engine=" + (i == 0 ? "rocksdb" : "lmdb"),
                         "--engine-option=value-layout=" + (i < 2 ? "separate" : "auto"),
