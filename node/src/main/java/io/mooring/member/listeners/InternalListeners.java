@@ -1,6 +1,7 @@
 package io.mooring.member.listeners;
 
 import io.mooring.base.MemberUrl;
+import io.mooring.base.ParseFailure;
 import io.mooring.base.StartException;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.tls.Tls;
@@ -79,7 +80,11 @@ public final class InternalListeners {
             .connectionHandler(
                 connection -> {
                   connection.exceptionHandler(
-                      cause -> LOG.debug("connection at {} failed", url, cause));
+                      cause ->
+                          LOG.debug(
+                              "connection at {} failed: {}",
+                              url,
+                              ParseFailure.ofConnection(cause)));
                   ResetCodes.install(connection);
                 })
             .requestHandler(handler);

@@ -92,6 +92,7 @@ class PlantedSecretsIT {
       etcd | GET | /console/api/session?token=§ | Authorization: § |
       etcd | GET | /console/api/backup?ticket=§ | Authorization: § |
       etcd | POST | /console/api/documents/check | | {"format":"yaml","text":"password: §"}
+      metrics | GET | /metrics | Authorization: Bearer § |
       consul | GET | /v1/kv/a | X-Consul-Token: ann:§ |
       consul | GET | /v1/kv/a?token=ann:§ | |
       consul | GET | /v1/kv/a | Authorization: Bearer ann:§ |
@@ -156,7 +157,15 @@ class PlantedSecretsIT {
   @Covers("X20")
   void malformedRequestsRevealNoSecret() throws IOException {
     Map<String, Integer> ports =
-        Map.of("etcd", Tools.freePort(), "consul", Tools.freePort(), "eureka", Tools.freePort());
+        Map.of(
+            "etcd",
+            Tools.freePort(),
+            "consul",
+            Tools.freePort(),
+            "eureka",
+            Tools.freePort(),
+            "metrics",
+            Tools.freePort());
     int port = Objects.requireNonNull(ports.get("etcd"));
     Path audit = temp.resolve("audit.log");
     try (ServerProcess server =
@@ -169,6 +178,7 @@ class PlantedSecretsIT {
             "--audit-log=" + audit,
             "--audit-log-leased-keys",
             "--initial-cluster-token=" + SECRET,
+            "--listen-metrics-urls=http://127.0.0.1:" + ports.get("metrics"),
             "--listen-consul=127.0.0.1:" + ports.get("consul"),
             "--listen-eureka=127.0.0.1:" + ports.get("eureka"))) {
       // Without authentication every body is parsed; with it, the credentials are.
@@ -184,6 +194,10 @@ class PlantedSecretsIT {
       }
       sendRequests(ports);
       sendGrpc(port);
+      for (int each : ports.values()) {
+        // A token from a file with CRLF line endings, whatever typos the seed produces.
+        http(each, "GET /metrics", "Authorization: Bearer " + SECRET + "\r", "");
+      }
       for (String login : variants("--user=ann:§", "--user=ann\n--password=x§")) {
         run("get a --endpoints=127.0.0.1:" + port, Map.of(), List.of(login.split("\n", -1)));
       }
