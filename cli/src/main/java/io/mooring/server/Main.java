@@ -87,7 +87,8 @@ public final class Main {
   }
 
   /** The flags of a member have a parser of their own, so that a start does not load picocli. */
-  private static int server(String[] args) {
+  private static int server(String[] given) {
+    String[] args = GlobalOptions.startFirst(List.of(given)).toArray(new String[0]);
     Parsed parsed = CommandLineParser.parse(args);
     return switch (parsed.action()) {
       case HELP -> args[0].equals("start") ? command("help", "start") : command("help");

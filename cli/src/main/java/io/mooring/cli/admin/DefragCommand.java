@@ -6,7 +6,6 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.Values;
 import io.mooring.client.MooringException;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
@@ -28,8 +27,7 @@ import picocli.CommandLine.Option;
           + " serving requests. If a member fails, the command continues with the next one and"
           + " exits with 1.",
       "",
-      "For this command, --command-timeout defaults to 30m per member. With authentication enabled,"
-          + " it requires the root role."
+      "For this command, --command-timeout defaults to 30m per member. A member that does not respond within --dial-timeout (default: 10s) is skipped. With authentication enabled, the command requires the root role."
     })
 public final class DefragCommand extends ClientCommand {
 
@@ -42,16 +40,14 @@ public final class DefragCommand extends ClientCommand {
       description = "Defragment every member in the cluster's member list")
   private boolean wholeCluster;
 
-  @Option(
-      names = "--dial-timeout",
-      order = 2,
-      paramLabel = "DURATION",
-      description = "How long to wait for a member to respond before skipping it (default: 10s)")
-  private String dialTimeout = "10s";
+  @Override
+  protected boolean usesDialTimeout() {
+    return true;
+  }
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Duration dialLimit = Values.duration("dial-timeout", dialTimeout);
+    Duration dialLimit = dialTimeout();
     boolean failed = false;
     for (String url : wholeCluster ? memberUrls(cluster) : cluster.endpoints()) {
       failed |= !defragment(cluster, url, dialLimit, invocation);

@@ -36,6 +36,10 @@ public abstract class ClientCommand implements Command {
       description = "Timeout for each request, such as 500ms or 1m (default: 10s)")
   private @Nullable String timeout;
 
+  /** etcdctl scripts pass this to every command. */
+  @Option(names = "--dial-timeout", hidden = true)
+  private @Nullable String dialTimeout;
+
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
   /**
@@ -76,6 +80,16 @@ public abstract class ClientCommand implements Command {
     return timeout == null ? otherwise : Values.duration("command-timeout", timeout);
   }
 
+  /** Whether the command calls {@link #dialTimeout}. */
+  protected boolean usesDialTimeout() {
+    return false;
+  }
+
+  /** Returns how long to wait for a member's first response. */
+  protected final Duration dialTimeout() {
+    return dialTimeout == null ? DEFAULT_TIMEOUT : Values.duration("dial-timeout", dialTimeout);
+  }
+
   @Override
   public final int run(Invocation invocation) {
     if (!format.matches("simple|table|json")) {
@@ -84,6 +98,9 @@ public abstract class ClientCommand implements Command {
     // etcdctl's "table" is accepted, since the commands that have rows print a table anyway.
     if (format.equals("table") && !printsTable()) {
       invocation.noteIgnored("--write-out table", "this command has no table output");
+    }
+    if (dialTimeout != null && !usesDialTimeout()) {
+      invocation.noteIgnored("--dial-timeout", "--command-timeout includes the time to connect");
     }
     try (RemoteCluster cluster = connection.open(invocation, timeout(DEFAULT_TIMEOUT))) {
       try {

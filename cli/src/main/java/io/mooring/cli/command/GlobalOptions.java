@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
@@ -59,6 +60,16 @@ public final class GlobalOptions {
       return next.equals("start");
     }
     return at == 0 || optionName(words.get(0)).equals(CERTS_DIR);
+  }
+
+  /** Returns a member's arguments with the {@code start} command, if there is one, in front. */
+  public static List<String> startFirst(List<String> words) {
+    List<String> moved = new ArrayList<>(words);
+    int at = skip(words);
+    if (at < words.size() && words.get(at).equals("start")) {
+      moved.add(0, moved.remove(at));
+    }
+    return moved;
   }
 
   /** Returns an option's name without dashes and value, or an empty string for any other word. */

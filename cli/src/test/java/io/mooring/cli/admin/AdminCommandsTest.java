@@ -121,6 +121,13 @@ class AdminCommandsTest {
   }
 
   @Test
+  void everyCommandAcceptsDialTimeout() throws IOException {
+    startFirst();
+    assertThat(terminal.run("member list --dial-timeout 5s")).isZero();
+    assertThat(terminal.err()).contains("--dial-timeout has no effect");
+  }
+
+  @Test
   void defragContinuesAfterAnEndpointFails() throws IOException {
     startFirst();
     String live = "http://127.0.0.1:" + cluster.clientPort("a");

@@ -38,6 +38,14 @@ class GlobalOptionsTest {
   }
 
   @Test
+  void startMayFollowAGlobalOption() {
+    assertThat(GlobalOptions.startFirst(List.of("--certs-dir", "start", "start", "--name", "a")))
+        .containsExactly("start", "--certs-dir", "start", "--name", "a");
+    assertThat(GlobalOptions.startFirst(List.of("--name", "start")))
+        .containsExactly("--name", "start");
+  }
+
+  @Test
   void noFlagOfAMemberIsMistakenForAGlobalOption() {
     assertThat(GlobalOptions.startsMember(List.of())).isTrue();
     for (Flag flag : FlagCatalogue.instance().all()) {
