@@ -77,6 +77,12 @@ class CommandSecretsTest {
   }
 
   @Test
+  void configShowKeepsValuesThatOnlyResembleCredentials() {
+    assertThat(new Terminal().output("config show --health-check-networks 10.0.0.0/8,2001:db8::/32"))
+        .contains("10.0.0.0/8,2001:db8::/32");
+  }
+
+  @Test
   void aKeyWithoutASpaceAfterItsColonIsNamedAlone() throws Exception {
     Path file = Files.writeString(temp.resolve("a.yml"), "{discovery-password:Sesame}");
     terminal.run("config show --config-file", file.toString());

@@ -1,6 +1,5 @@
 package io.mooring.cli.cluster;
 
-import io.mooring.api.error.Secrets;
 import io.mooring.base.StartException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
@@ -80,7 +79,7 @@ public final class ClusterCommand {
       refuseDifference(options, existing);
       LocalCluster cluster = existing;
       if (options.changesFlagsOf(existing)) {
-        refuseWhileRunning(existing, flags);
+        refuseWhileRunning(existing);
         cluster = existing.withFlags(flags);
       }
       for (LocalMember member : existing.members()) {
@@ -96,14 +95,11 @@ public final class ClusterCommand {
       return cluster;
     }
 
-    private static void refuseWhileRunning(LocalCluster existing, List<String> flags) {
+    private static void refuseWhileRunning(LocalCluster existing) {
       if (!existing.running().isEmpty()) {
         throw new StartException(
-            "cluster: the members are running with flags (%s), not (%s); first run: %s"
-                .formatted(
-                    Secrets.hideInCommand(existing.flags()),
-                    Secrets.hideInCommand(flags),
-                    existing.control("stop")));
+            "cluster: the members are running with different flags; first run: "
+                + existing.control("stop"));
       }
     }
   }

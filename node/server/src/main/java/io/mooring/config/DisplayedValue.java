@@ -11,12 +11,15 @@ import java.util.regex.Pattern;
  */
 final class DisplayedValue {
 
-  /** The {@code name=value} entries that are known to contain no secret, by flag. */
+  /** The list entries that are known to contain no secret, by flag. */
   private static final Map<String, String> PUBLIC_ENTRIES =
       Map.of(
           "auth-token", "jwt|(?:sign-method|ttl|pub-key)=[\\w./-]*+",
           "catalogue-prefixes", "[a-z][a-z-]*+=[\\w./-]*+",
           "lease-expiry-guard-prefixes", "[\\w./*-]++=\\d{1,3}",
+          "health-check-networks", "[\\p{XDigit}:.]++(?:/\\d{1,3})?",
+          "client-cert-allowed-cn", "[\\w.@-]++",
+          "peer-cert-allowed-cn", "[\\w.@-]++",
           "feature-gates", "\\w++=(?i:true|false)",
           "engine-option",
               "(?i:[\\w.-]++=(?:true|false|\\d++ ?[kmgt]ib?)|(?:\\w++\\.)?"

@@ -70,7 +70,7 @@ public final class SharedCounter implements Counter {
     try {
       return stored.isEmpty() ? 0 : Long.parseLong(stored.get().value().toString());
     } catch (NumberFormatException e) {
-      throw new IllegalStateException("counter " + key + " does not contain a number", e);
+      throw new IllegalStateException("counter " + key + " does not contain a number");
     }
   }
 }
