@@ -346,10 +346,10 @@
 # Namespace for Consul API requests that do not specify one.
 #consul-namespace: default
 
-# datacenter name that the Consul API reports; there is only one datacenter
+# Datacenter name that the Consul API reports. There is only one datacenter.
 #consul-datacenter: dc1
 
-# how Consul clients map to nodes, which scope service and check IDs: caller (by IP address), host (by host name) or shared (one node for all)
+# How Consul clients map to nodes, which scope service and check IDs: caller (by IP address), host (by host name) or shared (one node for all).
 #consul-nodes: caller
 
 # IP address and port, or an https URL, on which to serve the Eureka API. If empty, the API is disabled.
@@ -358,7 +358,7 @@
 # Namespace for Eureka API requests that do not specify one.
 #eureka-namespace: default
 
-# comma-separated URLs of all Eureka servers to replicate instances with
+# Comma-separated URLs of all Eureka servers to replicate instances with.
 #eureka-peers:
 
 # Other

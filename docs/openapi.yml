@@ -611,14 +611,14 @@ components:
       properties:
         id: {type: string, description: "Defaults to the URL's scheme, or ttl."}
         url: {type: string, description: The URL that the members probe.}
-        ttl: {type: string, description: "How often the check must be renewed, such as 500ms, 10s or 1h."}
-        interval: {type: string, default: "10s", description: "The time between probes, such as 500ms, 10s or 1h."}
+        ttl: {type: string, description: "How often the check must be renewed, such as 10s, 5m or 1h."}
+        interval: {type: string, default: "10s", description: "The time between probes, such as 10s, 5m or 1h."}
         timeout: {type: string, default: "2s"}
         passes: {type: integer, minimum: 1, default: 1}
         failures: {type: integer, minimum: 1, default: 1}
         removeAfter:
           type: string
-          description: "Deregisters the instance after the check has been critical for this long, such as 500ms, 10s or 1h."
+          description: "Deregisters the instance after the check has been critical for this long, such as 10s, 5m or 1h."
         method: {type: string, default: GET}
         headers: {type: object, additionalProperties: {type: string}}
         body: {type: string}

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
     name = "rehearse",
     hidden = true,
     exitCodeOnInvalidInput = 1,
-    description = "Shows the JVM what the program does, so that it can prepare later starts.")
+    description = "Train the JVM for faster startup.")
 final class RehearseCommand implements Command {
 
   private static final List<String> CLIENT_COMMANDS =
@@ -33,14 +33,14 @@ final class RehearseCommand implements Command {
   @Parameters(
       index = "0",
       paramLabel = "DIRECTORY",
-      description = "absent or empty; the caller deletes it afterwards")
+      description = "Missing or empty directory, which the caller deletes afterward")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "SECONDS",
-      description = "how long a cluster works under load [0]")
+      description = "Seconds to run a cluster under load (default: 0)")
   private int loadSeconds;
 
   @Override
@@ -58,7 +58,7 @@ final class RehearseCommand implements Command {
             outer.in(), nowhere, nowhere, Map.of(), outer.clock(), new Invocation.Host() {});
     for (String line : CLIENT_COMMANDS) {
       int exitCode = Commands.run(List.of((line + " --endpoints " + url).split(" ", -1)), quiet);
-      Check.that(exitCode == 0, "a command of the training has failed", exitCode);
+      Check.that(exitCode == 0, "a JVM training command failed", exitCode);
     }
     Commands.run(List.of("completion"), quiet); // builds the models of all commands
     Commands.run(List.of("help", "get"), quiet);

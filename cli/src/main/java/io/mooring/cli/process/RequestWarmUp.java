@@ -105,7 +105,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
               : null;
       new RequestWarmUp(length, hasTime).run(engine, tls, security);
     } catch (IOException | RuntimeException e) {
-      LOG.debug("the warm-up has failed", e);
+      LOG.debug("warm-up failed", e);
     }
   }
 
@@ -174,7 +174,8 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
               .thenCompose(registered -> registry.replaceAtOnce(more));
       sendRequests(crowd, member);
       Waits.await(Waits.all(List.of(started, replaced)), length.maxSeconds);
-      LOG.debug("the warm-up had {} programs and {} replacements", started.join(), replaced.join());
+      LOG.debug(
+          "warm-up ran {} client startups and {} replacements", started.join(), replaced.join());
     }
   }
 
@@ -194,9 +195,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
               length.maxSeconds,
               (seconds, answered) -> answered >= length.requests || !hasTime.getAsBoolean());
       LOG.debug(
-          "the warm-up had {} answers, and the failures {}",
-          phase.succeededCalls(),
-          phase.failures());
+          "warm-up received {} responses; failures: {}", phase.succeededCalls(), phase.failures());
     }
   }
 

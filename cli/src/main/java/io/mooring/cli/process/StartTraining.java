@@ -84,7 +84,7 @@ public final class StartTraining {
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
-              terminal.println("the training has failed: " + failure);
+              terminal.println("JVM training failed: " + failure);
               Runtime.getRuntime().halt(1);
             });
     Engines engines = Engines.find();
@@ -203,9 +203,9 @@ public final class StartTraining {
             String.join(",", consulUrls));
     try {
       int status = new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue();
-      Check.that(status == 0, "the clients of the training have failed", status);
+      Check.that(status == 0, "the JVM training clients failed", status);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot start the clients of the training", e);
+      throw new UncheckedIOException("cannot start the JVM training clients", e);
     }
   }
 
@@ -253,7 +253,7 @@ public final class StartTraining {
           LeaseGrantRequest.newBuilder().setTTL(60).build(),
           LeaseGrantResponse.parser());
     } catch (IOException e) {
-      throw new UncheckedIOException("a call of the training has failed", e);
+      throw new UncheckedIOException("a JVM training request failed", e);
     }
     HttpClient http = vertx.createHttpClient();
     for (String path : new String[] {"/health", "/metrics", "/version"}) {

@@ -134,7 +134,7 @@ final class RestoreCommand implements Command {
     Revisions revisions = revisions();
     if (mapSize != null) {
       err.println(
-          "mooring: initial-memory-map-size is accepted and has no effect:"
+          "mooring: initial-memory-map-size is accepted but has no effect:"
               + " not applicable to Mooring");
     }
     NodeConfig config = member(invocation.environment());

@@ -163,7 +163,7 @@ record Failure(
       return "the response size (" + overflow.messageSize() + " bytes) exceeds maxResponseBytes";
     }
     if (text.startsWith("not an SSL/TLS record")) {
-      return "TLS failed: the port speaks plaintext";
+      return "TLS failed: the port does not use TLS";
     }
     if (tls) {
       return "TLS failed: " + text;

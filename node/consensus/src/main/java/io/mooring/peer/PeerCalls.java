@@ -76,7 +76,8 @@ final class PeerCalls {
                 Future.failedFuture(
                     cause instanceof InvalidStatusException invalid
                             && invalid.actualStatus() == GrpcStatus.UNIMPLEMENTED
-                        ? new UnsupportedOperationException("the member takes no inquiries")
+                        ? new UnsupportedOperationException(
+                            "the member does not support this request")
                         : cause));
   }
 

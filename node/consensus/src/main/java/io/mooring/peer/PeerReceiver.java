@@ -90,7 +90,7 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   @Override
   public void closed(Throwable cause) {
-    LOG.debug("the stream from member {} broke: {}", network.name(memberId), cause.toString());
+    LOG.debug("the stream from member {} failed: {}", network.name(memberId), cause.toString());
     end();
   }
 

@@ -118,7 +118,7 @@ public record Setting(
     if (number == null) {
       throw refuse(
           switch (flag.kind()) {
-            case BYTES -> "must be a whole number of bytes, or have the unit KiB, MiB, GiB or TiB";
+            case BYTES -> "must be a whole number, optionally followed by KiB, MiB, GiB or TiB";
             case MILLISECONDS -> "must be a whole number of milliseconds";
             default -> "must be a whole number";
           });

@@ -56,7 +56,7 @@ class BadConfigTest {
         "--election-timeout 50001 | to 50000",
         "--heartbeat-interval 100 --election-timeout 499 | at least 5 times heartbeat-interval",
         "--quota-backend-bytes 1x | must be a whole number",
-        "--quota-backend-bytes 8GB | or have the unit KiB, MiB, GiB or TiB",
+        "--quota-backend-bytes 8GB | optionally followed by KiB, MiB, GiB or TiB",
         "--auto-compaction-retention -1 | auto-compaction-retention: \"-1\"",
         "--auto-compaction-retention soon | number of hours, or a duration",
         "--auto-compaction-mode revision --auto-compaction-retention soon | number of revisions",

@@ -104,7 +104,8 @@ public final class RemoteCluster implements AutoCloseable {
     try {
       return Endpoint.parse(address.replaceFirst("^(https?://[^/]+)/.*", "$1"), false);
     } catch (IllegalArgumentException e) {
-      throw ConfigException.rule("endpoints", text, "must be host:port or a URL with both");
+      throw ConfigException.rule(
+          "endpoints", text, "must be HOST:PORT, or a URL with a host and port");
     }
   }
 

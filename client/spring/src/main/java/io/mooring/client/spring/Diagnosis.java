@@ -61,7 +61,7 @@ final class Diagnosis {
     boolean closed = mentions(message, "connection was closed", "connection reset", "broken pipe");
     boolean tls = usesTls(settings);
 
-    if (mentions(message, "speaks plaintext", "TLS failed: StacklessClosedChannel")) {
+    if (mentions(message, "port does not use TLS", "TLS failed: StacklessClosedChannel")) {
       return "the member did not respond to the TLS handshake, so it probably does not use TLS"
           + detail
           + "Use http:// in mooring.endpoints, and remove mooring.tls.*";

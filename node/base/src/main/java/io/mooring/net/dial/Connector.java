@@ -132,7 +132,7 @@ public final class Connector {
                   e -> LOG.debug("connection to {} failed: {}", url, ParseFailure.ofConnection(e)));
               if (client.verifyHost && !isCertifiedFor(connection.sslSession(), url)) {
                 result.tryFail(
-                    new SSLPeerUnverifiedException("its certificate is not for " + host));
+                    new SSLPeerUnverifiedException("its certificate is not valid for " + host));
               }
               if (!result.tryComplete(connection)) {
                 connection.close();

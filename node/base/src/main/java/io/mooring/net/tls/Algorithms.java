@@ -79,7 +79,9 @@ final class Algorithms {
       ASN1ObjectIdentifier kind = algorithm.nextId();
       byte[] key = info.next(Der.BITS).asBytes();
       if (kind.equals(PKCSObjectIdentifiers.rsaEncryption)) {
-        require(algorithm.hasNext() && !algorithm.next(NULL).hasNext(), "its RSA key lacks NULL");
+        require(
+            algorithm.hasNext() && !algorithm.next(NULL).hasNext(),
+            "its RSA key is missing the NULL parameter");
         isAccepted = isAcceptedRsa(new Der(key).next(Der.SEQUENCE));
       } else if (kind.equals(X9ObjectIdentifiers.id_ecPublicKey)) {
         isAccepted = isAcceptedPoint(algorithm.nextId(), key);

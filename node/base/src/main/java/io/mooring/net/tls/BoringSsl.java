@@ -46,7 +46,7 @@ final class BoringSsl {
     }
     boolean[] usage = key.certificate().getKeyUsage();
     if (usage != null && !usage[DIGITAL_SIGNATURE]) {
-      return "the certificate lacks the key usage digitalSignature";
+      return "the certificate is missing the digitalSignature key usage";
     }
     return signsQuickly(key.certificate().getPublicKey())
         ? null

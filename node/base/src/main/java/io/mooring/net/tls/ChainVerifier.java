@@ -183,7 +183,7 @@ final class ChainVerifier {
     if (!purposes.isEmpty()
         && !purposes.contains(role.purpose)
         && !purposes.contains(KeyPurposeId.anyExtendedKeyUsage.getId())) {
-      throw certificate.refuse("lacks the extended key usage " + role.purposeName);
+      throw certificate.refuse("is missing the extended key usage " + role.purposeName);
     }
   }
 

@@ -18,14 +18,14 @@ public final class ConsulFlags extends Flags {
         text(
             ConsulSettings.DATACENTER_FLAG,
             "dc1",
-            "datacenter name that the Consul API reports; there is only one datacenter",
+            "Datacenter name that the Consul API reports. There is only one datacenter.",
             "[a-z0-9_-]{1,63}",
             "must contain only lowercase letters, digits, hyphens and underscores"),
         text(
             ConsulSettings.NODES_FLAG,
             "caller",
-            "how Consul clients map to nodes, which scope service and check IDs: caller (by IP"
-                + " address), host (by host name) or shared (one node for all)",
+            "How Consul clients map to nodes, which scope service and check IDs: caller (by IP"
+                + " address), host (by host name) or shared (one node for all).",
             "caller|host|shared",
             "must be caller, host or shared"));
   }

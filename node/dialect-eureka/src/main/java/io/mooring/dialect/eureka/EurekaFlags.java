@@ -27,7 +27,7 @@ public final class EurekaFlags extends Flags {
         secret(
             PEERS,
             "",
-            "comma-separated URLs of all Eureka servers to replicate instances with",
+            "Comma-separated URLs of all Eureka servers to replicate instances with.",
             "(" + URL + "(," + URL + ")*)?",
             "must be URLs like http://USER:PASSWORD@HOST:8761/eureka/, separated by commas"));
   }

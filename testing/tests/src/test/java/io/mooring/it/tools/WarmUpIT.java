@@ -24,8 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("deployments")
 class WarmUpIT {
 
-  private static final String WARMED_UP =
-      "the warm-up had [1-9][0-9]* answers, and the failures \\{}";
+  private static final String WARMED_UP = "warm-up received [1-9][0-9]* responses; failures: \\{}";
   private static final String LOAD_GENERATOR = "io.mooring.bench.load.Recorder ";
 
   @TempDir Path directory;
@@ -82,7 +81,7 @@ class WarmUpIT {
       cluster.becomes(1, warming);
       cluster.restart(1);
       cluster.process(1).awaitOutput("ready to serve");
-      assertThat(cluster.process(1).output()).doesNotContain("the warm-up had");
+      assertThat(cluster.process(1).output()).doesNotContain("warm-up received");
     }
   }
 
