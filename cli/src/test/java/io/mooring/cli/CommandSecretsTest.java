@@ -78,8 +78,8 @@ class CommandSecretsTest {
 
   @Test
   void configShowKeepsValuesThatOnlyResembleCredentials() {
-    assertThat(new Terminal().output("config show --health-check-networks 10.0.0.0/8,2001:db8::/32"))
-        .contains("10.0.0.0/8,2001:db8::/32");
+    String networks = "10.0.0.0/8,2001:db8::/32";
+    assertThat(terminal.output("config show --health-check-networks", networks)).contains(networks);
   }
 
   @Test

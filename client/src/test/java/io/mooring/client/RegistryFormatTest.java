@@ -80,10 +80,17 @@ class RegistryFormatTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"h:1", "http://h", "http://:1", "http://h:0", "http://h:65536", "a b"})
+  @ValueSource(strings = {"h:1", "http://h", "http://:1", "http://h:0", "http://h:65536"})
   void anEndpointNeedsSchemeHostAndPort(String endpoint) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ServiceInstance.builder("pay", endpoint))
         .withMessageContaining(endpoint);
+  }
+
+  @Test
+  void aMalformedEndpointIsQuotedOnlyUpToTheMistake() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> ServiceInstance.builder("pay", "a b"))
+        .withMessage("Illegal character in path: a ...");
   }
 }

@@ -59,8 +59,8 @@ public final class MemoryMetrics {
         });
     metrics.gauges(
         "mooring_client_share_capacity",
-        "Limit on each resource for all clients combined. The largest consumers are rejected before it"
-            + " is reached.",
+        "Limit on each resource for all clients combined. The largest consumers are rejected before"
+            + " it is reached.",
         RESOURCE,
         series -> {
           for (Resource resource : Resource.values()) {

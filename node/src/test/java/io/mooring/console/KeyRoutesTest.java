@@ -93,7 +93,7 @@ class KeyRoutesTest {
     assertThat(keys(root.all("keys/search", search.put("values", 1))))
         .containsExactly("find/Needle", "find/hay");
     assertThat(root.refusal("keys/search", search.put("text", bytes("x".repeat(257)))))
-        .contains("at most 256 bytes");
+        .contains("must not exceed 256 bytes");
   }
 
   @Test

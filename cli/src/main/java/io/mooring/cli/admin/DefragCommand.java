@@ -27,7 +27,9 @@ import picocli.CommandLine.Option;
           + " serving requests. If a member fails, the command continues with the next one and"
           + " exits with 1.",
       "",
-      "For this command, --command-timeout defaults to 30m per member. A member that does not respond within --dial-timeout (default: 10s) is skipped. With authentication enabled, the command requires the root role."
+      "For this command, --command-timeout defaults to 30m per member. A member that does not"
+          + " respond within --dial-timeout (default: 10s) is skipped. With authentication enabled,"
+          + " the command requires the root role."
     })
 public final class DefragCommand extends ClientCommand {
 

@@ -159,7 +159,7 @@ class ClientSecurityIT {
       assertThat(failure(url, Tls.systemTrust())).contains("TLS failed");
       assertThat(failure(url, Tls.trusting(a.caFile()))).contains(url);
       assertThat(failure("other.test:" + port, context)).contains("TLS failed", "other.test");
-      assertThat(failure("under_score:" + port, context)).contains("not for under_score");
+      assertThat(failure("under_score:" + port, context)).contains("not valid for under_score");
       assertThat(failure("other.test:" + port, context.withoutHostnameVerification())).isEmpty();
       assertThat(failure("absent.test:" + port, context)).contains("cannot resolve absent.test");
     }

@@ -41,7 +41,7 @@ class DangersIT {
         MooringCluster.builder().mutualTls().flag("listen-consul", "127.0.0.1:0").start()) {
       assertThat(cluster.logs())
           .contains("health warning plain-listener")
-          .contains("at --listen-consul");
+          .contains("on --listen-consul");
     }
   }
 
@@ -98,7 +98,7 @@ class DangersIT {
                       .contains(difference));
 
       cluster.member(2).stop();
-      await().atMost(PATIENCE).until(() -> member.logs().contains("settings-differ is over"));
+      await().atMost(PATIENCE).until(() -> member.logs().contains("settings-differ has cleared"));
     } finally {
       service.stop(0);
     }

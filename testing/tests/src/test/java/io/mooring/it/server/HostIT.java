@@ -63,7 +63,7 @@ class HostIT {
       assertThat(server.awaitEnd()).as(server.output()).isEqualTo(1);
       assertThat(server.output().strip())
           .hasLineCount(1)
-          .contains(engine + " cannot load its native library on Linux/s390x", "glibc", "memory");
+          .contains(engine + " cannot load its native library on Linux/s390x", "musl", "memory");
     }
     command.set(command.size() - 1, "--storage-engine=memory");
     try (ServerProcess server = ServerProcess.run(command, Map.of(), 0)) {

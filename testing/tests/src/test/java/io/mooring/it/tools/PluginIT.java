@@ -93,7 +93,8 @@ class PluginIT {
                 "--advertise-client-urls=" + anyPort,
                 "--listen-peer-urls=" + anyPort))
         .isEqualTo(
-            "mooring: engine-option: \"shelves=...\": must be from 1 to 9 (flag --engine-option)\n");
+            "mooring: engine-option: \"shelves=...\": must be from 1 to 9"
+                + " (flag --engine-option)\n");
     assertThat(data).doesNotExist();
   }
 

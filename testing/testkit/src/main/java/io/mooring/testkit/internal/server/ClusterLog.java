@@ -1,5 +1,6 @@
 package io.mooring.testkit.internal.server;
 
+import io.mooring.api.error.Secrets;
 import io.mooring.testkit.internal.bridge.LogLine;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -30,7 +31,10 @@ final class ClusterLog {
             case "warn" -> Level.WARN;
             case "error", "dpanic", "panic", "fatal" -> Level.ERROR;
             default ->
-                throw new IllegalArgumentException("log-level: must be debug, info, warn or error");
+                throw new IllegalArgumentException(
+                    "log-level: \""
+                        + Secrets.plainPart(level)
+                        + "\": must be debug, info, warn or error");
           };
       return new Source(log, name, threshold);
     }

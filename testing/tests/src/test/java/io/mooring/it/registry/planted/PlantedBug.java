@@ -49,8 +49,8 @@ enum PlantedBug {
   G6_QUERY_OUTLASTS_THE_LEADER(
       "it.registry.model.RegistryModelIT#aHolderWhoseMemberIsCutOffIsToldBeforeAnotherHasTheLock",
       "G6: the holder",
-      "dialect.consul.http.BlockingQueries",
-      "return member.leaderlessNs() >= LEADERLESS_NS;",
+      "raft.Availability",
+      "return leaderlessForReadsNs(member) >= LEADERLESS_NS;",
       "return false;"),
 
   /** A large request is counted, but never refused. */
