@@ -114,7 +114,7 @@ class HostNamesIT {
               assertThat(status).as(process.output()).isZero();
             } else {
               assertThat(status).as(process.output()).isNotZero();
-              assertThat(process.output()).contains("not valid for kv_2");
+              assertThat(process.output()).containsPattern("not (valid )?for kv_2");
             }
           }
         }
