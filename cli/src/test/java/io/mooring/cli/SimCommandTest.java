@@ -17,6 +17,6 @@ class SimCommandTest {
     assertThat(lines.get(0))
         .matches("seed 5: \\d+ s, [35] members \\(lmdb\\), .+; checked [1-9]\\d* calls, .+");
     assertThat(lines.get(1)).startsWith("seed 6: ");
-    assertThat(lines.get(2)).matches("2 seeds, .+: no promise was broken");
+    assertThat(lines.get(2)).matches("2 seeds, .+: no violations found");
   }
 }

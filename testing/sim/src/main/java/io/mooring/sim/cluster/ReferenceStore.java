@@ -7,6 +7,7 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineState;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.check.Change;
 import io.mooring.machine.CommandCodec;
@@ -237,6 +238,18 @@ final class ReferenceStore implements AutoCloseable {
       }
     }
     return false;
+  }
+
+  /** Returns the size that the store would have without any history. */
+  long liveBytes() {
+    try (Snapshot snapshot = engine.snapshot();
+        VersionCursor keys = snapshot.range(new byte[] {0}, null, snapshot.state().revision())) {
+      long bytes = 0;
+      while (keys.next()) {
+        bytes += keys.key().remaining() + keys.payload().remaining();
+      }
+      return bytes;
+    }
   }
 
   AuthTable auth() {

@@ -196,13 +196,20 @@ final class Run {
     world.await("members agree", CONVERGE_NS, this::agreed);
   }
 
-  /** Without faults, only data that the leader cannot drop may keep the alarm raised. */
+  /**
+   * Without faults, only live data may keep the alarm raised. A quota as small as the simulator's
+   * must be half empty for the alarm to clear, and the leader keeps the history if that is
+   * impossible.
+   */
   private boolean isWritableOrFull() {
     Switches switches = world.settings.switches();
     if (!world.reference.noSpace()) {
       return true;
     }
-    boolean canShrink = switches.compactionBySpace() && world.reference.hasHistoryToDrop();
+    boolean canShrink =
+        switches.compactionBySpace()
+            && world.reference.hasHistoryToDrop()
+            && world.reference.liveBytes() < switches.quotaBytes() / 2;
     return switches.quotaBytes() > 0 && !canShrink;
   }
 

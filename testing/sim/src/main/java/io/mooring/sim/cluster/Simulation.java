@@ -94,7 +94,7 @@ public final class Simulation {
     }
     out.printf(
         Locale.ROOT,
-        "%d seeds, %.1f simulated minutes in %.1f minutes: no promise was broken%n",
+        "%d seeds, %.1f simulated minutes in %.1f minutes: no violations found%n",
         done,
         simulatedNs / 60e9,
         (System.nanoTime() - beganNs) / 60e9);

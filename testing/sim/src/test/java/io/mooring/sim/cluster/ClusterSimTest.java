@@ -95,6 +95,14 @@ class ClusterSimTest {
         .isPositive();
   }
 
+  /** This run ends with history, and with live data that exceeds half of the quota. */
+  @Test
+  @Tag("gate")
+  void anAlarmMayOutlastHistoryThatCannotClearIt() {
+    Run.Result result = Run.of(20_270_314, 15_000_000_000L, null, directory, () -> false);
+    assertThat(result.report().count(Linearizability.JUDGED)).isGreaterThan(100);
+  }
+
   /** Runs some seeds, and more until the demanded events have occurred. Returns what was judged. */
   private TreeMap<String, Long> simulate(long first, int seeds, List<String> demanded) {
     TreeMap<String, Integer> counts = new TreeMap<>();
