@@ -589,12 +589,11 @@ final class Lessor {
     }
     long intervalNs = checkpointInterval.ns(loop.nowNs());
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    // A lease that is renewed regularly needs no checkpoint: its next renewal would reset it.
-    boolean renewedRecently =
-        queue.has(slot, RENEWED) && remainingNs > seconds(queue.ttlSeconds(slot)) - intervalNs;
     // Rounded up: a replicated TTL may be too long, but never too short.
     long remainingSeconds = (remainingNs + seconds(1) - 1) / seconds(1);
-    boolean wanted = !renewedRecently && remainingSeconds < lease.effectiveSeconds();
+    boolean wanted =
+        !expectsRenewal(slot, remainingNs, intervalNs)
+            && remainingSeconds < lease.effectiveSeconds();
     boolean mustWait = checkpointInFlight || pinned.containsKey(lease.id());
     if (wanted && !mustWait) {
       checkpoints.add(
@@ -603,6 +602,20 @@ final class Lessor {
     }
     queue.dueAt(slot, late.lookNs(slot));
     queue.dueBy(slot, wanted && mustWait ? endOfLine(nowNs) : nowNs + intervalNs);
+  }
+
+  /**
+   * Returns whether a lease was granted or renewed in this term, and so recently that its holder is
+   * probably alive. A checkpoint would then only turn the next renewal into a write.
+   *
+   * <p>Clients renew after a third of the TTL, which is far longer than the interval soon after an
+   * election. Skipping these checkpoints cannot keep an abandoned lease alive, because the next
+   * leader inherits it and makes no such exception.
+   */
+  private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {
+    long ttlNs = seconds(queue.ttlSeconds(slot));
+    long patienceNs = Math.max(intervalNs, Math.min(timing.checkpointNs(), ttlNs / 2));
+    return !queue.has(slot, INHERITED) && ttlNs - remainingNs < patienceNs;
   }
 
   /**

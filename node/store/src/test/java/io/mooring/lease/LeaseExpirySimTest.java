@@ -408,6 +408,29 @@ class LeaseExpirySimTest {
     assertThat(world.proposals).noneMatch(Command::hasCheckpointLeases);
   }
 
+  /** Soon after an election, the checkpoint interval is much shorter than a renewal period. */
+  @Test
+  void aNewLeaderDoesNotCheckpointRenewedLeases() {
+    LeaseWorld world = led(directory, LeaseWorld.timing());
+    granted(world, 7, 120);
+    for (int i = 0; i < 3; i++) {
+      world.sim.advance(40 * SECOND);
+      Future<long[]> renewal = world.members.get(0).expiry.renew(world.client, new long[] {7});
+      settle(world, renewal);
+      assertThat(renewal.result()).containsExactly(120);
+    }
+    assertThat(world.proposals).noneMatch(Command::hasCheckpointLeases);
+  }
+
+  @Test
+  void aNewLeaderCheckpointsAnAbandonedLeaseAfterHalfOfItsTtl() {
+    LeaseWorld world = led(directory, LeaseWorld.timing());
+    granted(world, 7, 120);
+    world.sim.advance(100 * SECOND);
+    assertThat(Check.present(world.view().leases().get(7), "lease 7").remainingSeconds())
+        .isBetween(20L, 60L);
+  }
+
   @Test
   @Covers({"L6", "P20"})
   void aLateRenewalCanWaitForTheRevocation() {

@@ -220,6 +220,7 @@ final class Incarnation {
     Switches switches = world.settings.switches();
     LeaseTiming leaseTiming =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
+            .with(LeaseTiming::checkpointNs, 3 * Settings.SECOND)
             .with(LeaseTiming::checkpointTtlSeconds, 3) // the leases of a run are short
             .build();
     int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
