@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>The upgrade frees the connection from the event loop of its listener, so it can move to that
  * of Raft. A write crosses between network and Raft several times, and no crossing has to wake
  * another thread. Everything else that arrives at a peer URL stays away from Raft's thread:
- * handshakes, snapshots, and the renewals of followers.
+ * handshakes, snapshots and gRPC calls.
  *
  * <p>Confined to the raft loop once it is open.
  */

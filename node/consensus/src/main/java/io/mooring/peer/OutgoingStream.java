@@ -1,10 +1,13 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
@@ -14,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sending end of a stream of Raft messages, whichever member has opened its connection: the
- * greeting, then messages and pings. {@link PeerReceiver} is the other end. Confined to the raft
- * loop.
+ * greeting, then messages, lease renewals and pings. {@link PeerReceiver} is the other end.
+ * Confined to the raft loop.
  */
 final class OutgoingStream implements FrameChannel.Listener {
 
@@ -57,10 +60,12 @@ final class OutgoingStream implements FrameChannel.Listener {
   private final FrameChannel channel;
   private final PeerMeter meter;
   private final LivenessTimer liveness;
+  private final PendingRenewals renewals;
   private final Promise<OutgoingStream> welcomed = Promise.promise();
 
   private @Nullable Owner owner;
   private String version = "";
+  private boolean acceptsRenewals;
   private boolean closed;
 
   /** The directory ids that the other member has got on this stream. */
@@ -75,6 +80,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     this.channel = channel;
     this.meter = network.meter(memberId);
     this.liveness = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
+    this.renewals = new PendingRenewals(loop);
   }
 
   /**
@@ -119,6 +125,21 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
   }
 
+  /**
+   * Sends lease renewals, unless the other member is too old for that or the stream is congested.
+   *
+   * @param answer is completed if this returns true
+   */
+  boolean tryRenew(LeaderAsk.RenewLeases leases, long timeoutNs, Promise<LeaderAnswer> answer) {
+    if (!acceptsRenewals || channel.isFull() || renewals.isFull()) {
+      return false;
+    }
+    long id = renewals.add(timeoutNs, answer);
+    RenewalRequest.Builder request = RenewalRequest.newBuilder().setId(id).setLeases(leases);
+    channel.write(PeerFrame.newBuilder().setRenewalRequest(request).build());
+    return true;
+  }
+
   /** Sends the directory ids at once, if this member has learned more since it last did. */
   void showDirectories() {
     if (!shown.equals(network.directories())) {
@@ -129,12 +150,14 @@ final class OutgoingStream implements FrameChannel.Listener {
   void close() {
     closed = true;
     channel.close();
+    renewals.failAll();
   }
 
   /** Closes the stream after the messages that are on their way have had time to arrive. */
   void retire() {
     closed = true;
     channel.closeAfter(config.connectTimeoutNs());
+    renewals.failAll();
   }
 
   @Override
@@ -146,7 +169,8 @@ final class OutgoingStream implements FrameChannel.Listener {
         liveness.reset();
       }
       case RECEIVING -> liveness.reset();
-      case GREETING, BATCH, PING, BODY_NOT_SET -> unreadable();
+      case RENEWAL_RESPONSE -> renewals.complete(frame.getRenewalResponse());
+      case GREETING, BATCH, PING, RENEWAL_REQUEST, BODY_NOT_SET -> unreadable();
     }
   }
 
@@ -177,6 +201,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private void welcome(PeerWelcome welcome) {
     if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
       version = welcome.getVersion();
+      acceptsRenewals = welcome.getAcceptsRenewals();
       welcomed.tryComplete(this);
       return;
     }
@@ -220,6 +245,7 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private void writePing() {
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(loop.nowNs());
+    frame.setPasswordsVersion(network.requests().passwordsVersion());
     if (!shown.equals(network.directories())) {
       shown = network.directories();
       frame.setDirectories(shown);

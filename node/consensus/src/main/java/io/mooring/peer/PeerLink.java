@@ -1,9 +1,12 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerDialer.Target;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.mooring.raft.core.Message;
+import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +114,11 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
       unreachableReported = false;
       open.write(outbox);
     }
+  }
+
+  /** See {@link OutgoingStream#tryRenew}. */
+  boolean tryRenew(LeaderAsk.RenewLeases leases, long timeoutNs, Promise<LeaderAnswer> answer) {
+    return stream != null && stream.tryRenew(leases, timeoutNs, answer);
   }
 
   /** See {@link OutgoingStream#showDirectories}. */

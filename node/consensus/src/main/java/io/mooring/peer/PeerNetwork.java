@@ -69,10 +69,11 @@ public final class PeerNetwork {
   private final Random random;
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
+  private final PeerRequestHandler requests;
   private final PeerEndpoint endpoint;
   private final PeerSessions sessions;
 
-  /** For each loop that has asked another member. Renewals of leases thus avoid the raft thread. */
+  /** For each loop that has made a gRPC call to another member. */
   private final Map<Loop, PeerCalls> calls = new ConcurrentHashMap<>();
 
   private final SnapshotSender snapshots;
@@ -131,6 +132,7 @@ public final class PeerNetwork {
     this.warnings = new PeerWarnings(loop);
     this.sessions = new PeerSessions(this);
     this.snapshots = new SnapshotSender(this);
+    this.requests = requests;
     this.endpoint = new PeerEndpoint(this, requests);
   }
 
@@ -232,6 +234,26 @@ public final class PeerNetwork {
   }
 
   /**
+   * Asks the leader to renew leases, with the same results as {@link #ask}. Any thread.
+   *
+   * <p>The request travels on the Raft stream, which takes far less CPU time than a gRPC call. It
+   * falls back to gRPC if that stream is down or congested, or if the leader is an older version.
+   */
+  public Future<LeaderAnswer> renew(
+      Loop caller, long memberId, LeaderAsk.RenewLeases leases, long timeoutNs) {
+    Promise<LeaderAnswer> answer = caller.promise();
+    loop.execute(
+        () -> {
+          PeerLink link = links.get(memberId);
+          if (link == null || !link.tryRenew(leases, timeoutNs, answer)) {
+            LeaderAsk ask = LeaderAsk.newBuilder().setRenewLeases(leases).build();
+            ask(caller, memberId, ask, timeoutNs).onComplete(answer);
+          }
+        });
+    return answer.future();
+  }
+
+  /**
    * Sends a member a question of the console, for {@link PeerRequestHandler#inquire}. Any thread.
    *
    * @return fails as {@link #ask} does, or with an {@link UnsupportedOperationException} if the
@@ -262,13 +284,18 @@ public final class PeerNetwork {
   }
 
   /**
-   * Asks a member for the passwords that it has verified. Any thread.
+   * Asks a member for the passwords that it has verified, unless its pings show that the caller has
+   * them all. Any thread.
    *
    * @return fails as {@link #ask} does, and without mutual TLS: whoever could forge the answer
    *     could choose the password of any user
    */
   public Future<PasswordsAnswer> passwords(
       Loop caller, long memberId, PasswordsRequest request, long timeoutNs) {
+    long known = request.getKnownVersion();
+    if (known != 0 && known == sessions.passwordsVersion(memberId)) {
+      return Future.succeededFuture(PasswordsAnswer.newBuilder().setVersion(known).build());
+    }
     PasswordsRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
     return call(
         caller,
@@ -419,6 +446,10 @@ public final class PeerNetwork {
 
   PeerSessions sessions() {
     return sessions;
+  }
+
+  PeerRequestHandler requests() {
+    return requests;
   }
 
   PeerEvents events() {

@@ -6,6 +6,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.RenewalResponse;
 import io.mooring.raft.core.Message;
 import java.net.URI;
 import java.util.ArrayList;
@@ -16,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the Raft messages of one other member. The first frame must be a greeting that {@link
- * PeerSessions} accepts. Messages for another member, or from a member other than the one that
- * greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
+ * Receives the Raft messages and lease renewals of one other member. The first frame must be a
+ * greeting that {@link PeerSessions} accepts. Messages for another member, or from a member other
+ * than the one that greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
  */
 final class PeerReceiver implements FrameChannel.Listener {
 
@@ -45,6 +47,9 @@ final class PeerReceiver implements FrameChannel.Listener {
 
   /** Any thread reads it. */
   private volatile boolean seemsDead;
+
+  /** From the latest ping. Any thread reads it. */
+  private volatile long passwordsVersion;
 
   /** Whether a ping has arrived in the current interval. */
   private boolean pinged;
@@ -78,7 +83,9 @@ final class PeerReceiver implements FrameChannel.Listener {
       case GREETING -> greeting(frame.getGreeting());
       case BATCH -> batch(frame.getBatch());
       case PING -> ping(frame);
-      case WELCOME, PONG, RECEIVING -> malformed("a response in place of a request");
+      case RENEWAL_REQUEST -> renew(frame.getRenewalRequest());
+      case WELCOME, PONG, RECEIVING, RENEWAL_RESPONSE ->
+          malformed("a response in place of a request");
       case BODY_NOT_SET -> malformed("an empty frame");
     }
   }
@@ -137,6 +144,11 @@ final class PeerReceiver implements FrameChannel.Listener {
     return seemsDead;
   }
 
+  /** See {@link PeerRequestHandler#passwordsVersion}. Any thread. */
+  long passwordsVersion() {
+    return passwordsVersion;
+  }
+
   /** The peer URLs in the greeting of the sender. */
   List<URI> greetedUrls() {
     return greetedUrls;
@@ -171,12 +183,13 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    respond(PeerFrame.newBuilder().setWelcome(answer));
+    respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRenewals(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
   private void ping(PeerFrame frame) {
     pinged = true;
+    passwordsVersion = frame.getPasswordsVersion();
     if (frame.hasDirectories() && greeted) {
       PeerWelcome refusal = network.meet(memberId, frame.getDirectories());
       if (refusal != null) {
@@ -190,13 +203,40 @@ final class PeerReceiver implements FrameChannel.Listener {
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
 
-  private void batch(PeerBatch batch) {
+  /** Returns whether the sender is a member that has greeted. Otherwise ends the stream. */
+  private boolean admitSender() {
     if (!greeted) {
       malformed("messages before the handshake");
-      return;
+      return false;
     }
     if (isRemoved()) {
       refuseAsRemoved();
+      return false;
+    }
+    return true;
+  }
+
+  private void renew(RenewalRequest request) {
+    if (!admitSender()) {
+      return;
+    }
+    RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
+    network
+        .requests()
+        .renew(network.raftLoop(), request.getLeases())
+        .onComplete(
+            answer -> {
+              if (answer.succeeded()) {
+                response.setAnswer(answer.result());
+              }
+              if (!ended) {
+                respond(PeerFrame.newBuilder().setRenewalResponse(response));
+              }
+            });
+  }
+
+  private void batch(PeerBatch batch) {
+    if (!admitSender()) {
       return;
     }
     PeerMeter meter = network.meter(memberId);

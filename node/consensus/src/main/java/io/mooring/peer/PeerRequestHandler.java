@@ -11,9 +11,10 @@ import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
+import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 
-/** Answers the requests of other members. Called on the peer loop; never blocks. */
+/** Answers the requests of other members. Called on the peer loop unless noted; never blocks. */
 public interface PeerRequestHandler {
 
   /** Describes the cluster as this member knows it now. */
@@ -28,6 +29,15 @@ public interface PeerRequestHandler {
    *     an answer
    */
   Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs);
+
+  /**
+   * Renews leases as {@link #answer} does. Any thread.
+   *
+   * @param caller the loop on which the future completes
+   */
+  default Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+    return Future.failedFuture("this member does not renew leases");
+  }
 
   /**
    * Answers a member without data that asks to be added.
@@ -65,5 +75,10 @@ public interface PeerRequestHandler {
    */
   default Future<PasswordsAnswer> passwords(PasswordsRequest request) {
     return Future.failedFuture("this member does not share its password cache");
+  }
+
+  /** Returns the version that {@link #passwords} would report, or 0 for none. Any thread. */
+  default long passwordsVersion() {
+    return 0;
   }
 }

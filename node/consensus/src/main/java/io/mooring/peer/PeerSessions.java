@@ -54,6 +54,10 @@ final class PeerSessions {
       }
       return false;
     }
+
+    PeerReceiver newest() {
+      return streams.get(streams.size() - 1);
+    }
   }
 
   PeerSessions(PeerNetwork network) {
@@ -141,6 +145,12 @@ final class PeerSessions {
     return session != null && session.isAlive() ? session.sinceNs : 0;
   }
 
+  /** Returns the version of a member's password cache in its latest ping, or 0. Any thread. */
+  long passwordsVersion(long memberId) {
+    Session session = sessions.get(memberId);
+    return session == null ? 0 : session.newest().passwordsVersion();
+  }
+
   /** Returns whether a process is the one that sends as a member. */
   boolean isCurrent(long memberId, long process) {
     Session session = sessions.get(memberId);
@@ -159,7 +169,7 @@ final class PeerSessions {
       return List.of();
     }
     boolean needsTls = memberUrls.stream().allMatch(MemberUrl::isSecure);
-    PeerReceiver newest = session.streams.get(session.streams.size() - 1);
+    PeerReceiver newest = session.newest();
     return network.self().recognizes(newest.tlsSession(), memberUrls)
         ? newest.greetedUrls().stream().filter(url -> !needsTls || MemberUrl.isSecure(url)).toList()
         : List.of();

@@ -13,6 +13,7 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
@@ -124,6 +125,14 @@ class BadPeersTest {
       }
       return stream.refusal();
     }
+  }
+
+  @Test
+  void renewalsBeforeTheHandshakeAreRejected() throws IOException {
+    PeerFrame renewal =
+        PeerFrame.newBuilder().setRenewalRequest(RenewalRequest.getDefaultInstance()).build();
+    assertThat(refusalOf(renewal).getRefusal()).isEqualTo(Refusal.MALFORMED);
+    assertThat(cluster.answers.renewals).isEmpty();
   }
 
   private void assertTwoStillWorks() {

@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
@@ -15,6 +16,7 @@ import io.mooring.net.vertx.VertxContext;
 import io.mooring.raft.core.Message;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -26,9 +28,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -223,6 +228,23 @@ public final class PeerCluster implements AutoCloseable {
   /** Answers a request for the rest of a lease with the lease's id. */
   static final class Answers implements PeerRequestHandler {
     volatile long deadlineNs;
+    volatile long passwordsVersion = 1;
+    final AtomicInteger passwordRequests = new AtomicInteger();
+
+    /** The renewals that have arrived on a Raft stream. The test completes them. */
+    final BlockingQueue<Promise<LeaderAnswer>> renewals = new LinkedBlockingQueue<>();
+
+    @Override
+    public Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+      Promise<LeaderAnswer> answer = caller.promise();
+      renewals.add(answer);
+      return answer.future();
+    }
+
+    @Override
+    public long passwordsVersion() {
+      return passwordsVersion;
+    }
 
     @Override
     public ClusterDescription describe() {
@@ -245,7 +267,9 @@ public final class PeerCluster implements AutoCloseable {
 
     @Override
     public Future<PasswordsAnswer> passwords(PasswordsRequest request) {
-      return Future.succeededFuture(PasswordsAnswer.newBuilder().setVersion(1).build());
+      passwordRequests.incrementAndGet();
+      return Future.succeededFuture(
+          PasswordsAnswer.newBuilder().setVersion(passwordsVersion).build());
     }
   }
 

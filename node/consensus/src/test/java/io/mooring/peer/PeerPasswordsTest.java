@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,25 @@ class PeerPasswordsTest {
                     .requestHandler(b.network.endpoint())
                     .listen(0, HOST));
     assertNotAnswered(a, b, URI.create("http://" + HOST + ":" + plain.actualPort()));
+  }
+
+  @Test
+  void aMemberIsNotPolledWhileItsPingsShowTheKnownVersion() {
+    PeerCertificates ca = new PeerCertificates(directory);
+    Peer a = cluster.member(1, ca.verifying(HOST), null);
+    Peer b = cluster.member(2, ca.verifying(HOST), null);
+    cluster.connect(a, b);
+    Awaitility.await().until(() -> a.network.sessions().passwordsVersion(b.id) == 1);
+    PasswordsRequest known = PasswordsRequest.newBuilder().setKnownVersion(1).build();
+    Supplier<Long> poll =
+        () -> await(a.network.passwords(a.peerLoop, b.id, known, TIMEOUT_NS)).getVersion();
+
+    assertThat(poll.get()).isOne();
+    assertThat(cluster.answers.passwordRequests).hasValue(0);
+
+    cluster.answers.passwordsVersion = 2;
+    Awaitility.await().until(() -> poll.get() == 2);
+    assertThat(cluster.answers.passwordRequests).hasValue(1);
   }
 
   @Test

@@ -31,6 +31,7 @@ import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
 import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
+import java.util.Arrays;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Responds to requests of other members. A description of the cluster is available from the start;
  * requests to the leader (renew leases, add a newcomer, promote a learner) are refused until this
- * member serves and leads. Runs on the peer loop, so the renewals of followers take no time from
- * Raft.
+ * member serves and leads. Runs on the peer loop, except for {@link #renew}.
  */
 public final class LeaderRequestHandler implements PeerRequestHandler {
 
@@ -95,6 +95,12 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
     return passwords == null
         ? Future.failedFuture("this member is starting")
         : Future.succeededFuture(passwords.page(request));
+  }
+
+  @Override
+  public long passwordsVersion() {
+    PasswordLogins passwords = logins;
+    return passwords == null ? 0 : passwords.version();
   }
 
   @Override
@@ -154,21 +160,33 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
     if (present == null) {
       return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
     }
-    return answer(present, request, deadlineNs)
-        .recover(
-            cause ->
-                cause instanceof EtcdException refused
-                    ? Future.succeededFuture(refusal(refused.error()))
-                    : Future.failedFuture(cause));
+    return answer(present, request, deadlineNs).recover(LeaderRequestHandler::refuse);
+  }
+
+  @Override
+  public Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+    Services leader = asLeader();
+    if (leader == null) {
+      return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
+    }
+    long[] ids = new long[leases.getIdsCount()];
+    Arrays.setAll(ids, leases::getIds);
+    return leader
+        .leases
+        .renew(caller, ids)
+        .map(LeaderRequestHandler::renewed)
+        .recover(LeaderRequestHandler::refuse);
+  }
+
+  private static Future<LeaderAnswer> refuse(Throwable cause) {
+    return cause instanceof EtcdException refused
+        ? Future.succeededFuture(refusal(refused.error()))
+        : Future.failedFuture(cause);
   }
 
   private Future<LeaderAnswer> answer(Services leader, LeaderAsk request, long deadlineNs) {
     return switch (request.getBodyCase()) {
-      case RENEW_LEASES -> {
-        long[] ids =
-            request.getRenewLeases().getIdsList().stream().mapToLong(Long::longValue).toArray();
-        yield leader.leases.renew(loop, ids).map(LeaderRequestHandler::renewed);
-      }
+      case RENEW_LEASES -> renew(loop, request.getRenewLeases());
       case REST_OF_LEASE ->
           leader
               .leases

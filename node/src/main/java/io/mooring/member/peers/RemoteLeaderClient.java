@@ -14,9 +14,9 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.LongStream;
 
 /**
  * Sends requests to a leader that is another member, over the network between members. {@link
@@ -33,15 +33,18 @@ final class RemoteLeaderClient implements LeaderClient {
   @Override
   public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
     LeaderAsk.RenewLeases.Builder renew = LeaderAsk.RenewLeases.newBuilder();
-    LongStream.of(ids).forEach(renew::addIds);
-    LeaderAsk message = LeaderAsk.newBuilder().setRenewLeases(renew).build();
-    return send(loop, leaderId, message, timeoutNs, LeaderAnswer::getRenewed)
+    for (long id : ids) {
+      renew.addIds(id);
+    }
+    return unwrap(network.renew(loop, leaderId, renew.build(), timeoutNs), LeaderAnswer::getRenewed)
         .compose(
             renewed -> {
-              List<Long> ttls = renewed.getTtlSecondsList();
-              return ttls.size() == ids.length
-                  ? Future.succeededFuture(ttls.stream().mapToLong(Long::longValue).toArray())
-                  : Future.failedFuture(EtcdError.TIMEOUT.exception());
+              if (renewed.getTtlSecondsCount() != ids.length) {
+                return Future.failedFuture(EtcdError.TIMEOUT.exception());
+              }
+              long[] ttls = new long[ids.length];
+              Arrays.setAll(ttls, renewed::getTtlSeconds);
+              return Future.succeededFuture(ttls);
             });
   }
 
@@ -79,13 +82,15 @@ final class RemoteLeaderClient implements LeaderClient {
 
   private <T> Future<T> send(
       Loop loop, long leaderId, LeaderAsk message, long timeoutNs, Function<LeaderAnswer, T> part) {
-    return network
-        .ask(loop, leaderId, message, timeoutNs)
-        .compose(
-            answer ->
-                answer.hasRefusal()
-                    ? Future.failedFuture(refusal(answer.getRefusal()).exception())
-                    : Future.succeededFuture(part.apply(answer)));
+    return unwrap(network.ask(loop, leaderId, message, timeoutNs), part);
+  }
+
+  private static <T> Future<T> unwrap(Future<LeaderAnswer> sent, Function<LeaderAnswer, T> part) {
+    return sent.compose(
+        answer ->
+            answer.hasRefusal()
+                ? Future.failedFuture(refusal(answer.getRefusal()).exception())
+                : Future.succeededFuture(part.apply(answer)));
   }
 
   /**

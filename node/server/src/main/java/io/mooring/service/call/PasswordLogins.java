@@ -131,6 +131,11 @@ public final class PasswordLogins {
     }
   }
 
+  /** Returns a number that changes whenever a password is added. */
+  public long version() {
+    return version.get();
+  }
+
   /** Returns a page of the remembered passwords, for another member. */
   public PasswordsAnswer page(PasswordsRequest request) {
     PasswordsAnswer.Builder page = PasswordsAnswer.newBuilder().setVersion(version.get());

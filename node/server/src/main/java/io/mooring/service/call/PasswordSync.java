@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  */
 public final class PasswordSync {
 
-  /** A member that dies takes with it what it has hashed within this time, and no more. */
+  /** If a member dies, the others lack at most what it hashed in this time plus a ping interval. */
   public static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);

@@ -1,0 +1,64 @@
+package io.mooring.peer;
+
+import io.mooring.api.internalpb.LeaderAnswer;
+import io.mooring.api.internalpb.RenewalResponse;
+import io.mooring.eventloop.Loop;
+import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.vertx.core.Promise;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The renewal requests on one stream that await a response. Confined to the raft loop. */
+final class PendingRenewals {
+
+  private static final int MAX_REQUESTS = 4_096;
+
+  private record Request(Promise<LeaderAnswer> answer, Loop.Timer timeout) {}
+
+  private final Loop loop;
+  private final Map<Long, Request> requests = new HashMap<>();
+  private long lastId;
+
+  PendingRenewals(Loop loop) {
+    this.loop = loop;
+  }
+
+  boolean isFull() {
+    return requests.size() == MAX_REQUESTS;
+  }
+
+  /** Adds a request that fails after a timeout, and returns its id. */
+  long add(long timeoutNs, Promise<LeaderAnswer> answer) {
+    long id = ++lastId;
+    requests.put(
+        id, new Request(answer, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
+    return id;
+  }
+
+  /** Completes a request. A response that arrives after the timeout is ignored. */
+  void complete(RenewalResponse response) {
+    if (!response.hasAnswer()) {
+      fail(response.getId(), "the member could not renew the leases");
+      return;
+    }
+    Request request = requests.remove(response.getId());
+    if (request != null) {
+      request.timeout.cancel();
+      request.answer.complete(response.getAnswer());
+    }
+  }
+
+  /** Fails all requests, because their stream has ended. */
+  void failAll() {
+    List.copyOf(requests.keySet()).forEach(id -> fail(id, "the connection was closed"));
+  }
+
+  private void fail(long id, String reason) {
+    Request request = requests.remove(id);
+    if (request != null) {
+      request.timeout.cancel();
+      request.answer.fail(new PeerUnavailableException(reason));
+    }
+  }
+}
