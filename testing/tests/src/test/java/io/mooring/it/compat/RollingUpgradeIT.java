@@ -2,6 +2,8 @@ package io.mooring.it.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.Release;
@@ -12,6 +14,7 @@ import io.mooring.it.cluster.ServerCluster;
 import io.mooring.it.cluster.Workload;
 import io.mooring.machine.hash.StateHash;
 import io.mooring.testing.Divergence;
+import io.mooring.testing.RawClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -96,6 +99,38 @@ class RollingUpgradeIT {
           .until(
               () -> cluster.output(2).matches("(?s).*installed (a transfer|the Raft) snapshot.*"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  /** Older members take renewals only as gRPC calls, and confirm reads with a heartbeat round. */
+  @ParameterizedTest
+  @MethodSource("releases")
+  @Tag("gate")
+  @Tag("releases")
+  void eachVersionForwardsRenewalsAndReadsToTheOther(Release release) {
+    Program present = Program.mooring("lmdb");
+    List<Program> programs = List.of(Program.of(release, temp, "lmdb"), present, present);
+    try (ServerCluster cluster = ServerCluster.start(temp, programs);
+        Puts puts = new Puts(cluster, 30_000)) {
+      for (int leader : List.of(0, 1)) {
+        cluster.makeLeader(leader);
+        for (int member = 0; member < programs.size(); member++) {
+          try (RawClient client = new RawClient(cluster.clientPorts().get(member), 30_000)) {
+            LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+            LeaseGrantResponse lease =
+                client
+                    .call(
+                        "etcdserverpb.Lease/LeaseGrant",
+                        grant,
+                        LeaseGrantResponse.getDefaultInstance())
+                    .value();
+            assertThat(client.keepAlive(lease.getID()).getTTL()).isEqualTo(600);
+            String value = "after lease " + lease.getID();
+            assertThat(puts.put(leader, "key", value).ok()).isTrue();
+            assertThat(puts.value(member, "key")).isEqualTo(value);
+          }
+        }
+      }
     }
   }
 
