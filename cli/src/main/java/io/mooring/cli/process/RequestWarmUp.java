@@ -47,7 +47,7 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
 
   /** A slow machine serves its clients rather than finish the requests. */
   enum Length {
-    SHORT(2_000, 300, 3),
+    SHORT(1_500, 300, 3),
 
     /** Enough calls for the optimizing compiler, at the launcher's thresholds. */
     FULL(50_000, 1_000, 5),
