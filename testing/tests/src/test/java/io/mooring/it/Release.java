@@ -41,10 +41,13 @@ public enum Release {
   LOG_OWNER("05921620"),
 
   /** The first that serves TLS with BoringSSL. It adds no format. */
-  BORING_SSL("642677bf");
+  BORING_SSL("642677bf"),
+
+  /** The first whose followers forward renewals on their Raft stream. It adds no format. */
+  STREAMED_RENEWALS("2009057b");
 
   /** The only release that the gate has. A test that needs another has the tag "releases". */
-  public static final Release NEWEST = BORING_SSL;
+  public static final Release NEWEST = STREAMED_RENEWALS;
 
   private final String commit;
 

@@ -105,7 +105,12 @@ class StoredDataIT {
     "LOG_OWNER, lmdb, 3, " + SEPARATE,
     "LOG_OWNER, rocksdb, 2, " + INLINE,
     "LOG_OWNER, rocksdb, 3, " + SEPARATE,
-    "LOG_OWNER, memory, 0,"
+    "LOG_OWNER, memory, 0,",
+    "BORING_SSL, lmdb, 2, " + INLINE,
+    "BORING_SSL, lmdb, 3, " + SEPARATE,
+    "BORING_SSL, rocksdb, 2, " + INLINE,
+    "BORING_SSL, rocksdb, 3, " + SEPARATE,
+    "BORING_SSL, memory, 0,"
   })
   @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
@@ -182,7 +187,13 @@ class StoredDataIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"FIRST_PROTOCOL,", "SEPARATE_VALUES, " + SEPARATE, "AUTO_MEMBERSHIP,", "LOG_OWNER,"})
+  @CsvSource({
+    "FIRST_PROTOCOL,",
+    "SEPARATE_VALUES, " + SEPARATE,
+    "AUTO_MEMBERSHIP,",
+    "LOG_OWNER,",
+    "BORING_SSL,"
+  })
   @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {
     List<String> old = release.command(temp);
