@@ -20,7 +20,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <archunit.version>1.5.0</archunit.version>
-    <blockhound.version>1.0.15.RELEASE</blockhound.version>
+    <blockhound.version>1.0.18.RELEASE</blockhound.version>
     <selenium.version>4.53.0</selenium.version>
     <axe.version>4.10.1</axe.version>
   </properties>

@@ -117,6 +117,8 @@ final class BlockingCalls {
   List<String> jvmOptions() {
     return List.of(
         "-XX:+AllowRedefinitionToAddDeleteMethods",
+        // Otherwise Byte Buddy rejects the class files of any JDK that is newer than itself.
+        "-Dreactor.blockhound.shaded.net.bytebuddy.experimental=true",
         "-Djava.io.tmpdir=" + directory, // BlockHound leaves a file
         "-javaagent:" + directory.resolve("agent.jar") + "=" + directory);
   }
