@@ -1,9 +1,11 @@
 package io.mooring.net.http2;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Headers.PseudoHeaderName;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,6 +52,11 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
     return headers;
   }
 
+  @Override
+  protected Http2Headers newHeaders() {
+    return new LenientHeaders(numberOfHeadersGuess());
+  }
+
   /** Copies a block; returns whether it has only positions, which have the highest bit set. */
   private boolean copyPositions(ByteBuf encoded, int length) {
     encoded.getBytes(encoded.readerIndex(), block, 0, length);
@@ -59,5 +66,36 @@ final class HeadersCache extends DefaultHttp2HeadersDecoder {
       }
     }
     return true;
+  }
+
+  /**
+   * Normalizes two things that gRPC clients send and etcd accepts, but Netty's validation rejects.
+   * An empty pseudo-header counts as missing: grpc-go sends an empty {@code :authority} for a
+   * target such as {@code static:///}. Whitespace around a value is removed, as in HTTP/1.1.
+   */
+  private static final class LenientHeaders extends DefaultHttp2Headers {
+    LenientHeaders(int sizeHint) {
+      super(true, true, sizeHint);
+    }
+
+    @Override
+    public Http2Headers add(CharSequence name, CharSequence value) {
+      int start = 0;
+      int end = value.length();
+      while (start < end && isBlank(value.charAt(start))) {
+        start++;
+      }
+      while (start < end && isBlank(value.charAt(end - 1))) {
+        end--;
+      }
+      if (start == end && PseudoHeaderName.isPseudoHeader(name)) {
+        return this;
+      }
+      return super.add(name, end - start == value.length() ? value : value.subSequence(start, end));
+    }
+
+    private static boolean isBlank(char c) {
+      return c == ' ' || c == '\t';
+    }
   }
 }

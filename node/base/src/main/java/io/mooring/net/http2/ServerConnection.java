@@ -279,7 +279,9 @@ public final class ServerConnection extends ByteToMessageDecoder {
         throw connectionError(PROTOCOL_ERROR, "a request cannot begin on stream %s", id);
       } else if (stream == null) {
         guard.count(Event.CONTROL_FRAME);
-        onClosedStream(id);
+        if (isIdle(id)) {
+          throw connectionError(PROTOCOL_ERROR, "stream %s does not exist", id);
+        }
       } else if (stream.requestEnded()) {
         resetMalformed(id, STREAM_CLOSED);
       } else if (!last || headers.method() != null) {
@@ -303,7 +305,7 @@ public final class ServerConnection extends ByteToMessageDecoder {
       }
       ServerStream stream = streams.get(id);
       if (stream == null) {
-        onClosedStream(id);
+        guard.count(Event.FLOW_CONTROL_FRAME);
         extendWindow(bytes);
       } else if (stream.takeWindow(bytes) < settings.receiveWindowBytes() - DEFAULT_WINDOW_SIZE) {
         // A client uses the default window until it has read the server's settings.
@@ -320,27 +322,23 @@ public final class ServerConnection extends ByteToMessageDecoder {
       return bytes;
     }
 
-    /** Ignores a frame that was under way when its stream closed. */
-    private void onClosedStream(int id) throws Http2Exception {
-      checkOpened(id);
-      guard.count(Event.FLOW_CONTROL_FRAME);
-    }
-
-    private void checkOpened(int id) throws Http2Exception {
-      if (id > lastStreamId || id % 2 == 0) {
-        throw connectionError(PROTOCOL_ERROR, "stream %s does not exist", id);
-      }
+    /**
+     * Whether the client has not opened a stream yet. RFC 9113 forbids data, resets and window
+     * updates on such a stream, but gRPC's C core resets a call that is canceled before its headers
+     * are sent. Like grpc-go, the server ignores these frames, as it does on a closed stream.
+     */
+    private boolean isIdle(int id) {
+      return id > lastStreamId || id % 2 == 0;
     }
 
     @Override
     public void onRstStreamRead(ChannelHandlerContext unused, int id, long errorCode)
         throws Http2Exception {
-      checkOpened(id);
       ServerStream stream = streams.get(id);
+      if (stream == null ? isIdle(id) : !stream.answered()) {
+        guard.count(Event.UNANSWERED_CANCEL);
+      }
       if (stream != null) {
-        if (!stream.answered()) {
-          guard.count(Event.UNANSWERED_CANCEL);
-        }
         stream.abort();
       }
     }
@@ -358,7 +356,6 @@ public final class ServerConnection extends ByteToMessageDecoder {
         scheduleSend();
         return;
       }
-      checkOpened(id);
       ServerStream stream = streams.get(id);
       if (stream != null && stream.extendSendWindow(bytes) > Integer.MAX_VALUE) {
         resetMalformed(id, FLOW_CONTROL_ERROR);

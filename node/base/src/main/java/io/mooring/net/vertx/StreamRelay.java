@@ -108,7 +108,9 @@ public final class StreamRelay extends ChannelOutboundHandlerAdapter {
         new ServerStream.Listener() {
           @Override
           public void onData(ByteBuf data, boolean last) {
-            if (hasBody) {
+            // The backend would close the connection after a few empty frames. The connection's
+            // guard already limits them.
+            if (hasBody && (last || data.isReadable())) {
               stream.handOver(data.readableBytes());
               toBackend.data(id, data.readableBytes(), last).writeBytes(data);
             }

@@ -242,6 +242,39 @@ class ServerConnectionTest {
   }
 
   @Test
+  void framesOnAStreamThatWasNeverOpenedAreIgnored() {
+    Request watch = open(0);
+    lastId += 2;
+    send(WINDOW_UPDATE, 0, lastId, int32(1));
+    send(DATA, END_STREAM, lastId, new byte[1]);
+    send(RST_STREAM, 0, lastId, code(Http2Error.CANCEL));
+    open(END_STREAM);
+
+    assertThat(received()).isEmpty();
+    assertThat(watch.events).isEmpty();
+    assertThat(requests).hasSize(2);
+  }
+
+  @Test
+  void anEmptyPseudoHeaderCountsAsMissing() {
+    open(END_STREAM, Http2Bytes.fields(":method", "POST", ":path", "/a", ":authority", ""));
+    open(END_STREAM, Http2Bytes.fields(":method", "POST", ":path", ""));
+
+    assertThat(only(RST_STREAM).stream()).isEqualTo(3);
+    assertThat(requests).singleElement().matches(request -> request.headers.authority() == null);
+  }
+
+  @Test
+  void whitespaceAroundAHeaderValueIsRemoved() {
+    Request request = open(END_STREAM, Http2Bytes.headers("/a", "x", " a b\t", "y", " "));
+    open(END_STREAM, Http2Bytes.headers("/a", "x", "a\r\nb"));
+
+    assertThat(request.headers.get("x")).hasToString("a b");
+    assertThat(request.headers.get("y")).isEmpty();
+    assertThat(only(RST_STREAM).stream()).isEqualTo(3);
+  }
+
+  @Test
   void aStreamTooManyIsRefused() {
     for (int i = 0; i <= MAX_STREAMS; i++) {
       open(END_STREAM);

@@ -135,6 +135,18 @@ class AbusiveClientsTest {
   }
 
   @Test
+  @Covers("O17")
+  void cancelingCallsThatWereNeverOpened() throws Exception {
+    attack(
+        connection -> {
+          for (int i = 0; i < TOGETHER; i++) {
+            connection.cancel(connection.nextStream());
+          }
+        });
+    assertThat(wire.endedConnections()).isEqualTo(Map.of(Reason.CANCELS, 1L));
+  }
+
+  @Test
   @Covers("O18")
   void framesThatMakeTheServerResetCalls() throws Exception {
     attack(

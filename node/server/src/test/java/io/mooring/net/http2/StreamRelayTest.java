@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.net.http.Http2Bytes;
+import io.mooring.net.http.RawHttp2;
 import io.mooring.net.http.WireFixture;
 import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
@@ -103,6 +104,28 @@ class StreamRelayTest {
 
     await(clientLeft.future());
     assertThat(await(post("/", "text/plain", new byte[0]))).asString().isEqualTo("HTTP_2");
+  }
+
+  @Test
+  void emptyDataFramesDoNotCloseTheConnection() throws Exception {
+    try (RawHttp2 connection = new RawHttp2(wire.port())) {
+      byte[] headers =
+          Http2Bytes.fields(
+              ":method", "POST", ":scheme", "http", ":path", "/echo", ":authority", "a");
+      int id = connection.nextStream();
+      connection.frame(Http2Bytes.HEADERS, Http2Bytes.END_HEADERS, id, headers);
+      for (int i = 0; i < 10; i++) {
+        connection.frame(Http2Bytes.DATA, 0, id, new byte[0]);
+      }
+      connection.frame(Http2Bytes.DATA, Http2Bytes.END_STREAM, id, new byte[] {42});
+      connection.send();
+
+      RawHttp2.Frame frame;
+      do {
+        frame = connection.read();
+      } while (frame.type() != Http2Bytes.DATA && frame.type() != Http2Bytes.GOAWAY);
+      assertThat(frame.payload()).containsExactly(42);
+    }
   }
 
   @Test
