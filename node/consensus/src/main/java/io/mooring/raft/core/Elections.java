@@ -70,12 +70,14 @@ final class Elections {
             || Long.compareUnsigned(request.from(), raft.memberId()) > 0);
   }
 
-  /** Answers a message from an older term, so that its sender need not wait for a timeout. */
+  /** Handles a message from an older term. A response spares its sender a timeout. */
   static void answerOld(Raft raft, Message message) {
     if (message instanceof Message.VoteRequest request) {
       reply(raft, request, false);
     } else if (message instanceof Message.Propose propose) {
       raft.refuse(propose, 0, Refusal.NOT_LEADER); // only the leader of its term may append it
+    } else if (message instanceof Message.VoteReply reply && raft.role() instanceof Campaign) {
+      learnCommitted(raft, reply); // a rejected pre-vote carries the voter's term, however old
     } else if (message.isFromLeader()) {
       // The old leader steps down on this answer. Otherwise a member that returned with a term
       // above the leader's would ignore that leader, and no other member could win against it.

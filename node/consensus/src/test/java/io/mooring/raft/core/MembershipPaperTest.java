@@ -375,6 +375,28 @@ class MembershipPaperTest {
     assertThat(p.raft(3).appliedIndex()).isEqualTo(9);
   }
 
+  /** The removed leader never leaves its term, because a pre-vote does not change it. */
+  @Test
+  @Covers({"R20", "P23"})
+  void theLastVoterLearnsOfTheRemovalFromAMemberInAnOlderTerm() {
+    PaperCluster p = PaperCluster.withPreVote(1, 2).lead(1);
+    p.raft(1).proposeConfChange(1, remove(1));
+    p.sent(1, Message.AppendEntries.class).forEach(p.raft(2)::step);
+    p.propose(1); // the old leader now has the longer log, and will reject every vote request
+    p.sent(2, Message.Appended.class).forEach(p.raft(1)::step);
+    assertThat(p.sent(1, Message.TimeoutNow.class)).hasSize(1);
+    p.raft(2).step(new Message.TimeoutNow(1, 2, 1));
+    assertThat(p.sent(2, Message.VoteRequest.class)).as("a request that is lost").hasSize(1);
+
+    for (int i = 0; i < 3; i++) {
+      p.tick(2, 20);
+      p.settle();
+    }
+
+    assertThat(p.term(1)).isEqualTo(1);
+    assertThat(p.role(2)).isEqualTo(Role.Kind.LEADER);
+  }
+
   @Test
   @Covers({"R24", "R25"})
   void aLostSnapshotIsSentAgain() {
