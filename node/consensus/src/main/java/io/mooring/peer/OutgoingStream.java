@@ -52,6 +52,12 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
   }
 
+  /**
+   * The stream is congested while more than this may not have arrived. Socket buffers accept
+   * megabytes, so a writable channel does not show that. This much takes 0.5 s at 1 Mbit/s.
+   */
+  private static final int CONGESTED_BYTES = 64 << 10;
+
   private final PeerNetwork network;
   private final Loop loop;
   private final PeerConfig config;
@@ -67,6 +73,16 @@ final class OutgoingStream implements FrameChannel.Listener {
   private String version = "";
   private boolean acceptsRenewals;
   private boolean closed;
+
+  /** The size of all frames written so far, which is the stream's current offset. */
+  private long writtenBytes;
+
+  /** The offset up to which a pong or a renewal response has confirmed delivery. */
+  private long deliveredBytes;
+
+  // The value of the latest ping, and the offset at which it was written.
+  private long pingNs;
+  private long pingOffset;
 
   /** The directory ids that the other member has got on this stream. */
   private DirectoryIds shown = DirectoryIds.getDefaultInstance();
@@ -121,12 +137,22 @@ final class OutgoingStream implements FrameChannel.Listener {
     while (!outbox.isEmpty() && !channel.isFull()) {
       PeerFrame frame = PeerFrame.newBuilder().setBatch(outbox.poll(config.batchBytes())).build();
       meter.sentBytes.add(frame.getSerializedSize());
-      channel.write(frame);
+      write(frame);
     }
   }
 
+  private void write(PeerFrame frame) {
+    writtenBytes += frame.getSerializedSize();
+    channel.write(frame);
+  }
+
+  /** Whether a frame written now could wait behind large messages. */
+  boolean isCongested() {
+    return writtenBytes - deliveredBytes > CONGESTED_BYTES;
+  }
+
   /**
-   * Sends lease renewals, unless the other member is too old for that or the stream is congested.
+   * Sends lease renewals, unless the other member is too old for that or the stream is full.
    *
    * @param answer is completed if this returns true
    */
@@ -134,9 +160,10 @@ final class OutgoingStream implements FrameChannel.Listener {
     if (!acceptsRenewals || channel.isFull() || renewals.isFull()) {
       return false;
     }
-    long id = renewals.add(timeoutNs, answer);
+    long id = writtenBytes; // unique, and its response confirms delivery up to this offset
+    renewals.add(id, timeoutNs, answer);
     RenewalRequest.Builder request = RenewalRequest.newBuilder().setId(id).setLeases(leases);
-    channel.write(PeerFrame.newBuilder().setRenewalRequest(request).build());
+    write(PeerFrame.newBuilder().setRenewalRequest(request).build());
     return true;
   }
 
@@ -167,9 +194,15 @@ final class OutgoingStream implements FrameChannel.Listener {
       case PONG -> {
         meter.roundTripsNs().record(Math.max(0, loop.nowNs() - frame.getPong()));
         liveness.reset();
+        if (frame.getPong() == pingNs) {
+          deliveredBytes = Math.max(deliveredBytes, pingOffset);
+        }
       }
       case RECEIVING -> liveness.reset();
-      case RENEWAL_RESPONSE -> renewals.complete(frame.getRenewalResponse());
+      case RENEWAL_RESPONSE -> {
+        deliveredBytes = Math.max(deliveredBytes, frame.getRenewalResponse().getId());
+        renewals.complete(frame.getRenewalResponse());
+      }
       case GREETING, BATCH, PING, RENEWAL_REQUEST, BODY_NOT_SET -> unreadable();
     }
   }
@@ -244,13 +277,15 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   private void writePing() {
-    PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(loop.nowNs());
+    pingNs = loop.nowNs();
+    pingOffset = writtenBytes;
+    PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
     frame.setPasswordsVersion(network.requests().passwordsVersion());
     if (!shown.equals(network.directories())) {
       shown = network.directories();
       frame.setDirectories(shown);
     }
     MemberCapacity capacity = network.events().capacity();
-    channel.write((capacity == null ? frame : frame.setCapacity(capacity)).build());
+    write((capacity == null ? frame : frame.setCapacity(capacity)).build());
   }
 }

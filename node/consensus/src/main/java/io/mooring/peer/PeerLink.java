@@ -116,9 +116,15 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
     }
   }
 
-  /** See {@link OutgoingStream#tryRenew}. */
+  /**
+   * Sends renewals on the stream, or returns false if the caller should use another connection. A
+   * reverse stream is used even when it is congested, because this member cannot connect.
+   */
   boolean tryRenew(LeaderAsk.RenewLeases leases, long timeoutNs, Promise<LeaderAnswer> answer) {
-    return stream != null && stream.tryRenew(leases, timeoutNs, answer);
+    boolean isReverse = offer == null;
+    return stream != null
+        && (isReverse || !stream.isCongested())
+        && stream.tryRenew(leases, timeoutNs, answer);
   }
 
   /** See {@link OutgoingStream#showDirectories}. */

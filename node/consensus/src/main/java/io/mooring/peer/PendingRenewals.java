@@ -18,7 +18,6 @@ final class PendingRenewals {
 
   private final Loop loop;
   private final Map<Long, Request> requests = new HashMap<>();
-  private long lastId;
 
   PendingRenewals(Loop loop) {
     this.loop = loop;
@@ -28,12 +27,10 @@ final class PendingRenewals {
     return requests.size() == MAX_REQUESTS;
   }
 
-  /** Adds a request that fails after a timeout, and returns its id. */
-  long add(long timeoutNs, Promise<LeaderAnswer> answer) {
-    long id = ++lastId;
+  /** Adds a request that fails after a timeout. */
+  void add(long id, long timeoutNs, Promise<LeaderAnswer> answer) {
     requests.put(
         id, new Request(answer, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
-    return id;
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */

@@ -8,13 +8,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.peer.PeerCluster.Peer;
+import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
+import io.mooring.raft.core.ProposedEntry;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,6 +100,7 @@ class StreamRenewalsTest {
     hidden.network.update(table);
     follower.deliver(new Message.Appended(follower.id, hidden.id, 1, 1), hidden);
 
+    follower.send(largeProposal(hidden));
     Future<LeaderAnswer> renewal = renew(hidden, PATIENCE_NS);
     nextAtLeader().complete(renewed(10));
     assertThat(await(renewal)).isEqualTo(renewed(10));
@@ -107,6 +112,27 @@ class StreamRenewalsTest {
     cluster.connect(follower, leader);
     assertThat(await(renew(PATIENCE_NS)).hasRest()).as("the stub's gRPC response").isTrue();
     assertThat(cluster.answers.renewals).isEmpty();
+  }
+
+  @Test
+  void renewalsUseGrpcWhileLargeWritesMayBeAheadOfThem() {
+    connect();
+    CompletableFuture<Void> resume = new CompletableFuture<>();
+    leader.loop.execute(resume::join);
+    try {
+      follower.send(largeProposal(leader));
+      assertThat(await(renew(PATIENCE_NS)).hasRest()).as("the stub's gRPC response").isTrue();
+    } finally {
+      resume.complete(null);
+    }
+
+    Awaitility.await("a renewal on the stream, after the leader has received the write")
+        .until(() -> renew(PATIENCE_NS) != null && !cluster.answers.renewals.isEmpty());
+  }
+
+  private Message largeProposal(Peer to) {
+    ProposedEntry entry = new ProposedEntry(Entry.Kind.COMMAND, new byte[200_000]);
+    return new Message.Propose(follower.id, to.id, 1, 1, List.of(entry));
   }
 
   private void connect() {
