@@ -37,7 +37,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A member that needs a snapshot gets no entries, so refusing writes would not help it, and it
  * could not see its alarm to clear it. Its disk is no reason for the alarm until the snapshot has
- * replaced its state. Nor is the disk of a learner, which the cluster can do without.
+ * replaced its state. Nor is the disk of a learner, which the cluster can do without, or the
+ * temporary copy that a defragmentation writes.
+ *
+ * <p>A full disk recovers as soon as a quarter more than the floor is free, or once the floor
+ * itself has been free for {@link #RECOVERY_CHECKS}. Without the second rule, a temporary file
+ * would leave the alarm raised on a disk that accepted writes before.
  *
  * <p>Runs on a thread that may block, since a system call can wait for a network disk.
  */
@@ -58,6 +63,9 @@ public final class DiskSpace {
 
   /** While a disk is full, the engine is asked to release space after each five seconds. */
   static final int RELEASE_CHECKS = 50;
+
+  /** The alarm clears after ten seconds above the floor, even without a margin. */
+  static final int RECOVERY_CHECKS = 100;
 
   /** On a small disk, this part of it is the floor. */
   static final int DISK_PART = 8;
@@ -91,6 +99,9 @@ public final class DiskSpace {
   /** Checks until the engine is asked again to release space. */
   private int checksToRelease = RELEASE_CHECKS;
 
+  /** Consecutive checks that have found the floors free, up to {@link #RECOVERY_CHECKS}. */
+  private int checksAboveFloor;
+
   private volatile boolean low;
   private volatile boolean nearlyFull;
   private volatile boolean full;
@@ -116,7 +127,7 @@ public final class DiskSpace {
     /** Whether the log has found no space for its next segment. */
     boolean logLacksSpace();
 
-    /** Whether the member waits for a snapshot, or has two engines because of one. */
+    /** Whether the member waits for a snapshot, or has two engines for one or to defragment. */
     boolean isReplacingState();
 
     /** Whether the member is a learner. */
@@ -235,18 +246,18 @@ public final class DiskSpace {
     long growthBytes = growthBytes(engine, stats);
     long limitGrowthBytes = growthBytes(limit, stats);
     spareBytes = Math.min(spareBytes(engine, growthBytes), spareBytes(limit, limitGrowthBytes));
+    boolean excused = replacing || storage.isReplacingState() || storage.isLearner();
     boolean wasNearlyFull = nearlyFull;
-    boolean atLimit = isShortForEngine(limit, limitGrowthBytes);
-    nearlyFull =
-        atLimit
-            || isShortForEngine(engine, growthBytes)
-            || isShort(log, largeEntryBytes(engine, log), logFloorBytes(engine, log))
-            || storage.logLacksSpace();
+    boolean belowFloor = isShort(engine, log, stats, /* withMargin= */ false);
+    checksAboveFloor = belowFloor ? 0 : Math.min(RECOVERY_CHECKS, checksAboveFloor + 1);
+    // A shortage that never raised the alarm needs no margin once the second store is gone.
+    boolean withMargin = (full || (nearlyFull && excused)) && checksAboveFloor < RECOVERY_CHECKS;
+    boolean atLimit = isShortForEngine(limit, stats, withMargin);
+    nearlyFull = belowFloor || isShort(engine, log, stats, withMargin);
     low = nearlyFull || isLow(engine, growthBytes) || isLow(log, 0);
     Disk fuller = engine.knownFreeBytes() <= log.knownFreeBytes() ? engine : log;
     totalBytes = fuller.totalBytes;
     freeBytes = fuller.knownFreeBytes();
-    boolean excused = replacing || storage.isReplacingState() || storage.isLearner();
     boolean lacksSpace = nearlyFull && !excused;
     long deleteBytes =
         Math.min(deleteBytes(engine, growthBytes), deleteBytes(limit, limitGrowthBytes));
@@ -261,9 +272,11 @@ public final class DiskSpace {
           shortage(atLimit, limit));
     } else if (nearlyFull && !wasNearlyFull) {
       LOG.warn(
-          "{}; the other members are unaffected, because this member is a learner or needs a Raft"
-              + " snapshot",
-          shortage(atLimit, limit));
+          "{}; not raising the NOSPACE alarm while this member {}",
+          shortage(atLimit, limit),
+          storage.isLearner()
+              ? "is a learner"
+              : "replaces its store with a defragmented copy or a Raft snapshot");
     } else if (!nearlyFull && wasNearlyFull) {
       LOG.info("the store has space again: {} MiB free on disk", freeBytes / MEBIBYTE);
     }
@@ -282,8 +295,8 @@ public final class DiskSpace {
    */
   private long roomBytes(Disk disk, EngineStats stats) {
     long growthBytes = growthBytes(disk, stats);
-    long bytes =
-        disk.freeBytes - growthBytes - thresholdBytes(floorBytes(disk, ENGINE_FLOOR_BYTES));
+    long floorBytes = floorBytes(disk, ENGINE_FLOOR_BYTES);
+    long bytes = disk.freeBytes - growthBytes - thresholdBytes(floorBytes, nearlyFull);
     boolean hopeless = bytes + stats.diskBytesInUse() + Math.max(0, growthBytes) < 0;
     return disk.totalBytes == 0 || hopeless
         ? ClusterCapacity.UNLIMITED
@@ -356,18 +369,27 @@ public final class DiskSpace {
     return engine.totalBytes == log.totalBytes ? 0 : Math.min(bytes, log.totalBytes / 2);
   }
 
-  private boolean isShortForEngine(Disk disk, long growthBytes) {
+  private boolean isShort(Disk engine, Disk log, EngineStats stats, boolean withMargin) {
+    long logBytes = thresholdBytes(logFloorBytes(engine, log), withMargin);
+    return isShortForEngine(sizeLimit(stats), stats, withMargin)
+        || isShortForEngine(engine, stats, withMargin)
+        || isBelow(log, largeEntryBytes(engine, log), logBytes)
+        || storage.logLacksSpace();
+  }
+
+  private static boolean isShortForEngine(Disk disk, EngineStats stats, boolean withMargin) {
     long floorBytes = floorBytes(disk, ENGINE_FLOOR_BYTES);
-    return isShort(disk, growthBytes, floorBytes) || isShort(disk, 0, floorBytes / OUTSIDE_PART);
+    return isBelow(disk, growthBytes(disk, stats), thresholdBytes(floorBytes, withMargin))
+        || isBelow(disk, 0, thresholdBytes(floorBytes / OUTSIDE_PART, withMargin));
   }
 
-  private boolean isShort(Disk disk, long growthBytes, long floorBytes) {
-    return disk.totalBytes != 0 && disk.freeBytes - growthBytes < thresholdBytes(floorBytes);
+  private static boolean isBelow(Disk disk, long growthBytes, long thresholdBytes) {
+    return disk.totalBytes != 0 && disk.freeBytes - growthBytes < thresholdBytes;
   }
 
-  /** The free space at which the alarm begins, or ends if it is raised. */
-  private long thresholdBytes(long floorBytes) {
-    return nearlyFull ? withHysteresis(floorBytes) : floorBytes;
+  /** The free space at which the alarm is raised, or with the margin, at which it clears. */
+  private static long thresholdBytes(long floorBytes, boolean withMargin) {
+    return withMargin ? withHysteresis(floorBytes) : floorBytes;
   }
 
   private static boolean isLow(Disk disk, long growthBytes) {
@@ -386,7 +408,7 @@ public final class DiskSpace {
         : floorBytes(log, LOG_FLOOR_BYTES);
   }
 
-  /** A disk is full until a quarter more than its floor is free, or the alarm would come and go. */
+  /** Adds the margin of a quarter, which keeps the alarm from flapping. */
   private static long withHysteresis(long floorBytes) {
     return floorBytes / 4 * 5;
   }

@@ -210,6 +210,29 @@ class DiskSpaceTest extends AdmissionFixture implements DiskSpace.Storage {
   }
 
   @Test
+  void aSecondStoreThatIsDeletedAgainRaisesNoAlarm() {
+    assertThat(isFullWith(134 * MIB, GIB)).isFalse();
+    replacingState = true;
+    assertThat(isFullWith(100 * MIB, GIB)).isFalse();
+    replacingState = false;
+    assertThat(isFullWith(134 * MIB, GIB)).isFalse();
+    assertThat(space.isNearlyFull()).isFalse();
+  }
+
+  @Test
+  void aTemporaryFileDoesNotLeaveTheAlarmRaised() {
+    long mostOfRecoveryNs = DiskSpace.RECOVERY_CHECKS * DiskSpace.CHECK_INTERVAL_NS * 3 / 4;
+    for (int dip = 0; dip < 2; dip++) {
+      assertThat(isFullWith(100 * MIB, GIB)).isTrue();
+      assertThat(isFullWith(134 * MIB, GIB)).isTrue();
+      scheduler.advance(mostOfRecoveryNs);
+      assertThat(space.isFull()).as("each dip restarts the wait").isTrue();
+    }
+    scheduler.advance(mostOfRecoveryNs);
+    assertThat(space.isFull()).isFalse();
+  }
+
+  @Test
   void theDiskOfALearnerStopsNoWrites() {
     learner = true;
     assertThat(isFullWith(10 * MIB, GIB)).isFalse();
