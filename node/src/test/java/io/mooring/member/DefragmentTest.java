@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.AlarmMember;
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmResponse;
 import io.mooring.api.etcdserverpb.CompactionRequest;
 import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.DefragmentRequest;
@@ -117,6 +120,46 @@ class DefragmentTest {
           .filter(name -> name.startsWith("engine-"))
           .toList();
     }
+  }
+
+  /** The steps of etcd's TestAlarm. {@code etcdctl alarm disarm} lists the alarms first. */
+  @Test
+  void theAlarmCanBeDisarmedAfterCompactingAndDefragmenting() {
+    cluster.flags().put("quota-backend-bytes", Integer.toString(13 * 4096));
+    cluster.found("a");
+    cluster.put("a", "small", 64);
+    PutRequest page =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("page"))
+            .setValue(ByteString.copyFrom(new byte[4096]))
+            .build();
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 14; i++) {
+                cluster.call("a", "KV/Put", page, PutResponse.getDefaultInstance());
+              }
+            })
+        .hasMessageContaining("database space exceeded");
+    List<AlarmMember> raised = alarms(AlarmRequest.newBuilder());
+    assertThat(raised).hasSize(1);
+
+    compact(cluster.status("a").getHeader().getRevision());
+    defragment();
+
+    assertThat(alarms(AlarmRequest.newBuilder())).isEqualTo(raised);
+    AlarmRequest.Builder disarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+            .setMemberID(raised.get(0).getMemberID())
+            .setAlarm(raised.get(0).getAlarm());
+    assertThat(alarms(disarm)).isEqualTo(raised);
+    cluster.put("a", "after", 64);
+  }
+
+  private List<AlarmMember> alarms(AlarmRequest.Builder request) {
+    return cluster
+        .call("a", "Maintenance/Alarm", request.build(), AlarmResponse.getDefaultInstance())
+        .getAlarmsList();
   }
 
   /** Holds the copy after its first step, where it measures the free space again. */

@@ -52,6 +52,12 @@ public final class SpaceAlarms {
    */
   static final long ROOM_NS = 1_000_000_000;
 
+  /**
+   * A defragmentation restarts {@link #ROOM_NS} until there has been room for this long, so that
+   * the alarm outlasts a short one, but a long one doesn't block writes.
+   */
+  static final long ROOM_WHILE_DEFRAGMENTING_NS = 5_000_000_000L;
+
   /** How long a member must be unreachable or lagging before its alarm is cleared. */
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
@@ -71,6 +77,7 @@ public final class SpaceAlarms {
   private final long quotaBytes;
   private final LongSupplier usedBytes;
   private final BooleanSupplier diskFull;
+  private final BooleanSupplier defragmenting;
   private final Periodic timer;
 
   /**
@@ -85,6 +92,9 @@ public final class SpaceAlarms {
   /** Proposals in flight; until all of them complete there are no new ones. */
   private int inFlight;
 
+  /** Checks until {@link #ROOM_NS} has passed since the last defragmentation. */
+  private long checksAfterDefragmentation;
+
   /** Whether this member's alarm was raised at the last check. */
   private boolean reported;
 
@@ -95,6 +105,7 @@ public final class SpaceAlarms {
    * @param quotaBytes this member's quota, 0 for none
    * @param usedBytes the size of its store; never blocks
    * @param diskFull whether its disks have no room for further data; never blocks
+   * @param defragmenting whether it is replacing its store with a copy; never blocks
    */
   public SpaceAlarms(
       Loop loop,
@@ -103,7 +114,8 @@ public final class SpaceAlarms {
       long memberId,
       long quotaBytes,
       LongSupplier usedBytes,
-      BooleanSupplier diskFull) {
+      BooleanSupplier diskFull,
+      BooleanSupplier defragmenting) {
     this.loop = loop;
     this.consensus = consensus;
     this.links = links;
@@ -112,6 +124,7 @@ public final class SpaceAlarms {
     this.quotaBytes = quotaBytes;
     this.usedBytes = usedBytes;
     this.diskFull = diskFull;
+    this.defragmenting = defragmenting;
     this.timer = new Periodic(loop, CHECK_INTERVAL_NS, this::check);
   }
 
@@ -126,6 +139,10 @@ public final class SpaceAlarms {
   }
 
   private void check() {
+    checksAfterDefragmentation =
+        defragmenting.getAsBoolean()
+            ? ROOM_NS / CHECK_INTERVAL_NS
+            : Math.max(0, checksAfterDefragmentation - 1);
     View view = consensus.view();
     boolean quotaReached = quotaBytes > 0 && usedBytes.getAsLong() >= quotaBytes;
     boolean raised = view.alarms().contains(own);
@@ -163,7 +180,8 @@ public final class SpaceAlarms {
 
   private boolean isOver(View view, long raisedBy) {
     if (raisedBy == memberId) {
-      return lasts(raisedBy, hasRoom(), ROOM_NS);
+      long periodNs = checksAfterDefragmentation > 0 ? ROOM_WHILE_DEFRAGMENTING_NS : ROOM_NS;
+      return lasts(raisedBy, hasRoom(), periodNs);
     }
     boolean leads = consensus.status().leaderId() == memberId;
     if (leads && view.members().wasRemoved(raisedBy)) {

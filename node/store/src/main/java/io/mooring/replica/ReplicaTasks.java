@@ -120,7 +120,8 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
             memberId,
             quota.bytes(),
             () -> quota.usedBytes(apply.view()),
-            disk::isFull);
+            disk::isFull,
+            replica.snapshots()::isReplacingState);
     RemovalWatch removal =
         new RemovalWatch(loop, raft, memberId, config.electionTimeoutNs(), removed);
     whileServing.add(new Task(alarms::start, alarms::stop));

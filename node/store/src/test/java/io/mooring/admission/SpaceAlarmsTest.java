@@ -31,6 +31,7 @@ class SpaceAlarmsTest {
   private LeaseWorld.Member large;
   private LeaseWorld.Member withoutQuota;
   private boolean diskFull;
+  private boolean defragmenting;
   private long lagging;
 
   /** Below the small quota, but too close to it for clearing the alarm. */
@@ -62,7 +63,15 @@ class SpaceAlarmsTest {
             return memberId == lagging ? 1 : member.view().appliedIndex();
           }
         };
-    new SpaceAlarms(member.loop, member, links, member.id, quotaBytes, () -> usedBytes, diskFull)
+    new SpaceAlarms(
+            member.loop,
+            member,
+            links,
+            member.id,
+            quotaBytes,
+            () -> usedBytes,
+            diskFull,
+            () -> defragmenting)
         .start();
   }
 
@@ -114,6 +123,26 @@ class SpaceAlarmsTest {
     assertThat(raised()).as("an operator may disarm it").contains(large.id);
     world.sim.advance(2 * LeaseWorld.SECOND);
     assertThat(raised()).doesNotContain(large.id);
+  }
+
+  @Test
+  void theAlarmOutlastsAShortDefragmentation() {
+    raise(large.id);
+    defragmenting = true;
+    world.sim.advance(2 * LeaseWorld.SECOND);
+    defragmenting = false;
+    world.sim.advance(SpaceAlarms.ROOM_NS / 2);
+    assertThat(raised()).as("an operator may disarm it").contains(large.id);
+    world.sim.advance(LeaseWorld.SECOND);
+    assertThat(raised()).isEmpty();
+  }
+
+  @Test
+  void aLongDefragmentationDoesNotBlockWrites() {
+    raise(large.id);
+    defragmenting = true;
+    world.sim.advance(SpaceAlarms.ROOM_WHILE_DEFRAGMENTING_NS + LeaseWorld.SECOND);
+    assertThat(raised()).isEmpty();
   }
 
   /** A write of 400 bytes found no room; an operator must have time to see why. */
