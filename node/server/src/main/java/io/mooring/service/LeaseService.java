@@ -11,7 +11,6 @@ import io.mooring.api.etcdserverpb.LeaseKeepAliveResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
-import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.internalpb.Command;
@@ -187,23 +186,18 @@ public final class LeaseService {
 
   /** Serves Lease.LeaseLeases from this member's state; a leader lists the next to expire first. */
   public Future<ReplyBuffer> leases(CallContext context, LeaseLeasesRequest request) {
+    View view = consensus.view();
+    ReplyBuffer reply =
+        proposer.beginReply(context, LeaseLeasesResponse.getDefaultInstance(), view.revision());
+    if (!LeaseReader.reserveIds(view, reply)) {
+      reply.close();
+      return Future.failedFuture(ReplyBuffer.REFUSAL.exception());
+    }
     return access
-        .local(context, () -> Access.readingKeysOf(consensus.view().leases().ids()))
-        .compose(this::leases);
-  }
-
-  private Future<ReplyBuffer> leases(View view) {
-    return client
-        .remainingHere()
-        .compose(remaining -> reader.ids(view, remaining))
-        .map(
-            ids -> {
-              LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder();
-              for (long id : ids) {
-                response.addLeases(LeaseStatus.newBuilder().setID(id));
-              }
-              return proposer.reply(response.build(), view.revision());
-            });
+        .authorize(context, view, () -> Access.readingKeysOf(view.leases().ids()))
+        .compose(allowed -> client.remainingHere())
+        .compose(remaining -> reader.appendIds(view, remaining, reply))
+        .onFailure(cause -> reply.close());
   }
 
   /** Serves Lease.LeaseKeepAlive. */

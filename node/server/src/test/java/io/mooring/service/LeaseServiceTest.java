@@ -6,6 +6,9 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.AuthUserAddRequest;
 import io.mooring.api.etcdserverpb.AuthUserAddResponse;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
+import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +41,30 @@ class LeaseServiceTest {
   }
 
   /** Two connections are on two loops, which choose their ids before either grant is applied. */
+  @Test
+  void listingLeasesCountsAsAReplyButOneListAlwaysFits(@TempDir Path directory) throws Exception {
+    int budgetBytes = 8 << 10; // less than one list needs
+    try (MemberFixture member = new MemberFixture(directory, 0, budgetBytes);
+        LockClient grants = new LockClient(member.wire.port());
+        RawClient client = new RawClient(member.wire.port())) {
+      List<Long> ids = LongStream.rangeClosed(-100, 100).filter(id -> id != 0).boxed().toList();
+      ids.stream().map(id -> propose(grants, id)).toList().forEach(LongSupplier::getAsLong);
+      Supplier<RawClient.Reply<LeaseLeasesResponse>> list =
+          () ->
+              client.call(
+                  "etcdserverpb.Lease/LeaseLeases",
+                  LeaseLeasesRequest.getDefaultInstance(),
+                  LeaseLeasesResponse.getDefaultInstance());
+
+      member.budget.acquire(budgetBytes);
+      assertThat(list.get().status().getDescription()).contains("too many bytes of replies");
+      member.budget.release(budgetBytes);
+      assertThat(list.get().value().getLeasesList())
+          .map(LeaseStatus::getID)
+          .containsExactlyInAnyOrderElementsOf(ids);
+    }
+  }
+
   @Test
   void twoLoopsChooseDifferentIds(@TempDir Path directory) throws Exception {
     try (MemberFixture member = new MemberFixture(directory)) {

@@ -1,9 +1,12 @@
 package io.mooring.read;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.LeaseStatus;
 import io.mooring.api.etcdserverpb.LeaseTimeToLiveResponse;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.tree.TreeCursor;
+import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Authorizer;
@@ -11,9 +14,9 @@ import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import it.unimi.dsi.fastutil.longs.Long2LongOpenHashMap;
 import it.unimi.dsi.fastutil.longs.LongArrays;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,9 @@ public final class LeaseReader {
 
   /** Up to so many leases are listed on the client loop; more would delay its other clients. */
   private static final int MAX_LEASES_ON_LOOP = 1000;
+
+  /** Heap for listing a lease: its remaining time, the sort arrays and its part of the response. */
+  private static final long LISTED_LEASE_BYTES = 48;
 
   private final Loop loop;
   private final ReaderPool readers;
@@ -112,31 +118,52 @@ public final class LeaseReader {
   }
 
   /**
-   * Lists the ids of all leases.
+   * Reserves the memory that {@link #appendIds} and its arguments need. One list at a time always
+   * fits, because an operator needs it to shrink a store that has too many leases.
+   *
+   * @return false if the budget has too little left; the caller then closes the reply
+   */
+  public static boolean reserveIds(View view, ReplyBuffer reply) {
+    return reply.reserveOrFirst(view.leases().size() * LISTED_LEASE_BYTES);
+  }
+
+  /**
+   * Appends all leases to a {@code LeaseLeasesResponse}: first those in {@code remaining}, the next
+   * to expire before all others, and then the rest by ascending id.
    *
    * @param remaining pairs of a lease id and its remaining nanoseconds, for leases whose remaining
    *     time this member knows
-   * @return first the leases in {@code remaining}, the next to expire before all others; then the
-   *     rest by ascending id
+   * @return the same reply
    */
-  public Future<long[]> ids(View view, long[] remaining) {
+  public Future<ReplyBuffer> appendIds(View view, long[] remaining, ReplyBuffer reply) {
     return view.leases().size() <= MAX_LEASES_ON_LOOP
-        ? Future.succeededFuture(sortedIds(view, remaining))
-        : readers.submit(loop, () -> sortedIds(view, remaining), EtcdError.TOO_MANY_REQUESTS);
+        ? Future.succeededFuture(append(reply, sortedIds(view, remaining)))
+        : readers.submit(
+            loop, () -> append(reply, sortedIds(view, remaining)), EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  private static ReplyBuffer append(ReplyBuffer reply, long[] ids) {
+    WireBuffer bytes = reply.bytes();
+    for (long id : ids) {
+      bytes.delimited(LeaseLeasesResponse.LEASES_FIELD_NUMBER, WireBuffer.int64FieldSize(id));
+      bytes.int64Field(LeaseStatus.ID_FIELD_NUMBER, id);
+    }
+    return reply;
   }
 
   private static long[] sortedIds(View view, long[] remaining) {
-    Long2LongOpenHashMap remainingNsById = new Long2LongOpenHashMap(remaining.length / 2);
-    remainingNsById.defaultReturnValue(Long.MAX_VALUE);
-    for (int i = 0; i < remaining.length; i += 2) {
-      remainingNsById.put(remaining[i], remaining[i + 1]);
-    }
     long[] ids = new long[Math.toIntExact(view.leases().size())];
-    long[] remainingNs = new long[ids.length];
     TreeCursor<Lease> cursor = view.leases().cursor();
     for (int i = 0; i < ids.length && cursor.next(); i++) {
       ids[i] = cursor.value().id();
-      remainingNs[i] = remainingNsById.get(ids[i]);
+    }
+    long[] remainingNs = new long[ids.length];
+    Arrays.fill(remainingNs, Long.MAX_VALUE);
+    for (int i = 0; i < remaining.length; i += 2) {
+      int at = Arrays.binarySearch(ids, remaining[i]);
+      if (at >= 0) {
+        remainingNs[at] = remaining[i + 1];
+      }
     }
     LongArrays.quickSort(remainingNs, ids);
     return ids;

@@ -57,7 +57,7 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
   private final @Nullable MemoryAccount budget;
 
   /** Null if the reply answers a write, which is applied and may use all of the budget. */
-  private final @Nullable Holder reader;
+  private @Nullable Holder reader;
 
   private @Nullable Runnable onClose;
   private long reservedBytes;
@@ -165,6 +165,22 @@ public final class ReplyBuffer implements RangeSink, AutoCloseable {
       reservedBytes = totalBytes;
     }
     return reserved;
+  }
+
+  /**
+   * Like {@link #reserve(long)}, but an empty budget accepts any size. For a reply that cannot be
+   * split and whose size is bounded by other means. Nothing may be reserved yet.
+   */
+  boolean reserveOrFirst(long totalBytes) {
+    if (budget != null
+        && totalBytes > FREE_BYTES
+        && budget.usedBytes() == 0
+        && budget.tryAcquireOrFirst(totalBytes)) {
+      reader = null; // it may exceed the client's share, so it counts as the member's
+      reservedBytes = totalBytes;
+      return true;
+    }
+    return reserve(totalBytes);
   }
 
   /** Acquires memory for a read, or records its refusal. */

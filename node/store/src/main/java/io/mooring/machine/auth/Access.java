@@ -11,6 +11,7 @@ import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -117,7 +118,8 @@ public record Access(
 
   /** Returns the access of a request that reads all keys of some leases. */
   public static Access readingKeysOf(List<Long> leaseIds) {
-    return new Access(Need.PERMISSIONS, "", List.of(), List.of(), List.copyOf(leaseIds), List.of());
+    List<Long> ids = Collections.unmodifiableList(leaseIds); // a copy would box millions of ids
+    return new Access(Need.PERMISSIONS, "", List.of(), List.of(), ids, List.of());
   }
 
   /**

@@ -6,7 +6,7 @@ import io.mooring.api.storage.VersionReader;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
-import java.util.ArrayList;
+import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +64,7 @@ public final class LeaseTable {
 
   /** Returns the ids of all leases, ascending. */
   public List<Long> ids() {
-    List<Long> ids = new ArrayList<>(Math.toIntExact(size()));
+    LongArrayList ids = new LongArrayList(Math.toIntExact(size()));
     for (TreeCursor<Lease> cursor = cursor(); cursor.next(); ) {
       ids.add(cursor.value().id());
     }
