@@ -2,6 +2,7 @@ package io.mooring.member;
 
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.admission.Estimate;
+import io.mooring.admission.TableLimits;
 import io.mooring.api.storage.ordered.OrderedProfile;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
@@ -110,11 +111,7 @@ final class MemberMemory {
    */
   void lendIdleStore(Supplier<View> view, LongSupplier standbyBytes) {
     long revisionBytes = ledger.account(MemoryUse.REVISION).capacityBytes();
-    LongSupplier largestRevision =
-        () ->
-            Math.min(
-                revisionBytes,
-                largestWriteBytes + Estimate.reservedHeapBytes(view.get().engine().base().state()));
+    LongSupplier largestRevision = () -> neededRevisionBytes(view.get(), revisionBytes);
     if (!view.get().engine().base().heapResident()) {
       ledger.lendRevision(largestRevision, largestWriteBytes);
       return;
@@ -127,6 +124,13 @@ final class MemberMemory {
     ledger.lendRevision(
         () -> Math.min(largestRevision.getAsLong(), Math.max(0, bothBytes - store.getAsLong())),
         largestWriteBytes);
+  }
+
+  /** Exceeds the limit only if the tables alone do, which then shrinks the clients' pool. */
+  private long neededRevisionBytes(View view, long limitBytes) {
+    long tableBytes = TableLimits.borrowedBytes(view, MemoryUse.REVISION.limitBytes(heapBytes));
+    long changeBytes = largestWriteBytes + Estimate.reservedHeapBytes(view.engine().base().state());
+    return Math.max(tableBytes, Math.min(limitBytes, tableBytes + changeBytes));
   }
 
   /** Returns what clients have left for a revision; unlimited if they have borrowed none of it. */

@@ -1,12 +1,20 @@
 package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineProvider;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.MemoryUse;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.cluster.AlarmTable;
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.machine.lease.Lease;
+import io.mooring.machine.lease.LeaseTable;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.raft.core.RaftLimits;
 import io.mooring.storage.lmdb.LmdbEngineProvider;
@@ -15,8 +23,10 @@ import io.mooring.storage.rocksdb.RocksEngineProvider;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -53,6 +63,38 @@ class MemberMemoryTest {
         catalogueBytes,
         1 << 20,
         new ConfiguredEngine(engine, Map.of("cache-bytes", cache), true));
+  }
+
+  @Test
+  void clientsCannotBorrowTheHeapThatLeasesUse(@TempDir Path directory) {
+    LmdbEngineProvider provider = new LmdbEngineProvider();
+    EngineConfig config = EngineConfig.of(directory, cause -> {}, new PinRegistry());
+    try (MvccEngine engine = provider.open(config)) {
+      LeaseTable.Editor leases = LeaseTable.EMPTY.edit();
+      for (long id = 1; id <= 65_536; id++) { // the limit with this heap
+        leases.put(new Lease(id, 60, 0, id));
+      }
+      AtomicReference<View> view = new AtomicReference<>(View.of(engine));
+      MemberMemory memory = fit(64 << 20, 8 << 20, provider, "1MiB");
+      memory.lendIdleStore(view::get, () -> 0);
+      long beforeBytes = memory.ledger().usedBytes(MemoryUse.REVISION);
+
+      view.set(
+          new View(
+              0,
+              0,
+              1,
+              -1,
+              engine,
+              leases.freeze(),
+              AlarmTable.EMPTY,
+              MemberTable.EMPTY,
+              AuthTable.OFF,
+              List.of()));
+
+      assertThat(memory.ledger().usedBytes(MemoryUse.REVISION) - beforeBytes)
+          .isCloseTo(14L << 20, within(1024L));
+    }
   }
 
   @Test

@@ -11,7 +11,10 @@ import java.util.Locale;
  */
 public enum MemoryUse {
 
-  /** The changes of one revision. A follower cannot refuse a delete that is committed. */
+  /**
+   * The changes of one revision. A follower cannot refuse a delete that is committed. Leases, users
+   * and roles borrow from this account; see {@code TableLimits}.
+   */
   REVISION(Kind.SET_ASIDE, 0, 3, 0),
 
   /** Rows that the engine has not written yet; or all data, if it keeps them on the heap. */

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Before that, the memory for transactions and the {@link LeaseWindow} bound a burst of writes,
  * and a put above the default size of a request reserves disk space, since the floors of {@link
  * DiskSpace} do not cover it. In a full store, a write with a claim on the {@link Reserve} is still
- * proposed.
+ * proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
  *
  * <p>The expiry of leases cannot be refused, and takes the way of {@link ExpiryAdmission} instead.
  *
@@ -89,6 +89,7 @@ public final class Admission implements Proposals {
     private final LeaseWindow leaseWindow = new LeaseWindow();
     private final MemoryAccount transactionMemory;
     private final Reserve reserve;
+    private final TableLimits tables;
 
     /**
      * Collects the parts of a member.
@@ -111,6 +112,7 @@ public final class Admission implements Proposals {
       this.diskFull = diskFull;
       this.transactionMemory = transactionMemory;
       this.reserve = new Reserve(consensus, capacity, quota);
+      this.tables = new TableLimits(memberId);
     }
   }
 
@@ -168,7 +170,11 @@ public final class Admission implements Proposals {
       long deadlineNs,
       @Nullable ClientWrite write,
       Reserve.Claim claim) {
-    return new Candidate(loop, command, deadlineNs, write, claim).begin();
+    EtcdException tableFull =
+        member.tables.check(command, claim, consensus.view(), capacity.smallest(), loop);
+    return tableFull != null
+        ? Future.failedFuture(tableFull)
+        : new Candidate(loop, command, deadlineNs, write, claim).begin();
   }
 
   private Future<View> currentView(Loop loop, long deadlineNs, int retries) {

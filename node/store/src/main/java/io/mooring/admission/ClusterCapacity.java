@@ -85,6 +85,9 @@ public final class ClusterCapacity {
    *
    * @param revisionBytes the limit of a revision while all of its memory is free
    * @param heapMemberId the member with the smallest heap
+   * @param diskEngineRevisionBytes like {@code revisionBytes}, among the members whose store is on
+   *     disk; {@link #UNLIMITED} if there is none
+   * @param diskEngineMemberId the member that sets it
    * @param deleteBytes what a revision may take now
    * @param deleteMemberId the member that has the least left for a revision
    * @param diskMemberId the member with the fullest disk
@@ -94,6 +97,8 @@ public final class ClusterCapacity {
       long revisionBytes,
       boolean limitsDeletes,
       long heapMemberId,
+      long diskEngineRevisionBytes,
+      long diskEngineMemberId,
       long deleteBytes,
       long deleteMemberId,
       long diskBytes,
@@ -102,7 +107,7 @@ public final class ClusterCapacity {
       long diskMemberId,
       long diskIndex) {
 
-    /** Whether clients, or a store on the heap, hold memory that a revision could have. */
+    /** Whether clients, tables or a store on the heap use memory that a revision could have. */
     boolean heapShort() {
       return deleteBytes < revisionBytes;
     }
@@ -211,7 +216,7 @@ public final class ClusterCapacity {
     // deletes like a store on disk, to the heap that it has left.
     long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
     long leftBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
-    long unlent = Math.max(SMALL_REVISION_BYTES, unlentBytes.getAsLong());
+    long unlent = Math.max(SMALL_REVISION_BYTES, unborrowedBytes());
     long freeBytes = storeBytes > leftBytes ? Math.min(unlent, Math.max(1, leftBytes)) : unlent;
     MemberCapacity.Builder own =
         MemberCapacity.newBuilder()
@@ -227,6 +232,13 @@ public final class ClusterCapacity {
             .setDiskLimitBytes(Math.max(1, diskLimitBytes))
             .setCopiesBelow(engine.copiesVersionsBelow());
     return new Report(own.build(), measurements.get());
+  }
+
+  /** Returns what clients and tables leave for a revision; unlimited if they borrow nothing. */
+  private long unborrowedBytes() {
+    long bytes = unlentBytes.getAsLong();
+    long tableBytes = TableLimits.borrowedBytes(view.get(), revisionBytes);
+    return tableBytes == 0 ? bytes : Math.min(bytes, revisionBytes) - tableBytes;
   }
 
   /** Returns by how many bytes of keys and values this member's own store may grow. */
@@ -272,6 +284,8 @@ public final class ClusterCapacity {
     }
     long heapBytes = revisionBytes;
     long heapId = memberId;
+    long diskEngineBytes = now.engine().base().heapResident() ? UNLIMITED : revisionBytes;
+    long diskEngineId = memberId;
     long deleteBytes = revisionBytes;
     long deleteId = memberId;
     boolean limitsDeletes = false;
@@ -282,6 +296,10 @@ public final class ClusterCapacity {
       if (limitBytes < heapBytes) {
         heapBytes = limitBytes;
         heapId = each.getKey();
+      }
+      if (!isOnHeap(capacity) && limitBytes < diskEngineBytes) {
+        diskEngineBytes = limitBytes;
+        diskEngineId = each.getKey();
       }
       if (capacity.getRevisionBytes() < deleteBytes) {
         deleteBytes = capacity.getRevisionBytes();
@@ -309,6 +327,8 @@ public final class ClusterCapacity {
         heapBytes,
         limitsDeletes,
         heapId,
+        diskEngineBytes,
+        diskEngineId,
         deleteBytes,
         deleteId,
         fullest.getDiskBytes(),
@@ -326,10 +346,14 @@ public final class ClusterCapacity {
     }
     return MemberCapacity.newBuilder()
         .setRevisionBytes(Math.max(last.getRevisionLimitBytes(), last.getRevisionBytes()))
-        .setHeapResident(last.getIdleHeapResident() || last.getHeapResident())
+        .setHeapResident(isOnHeap(last))
         .setQuotaLimitBytes(Math.max(last.getIdleQuotaLimitBytes(), last.getQuotaLimitBytes()))
         .setDiskLimitBytes(UNLIMITED)
         .build();
+  }
+
+  private static boolean isOnHeap(MemberCapacity capacity) {
+    return capacity.getHeapResident() || capacity.getIdleHeapResident();
   }
 
   private boolean isRecent(Report report) {
@@ -374,8 +398,8 @@ public final class ClusterCapacity {
     if (capacity.getDiskLimitBytes() < capacity.getQuotaLimitBytes()) {
       return new StoreLimit(capacity.getDiskLimitBytes(), id, Kind.DISK);
     }
-    boolean onHeap = capacity.getHeapResident() || capacity.getIdleHeapResident();
-    return new StoreLimit(capacity.getQuotaLimitBytes(), id, onHeap ? Kind.HEAP : Kind.QUOTA);
+    Kind kind = isOnHeap(capacity) ? Kind.HEAP : Kind.QUOTA;
+    return new StoreLimit(capacity.getQuotaLimitBytes(), id, kind);
   }
 
   /** A member is taken to be full at the size that the store had when it last raised the alarm. */

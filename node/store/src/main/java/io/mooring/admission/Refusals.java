@@ -82,7 +82,7 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
         .exception();
   }
 
-  private String limitOf(long smallestId) {
+  String limitOf(long smallestId) {
     return smallestId == memberId
         ? ""
         : String.format(Locale.ROOT, " (limited by member %x)", smallestId);

@@ -14,6 +14,7 @@ import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyRangeSet;
+import java.lang.ref.SoftReference;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,18 +41,38 @@ public final class AuthTable {
       new AuthTable(
           AuthState.newBuilder().setRevision(1).build(),
           PersistentTree.empty(),
-          PersistentTree.empty());
+          PersistentTree.empty(),
+          0);
 
   private static final byte[] STATE_ROW = "auth".getBytes(StandardCharsets.US_ASCII);
+
+  /** A user's objects and cached password, apart from names and hashes. */
+  private static final int USER_BYTES = 640;
+
+  /** A user's name is also the key of the table, and of the permission and password caches. */
+  private static final int USER_COPIES = 4;
+
+  private static final int USER_ROLE_BYTES = 48;
+  private static final int ROLE_BYTES = 192;
+  private static final int PERMISSION_BYTES = 144;
 
   private final AuthState state;
   private final PersistentTree<UserRecord> users;
   private final PersistentTree<Role> roles;
+  private final long heapBytes;
+
+  /** What names without a user get. They are not cached, since clients can choose them. */
+  private final Permissions noPermissions = new Permissions(List.of());
 
   /** The permissions of users, computed at their first use. Each table has its own. */
   private final ConcurrentMap<String, Permissions> permissions = new ConcurrentHashMap<>();
 
-  private AuthTable(AuthState state, PersistentTree<UserRecord> users, PersistentTree<Role> roles) {
+  private AuthTable(
+      AuthState state,
+      PersistentTree<UserRecord> users,
+      PersistentTree<Role> roles,
+      long heapBytes) {
+    this.heapBytes = heapBytes;
     this.state = state;
     this.users = users;
     this.roles = roles;
@@ -64,19 +85,18 @@ public final class AuthTable {
       if (row == null) {
         return OFF;
       }
-      PersistentTree<UserRecord> users = PersistentTree.empty();
+      AuthTable table = OFF.with(AuthState.parseFrom(row));
       try (TableCursor rows = reader.tableScan(Table.AUTH_USER, new byte[0], null)) {
         while (rows.next()) {
-          users = users.put(rows.key(), UserRecord.parseFrom(rows.value()));
+          table = table.with(UserRecord.parseFrom(rows.value()));
         }
       }
-      PersistentTree<Role> roles = PersistentTree.empty();
       try (TableCursor rows = reader.tableScan(Table.AUTH_ROLE, new byte[0], null)) {
         while (rows.next()) {
-          roles = roles.put(rows.key(), Role.parseFrom(rows.value()));
+          table = table.with(Role.parseFrom(rows.value()));
         }
       }
-      return new AuthTable(AuthState.parseFrom(row), users, roles);
+      return table;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a stored user or role does not decode", e);
     }
@@ -90,6 +110,28 @@ public final class AuthTable {
   /** Starts at 1, and grows with every change of users, roles or permissions. */
   public long revision() {
     return state.getRevision();
+  }
+
+  /** Returns an estimate of the heap that the users and roles need. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  private static long bytesOf(@Nullable UserRecord user) {
+    return user == null
+        ? 0
+        : USER_BYTES
+            + (long) USER_COPIES * user.getSerializedSize()
+            + (long) USER_ROLE_BYTES * user.getUser().getRolesCount();
+  }
+
+  private static long bytesOf(@Nullable Role role) {
+    return role == null
+        ? 0
+        : ROLE_BYTES
+            + role.getName().size()
+            + role.getSerializedSize()
+            + (long) PERMISSION_BYTES * role.getKeyPermissionCount();
   }
 
   /** Returns a user, or null. */
@@ -149,22 +191,22 @@ public final class AuthTable {
 
   /** Whether the roles of an existing user allow to read a range. */
   boolean mayRead(String name, KeyRange range) {
-    return permissionsOf(name).reads.covers(range);
+    return permissionsOf(name).ranges().reads.covers(range);
   }
 
   /** Whether the roles of an existing user allow to write a range. */
   boolean mayWrite(String name, KeyRange range) {
-    return permissionsOf(name).writes.covers(range);
+    return permissionsOf(name).ranges().writes.covers(range);
   }
 
   /** Returns the keys that the roles of an existing user allow to read. */
   KeyRangeSet readable(String name) {
-    return permissionsOf(name).reads;
+    return permissionsOf(name).ranges().reads;
   }
 
   /** Returns the keys that the roles of an existing user allow to write. */
   KeyRangeSet writable(String name) {
-    return permissionsOf(name).writes;
+    return permissionsOf(name).ranges().writes;
   }
 
   /**
@@ -176,22 +218,54 @@ public final class AuthTable {
   }
 
   private Permissions permissionsOf(String name) {
-    return permissions.computeIfAbsent(name, this::unite);
+    Permissions cached = permissions.get(name);
+    if (cached != null) {
+      return cached;
+    }
+    User user = user(name);
+    return user == null
+        ? noPermissions
+        : permissions.computeIfAbsent(name, first -> new Permissions(user.getRolesList()));
   }
 
-  /**
-   * What the roles of a user allow together.
-   *
-   * @param root whether one of them is root, which allows everything
-   * @param token see {@link #permissionsToken}
-   */
-  private record Permissions(boolean root, KeyRangeSet reads, KeyRangeSet writes, Object token) {}
+  /** What the roles of a user allow together. */
+  private final class Permissions {
+    private final List<String> roleNames;
 
-  private Permissions unite(String userName) {
+    /** Whether one of them is root, which allows everything. */
+    final boolean root;
+
+    /** See {@link #permissionsToken}. */
+    final Object token = new Object();
+
+    /**
+     * Each user has a copy of the ranges of a shared role, so together they can be far larger than
+     * the table. The garbage collector drops them when the heap is short.
+     */
+    private volatile @Nullable SoftReference<Ranges> ranges;
+
+    Permissions(List<String> roleNames) {
+      this.roleNames = roleNames;
+      this.root = roleNames.contains(ROOT);
+    }
+
+    Ranges ranges() {
+      SoftReference<Ranges> cached = ranges;
+      Ranges found = cached == null ? null : cached.get();
+      if (found == null) {
+        found = unite(roleNames);
+        ranges = new SoftReference<>(found);
+      }
+      return found;
+    }
+  }
+
+  private record Ranges(KeyRangeSet reads, KeyRangeSet writes) {}
+
+  private Ranges unite(List<String> roleNames) {
     List<KeyRange> reads = new ArrayList<>();
     List<KeyRange> writes = new ArrayList<>();
-    User known = user(userName);
-    for (String name : known == null ? List.<String>of() : known.getRolesList()) {
+    for (String name : roleNames) {
       Role role = role(name);
       for (Permission one : role == null ? List.<Permission>of() : role.getKeyPermissionList()) {
         KeyRange range = KeyRange.of(one.getKey(), one.getRangeEnd());
@@ -206,8 +280,7 @@ public final class AuthTable {
         }
       }
     }
-    return new Permissions(
-        hasRole(userName, ROOT), KeyRangeSet.of(reads), KeyRangeSet.of(writes), new Object());
+    return new Ranges(KeyRangeSet.of(reads), KeyRangeSet.of(writes));
   }
 
   /** Returns the single values. */
@@ -222,27 +295,32 @@ public final class AuthTable {
 
   /** Returns this table with other single values. */
   public AuthTable with(AuthState changed) {
-    return new AuthTable(changed, users, roles);
+    return new AuthTable(changed, users, roles, heapBytes);
   }
 
   /** Returns this table with a user added or replaced. */
   public AuthTable with(UserRecord user) {
-    return new AuthTable(state, users.put(user.getUser().getName().toByteArray(), user), roles);
+    byte[] key = user.getUser().getName().toByteArray();
+    long bytes = heapBytes - bytesOf(users.get(key)) + bytesOf(user);
+    return new AuthTable(state, users.put(key, user), roles, bytes);
   }
 
   /** Returns this table without a user. */
   public AuthTable withoutUser(String name) {
-    return new AuthTable(state, users.remove(key(name)), roles);
+    long bytes = heapBytes - bytesOf(userRecord(name));
+    return new AuthTable(state, users.remove(key(name)), roles, bytes);
   }
 
   /** Returns this table with a role added or replaced. */
   public AuthTable with(Role role) {
-    return new AuthTable(state, users, roles.put(role.getName().toByteArray(), role));
+    byte[] key = role.getName().toByteArray();
+    long bytes = heapBytes - bytesOf(roles.get(key)) + bytesOf(role);
+    return new AuthTable(state, users, roles.put(key, role), bytes);
   }
 
   /** Returns this table without a role. Users keep its name among their roles. */
   public AuthTable withoutRole(String name) {
-    return new AuthTable(state, users, roles.remove(key(name)));
+    return new AuthTable(state, users, roles.remove(key(name)), heapBytes - bytesOf(role(name)));
   }
 
   /** Returns the key of a user's or role's row. */

@@ -70,6 +70,11 @@ public final class AlarmTable {
     return corrupt;
   }
 
+  /** Returns the number of active alarms. */
+  public long size() {
+    return alarms.size();
+  }
+
   /** Returns whether exactly this alarm is active. */
   public boolean contains(AlarmMember alarm) {
     return alarms.get(key(alarm)) != null;

@@ -1,0 +1,174 @@
+package io.mooring.admission;
+
+import io.mooring.admission.ClusterCapacity.Smallest;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.MooringError;
+import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.internalpb.AuthCommand;
+import io.mooring.api.internalpb.Command;
+import io.mooring.base.LogThrottle;
+import io.mooring.eventloop.Loop;
+import io.mooring.machine.View;
+import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.cluster.MemberTable;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the replicated tables that every engine keeps on the heap: leases, users and roles, alarms
+ * and members. A member must apply whatever is committed, so the limits follow the smallest heap in
+ * the cluster and are checked before a command is proposed. Commands that add nothing always pass,
+ * which lets a store that is over a limit keep serving and shrink.
+ *
+ * <p>The tables use up to 1/32 of the heap without affecting anything else. Beyond that they {@link
+ * #borrowedBytes borrow} the memory that is reserved for one revision, as clients do, so the
+ * largest delete gets smaller. At both limits, more than 1/8 of that memory is left.
+ *
+ * <p>The check uses this member's view, so commands in flight can exceed a limit. They are bounded
+ * by the memory for calls and for the Raft log. One instance per member; any thread.
+ */
+public final class TableLimits {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TableLimits.class);
+
+  /** Heap per lease: its table entry, and the leader's deadline and expiry guard state. */
+  static final long LEASE_BYTES = 256;
+
+  private static final int ALARMS = 1024;
+  private static final int PEER_URL_BYTES = 256 << 10;
+  private static final int URL_OVERHEAD_BYTES = 48;
+
+  // The limits are in 1/96 of the heap, because members report the limit of a revision, which is
+  // 32/96. Releases that don't limit these tables report it too.
+  private static final int REVISION_UNITS = 32;
+  private static final int LEASE_UNITS = 24;
+  private static final int AUTH_UNITS = 6;
+  private static final int FREE_UNITS = 3;
+
+  /** Leases may not borrow the last 1/8 of the memory for a revision, which deletes need. */
+  private static final int DELETE_UNITS = 4;
+
+  /** The lowest limit, even if the limit of a revision is tiny. */
+  private static final long MIN_BYTES = 1 << 20;
+
+  /** A grant with a {@link Reserve.Claim} may exceed the limit by this part. */
+  private static final int CLAIM_PART = 16;
+
+  /** A password hash up to this size replaces one of about the same size. bcrypt needs 80. */
+  private static final int PASSWORD_HASH_BYTES = 256;
+
+  private final LogThrottle warnings = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
+  private final long memberId;
+
+  TableLimits(long memberId) {
+    this.memberId = memberId;
+  }
+
+  /**
+   * Returns how much of the memory for a revision the tables use. Cheap; never blocks.
+   *
+   * @param revisionBytes the limit of a revision on this member
+   */
+  public static long borrowedBytes(View view, long revisionBytes) {
+    // An engine on the heap counts leases as part of its store.
+    long leaseBytes = view.engine().base().heapResident() ? 0 : view.leases().size() * LEASE_BYTES;
+    return Math.max(0, leaseBytes + view.auth().heapBytes() - bytes(revisionBytes, FREE_UNITS));
+  }
+
+  private static long bytes(long revisionBytes, int units) {
+    return Math.max(MIN_BYTES, revisionBytes / REVISION_UNITS * units);
+  }
+
+  /** Returns the error for a command that would grow a table beyond its limit, or null. */
+  @Nullable EtcdException check(
+      Command command, Reserve.Claim claim, View view, Smallest smallest, Loop loop) {
+    String details =
+        switch (command.getBodyCase()) {
+          case LEASE_GRANT -> checkLeases(view.leases().size(), claim, smallest);
+          case AUTH -> checkAuth(command.getAuth(), view.auth(), smallest);
+          case ALARM -> checkAlarms(command, view);
+          case ADD_MEMBER ->
+              checkMembers(view.members(), 0, command.getAddMember().getPeerUrlsList());
+          case UPDATE_MEMBER ->
+              checkMembers(
+                  view.members(),
+                  command.getUpdateMember().getId(),
+                  command.getUpdateMember().getPeerUrlsList());
+          default -> null;
+        };
+    if (details == null) {
+      return null;
+    }
+    if (warnings.tryAcquire(loop.nowNs())) {
+      LOG.warn("rejecting requests: too little space in the heap for {}", details);
+    }
+    return MooringError.TOO_LITTLE_SPACE.error("the heap for " + details).exception();
+  }
+
+  private @Nullable String checkLeases(long count, Reserve.Claim claim, Smallest smallest) {
+    long revisionBytes = smallest.diskEngineRevisionBytes();
+    long limit = bytes(revisionBytes, LEASE_UNITS) / LEASE_BYTES;
+    if (count >= (claim == Reserve.Claim.NONE ? limit : limit + limit / CLAIM_PART)) {
+      return "leases: the limit is "
+          + limit
+          + "; revoke unused leases, attach several keys to one lease, or raise -Xmx on all members"
+          + new Refusals(memberId, smallest).limitOf(smallest.diskEngineMemberId());
+    }
+    boolean borrows = count * LEASE_BYTES >= bytes(revisionBytes, FREE_UNITS);
+    boolean heapShort = smallest.deleteBytes() < bytes(smallest.revisionBytes(), DELETE_UNITS);
+    if (borrows && heapShort && claim == Reserve.Claim.NONE) {
+      return "leases: clients and "
+          + count
+          + " leases are using it; revoke unused leases, close unused watchers and connections, or"
+          + " raise -Xmx on all members"
+          + new Refusals(memberId, smallest).limitOf(smallest.deleteMemberId());
+    }
+    return null;
+  }
+
+  private @Nullable String checkAuth(AuthCommand command, AuthTable auth, Smallest smallest) {
+    boolean grows =
+        switch (command.getBodyCase()) {
+          case USER_ADD, USER_GRANT_ROLE, ROLE_ADD, ROLE_GRANT_PERMISSION -> true;
+          case USER_CHANGE_PASSWORD ->
+              command.getUserChangePassword().getHashedPassword().length() > PASSWORD_HASH_BYTES;
+          default -> false;
+        };
+    long limitBytes = bytes(smallest.revisionBytes(), AUTH_UNITS);
+    if (!grows || auth.heapBytes() + command.getSerializedSize() <= limitBytes) {
+      return null;
+    }
+    return "users and roles: the limit is "
+        + (limitBytes >> 10)
+        + " KiB; delete unused users, roles or permissions, or raise -Xmx on all members"
+        + new Refusals(memberId, smallest).limitOf(smallest.heapMemberId());
+  }
+
+  private static @Nullable String checkAlarms(Command command, View view) {
+    boolean grows =
+        command.getAlarm().getAction() == AlarmAction.ACTIVATE && !command.getByMember();
+    return grows && view.alarms().size() >= ALARMS
+        ? "alarms: the limit is " + ALARMS + "; disarm some first"
+        : null;
+  }
+
+  /** Checks the peer URLs of a member, whose id is 0 if it is new. */
+  private static @Nullable String checkMembers(MemberTable members, long id, List<String> urls) {
+    Member old = members.get(id);
+    long addedBytes = urlBytes(urls) - (old == null ? 0 : urlBytes(old.getPeerURLsList()));
+    long usedBytes = members.list().stream().mapToLong(m -> urlBytes(m.getPeerURLsList())).sum();
+    return addedBytes > 0 && usedBytes + addedBytes > PEER_URL_BYTES
+        ? "peer URLs: the limit is "
+            + (PEER_URL_BYTES >> 10)
+            + " KiB for all members; use fewer or shorter URLs"
+        : null;
+  }
+
+  private static long urlBytes(List<String> urls) {
+    return urls.stream().mapToLong(url -> URL_OVERHEAD_BYTES + url.length()).sum();
+  }
+}
