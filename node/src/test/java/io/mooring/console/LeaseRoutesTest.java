@@ -91,6 +91,10 @@ class LeaseRoutesTest {
   void aNumberMayBePartOfAName() {
     assertThat(names(root.all("locks/list", JsonObject.of("numbered", 0))))
         .containsExactly("/locks/job", "/vote", "/locks/job/7");
+    assertThat(names(root.all("locks/list", JsonObject.of("prefix", bytes("/locks/job/7")))))
+        .containsExactly("/locks/job/7");
+    assertThat(names(root.all("locks/list", JsonObject.of("prefix", bytes("/locks/job/")))))
+        .containsExactly("/locks/job");
   }
 
   @Test

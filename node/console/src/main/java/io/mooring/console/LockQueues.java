@@ -50,7 +50,8 @@ final class LockQueues {
    * Lists the queues below a prefix, the longest first.
    *
    * @param numbered whether a number before the lease is the Java client's, or else ends the name.
-   *     The keys do not tell.
+   *     The keys do not tell. A number that the prefix reaches into always ends the name, or the
+   *     queue would list keys outside the prefix.
    */
   static JsonObject list(ReadableKeys keys, ByteString prefix, boolean numbered) {
     Map<ByteString, Integer> lengths = new HashMap<>();
@@ -60,6 +61,9 @@ final class LockQueues {
             prefix,
             (leaseId, key) -> {
               ByteString name = nameOf(key, leaseId, numbered);
+              if (name != null && name.size() + 1 < prefix.size()) {
+                name = nameOf(key, leaseId, /* numbered= */ false);
+              }
               if (name != null) {
                 lengths.merge(name, 1, Integer::sum);
               }
