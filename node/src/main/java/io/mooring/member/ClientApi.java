@@ -246,12 +246,14 @@ final class ClientApi {
           .addTo(router);
     }
     CatalogueService access = registry.catalogueService(hub, own);
-    new CatalogueRoutes(
+    CatalogueRoutes catalogueRoutes =
+        new CatalogueRoutes(
             registry.pipeline(loop, own),
             opened.config.catalogue().enabled(),
             () ->
-                registry.handlers(loop, access, readers, clusterParts().heldLeases(), grpc.calls()))
-        .addTo(router);
+                registry.handlers(
+                    loop, access, readers, clusterParts().heldLeases(), grpc.calls()));
+    catalogueRoutes.addTo(router);
     if (http.console()) {
       DnsRoutes names = new DnsRoutes(dns, catalogue, access);
       new Console(
@@ -265,6 +267,7 @@ final class ClientApi {
                   contacts,
                   clusterParts(),
                   access,
+                  catalogueRoutes,
                   names),
               registry.pipeline(loop, own),
               consoleFiles)

@@ -76,6 +76,7 @@ public class ConsoleAccessTest {
           new Row("POST locks/list", Who.USER, ""),
           new Row("POST locks/one", Who.USER, "name=aw%3D%3D"),
           // Services
+          new Row("POST instances/create", Who.USER, ""),
           new Row("GET dns", Who.USER, "service=pay"),
           new Row("GET members/traffic", Who.USER, ""),
           new Row("GET watchers", Who.KEYS, "service=pay"),

@@ -3,9 +3,11 @@ package io.mooring.console;
 import io.mooring.base.MemberInfo;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.auth.Access.Need;
 import io.mooring.net.http.BrowserGuard;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
+import io.mooring.registry.api.CatalogueRoutes;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.service.ServiceFactory;
 import io.mooring.service.call.AccessControl;
@@ -36,6 +38,7 @@ public final class Console {
       LastContacts contacts,
       ClusterParts cluster,
       CatalogueService catalogue,
+      CatalogueRoutes catalogueRoutes,
       DnsRoutes dns) {
 
     /** The way to the state of the member. */
@@ -74,6 +77,10 @@ public final class Console {
     new LeaderRoutes(parts).addTo(routes);
     new BackupRoutes(parts).addTo(routes);
     parts.dns().addTo(routes);
+    routes
+        .add("POST", "instances/create", call -> parts.catalogueRoutes().create(call.exchange()))
+        .body(CatalogueRoutes.MAX_BODY_BYTES)
+        .needs(Need.USER);
     parts.cluster().watchers().addTo(routes, parts);
     DocumentRoutes.addTo(routes, parts);
     ReadableKeys.Source keys = new ReadableKeys.Source(parts.access(), parts.readers());

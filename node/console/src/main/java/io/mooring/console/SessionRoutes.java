@@ -1,13 +1,20 @@
 package io.mooring.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mooring.api.authpb.Role;
+import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.base.MemberInfo;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access.Need;
+import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.zip.CRC32;
 
 /**
  * Tells a page who its user is and which member it talks to. Pages ask this every few seconds,
@@ -46,6 +53,7 @@ final class SessionRoutes {
             .orElse("");
     return session
         .put("others", others(view))
+        .put("permissions", authEnabled ? permissionsHash(view.auth(), caller.user()) : "")
         .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))
         .put(
             "member",
@@ -56,6 +64,20 @@ final class SessionRoutes {
                 .put("version", member.ownVersion())
                 .put("learner", view.members().isLearner(member.memberId()))
                 .put("hasLeader", parts.consensus().status().leaderId() != 0));
+  }
+
+  /**
+   * Changes when the user's permissions do. Lists silently omit unreadable keys, so a page has no
+   * other way to notice.
+   */
+  private static String permissionsHash(AuthTable auth, String name) {
+    CRC32 hash = new CRC32();
+    User user = auth.user(name);
+    for (String roleName : user == null ? List.<String>of() : user.getRolesList()) {
+      Role role = auth.role(roleName);
+      hash.update(role == null ? roleName.getBytes(UTF_8) : role.toByteArray());
+    }
+    return Long.toHexString(hash.getValue());
   }
 
   /** Where the user can go on if this member is lost. Only URLs of HTTP may become links. */

@@ -32,10 +32,14 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogueRoutes extends JsonApi {
 
   private static final String PREFIX = "/catalogue/v1/";
-  private static final int MAX_BODY_BYTES = 8 << 10;
+
+  /** The size limit of a request body. */
+  public static final int MAX_BODY_BYTES = 8 << 10;
 
   private static final WireError TOO_LARGE =
       HttpErrors.of(Code.INVALID_ARGUMENT, "the request body exceeds " + MAX_BODY_BYTES + " bytes");
+  private static final WireError DISABLED =
+      HttpErrors.of(Code.NOT_FOUND, "the catalog is disabled; see --catalogue");
   private static final WireError NOT_JSON =
       HttpErrors.of(Code.INVALID_ARGUMENT, "POST requires Content-Type: application/json");
 
@@ -128,11 +132,25 @@ public final class CatalogueRoutes extends JsonApi {
     return Arguments.ofJson(bodyOf(exchange), route.arguments, NO_STRINGS);
   }
 
-  private Future<HttpReply> serve(Route route, Exchange exchange) {
-    Arguments arguments = argumentsOf(route, exchange);
+  private Handlers handlers() {
     if (handlers == null) {
       handlers = newHandlers.get();
     }
+    return handlers;
+  }
+
+  /** Serves the console's variant of {@code register}, which never replaces an instance. */
+  public Future<HttpReply> create(Exchange exchange) {
+    if (!enabled) {
+      throw DISABLED.exception();
+    }
+    Arguments arguments = argumentsOf(Route.REGISTER, exchange);
+    return ok(handlers().registrations.create(exchange.context(), arguments));
+  }
+
+  private Future<HttpReply> serve(Route route, Exchange exchange) {
+    Arguments arguments = argumentsOf(route, exchange);
+    Handlers handlers = handlers();
     CatalogueApi api = handlers.lists;
     CallContext context = exchange.context();
     return switch (route) {
@@ -189,7 +207,7 @@ public final class CatalogueRoutes extends JsonApi {
   @Override
   public HttpReply unknownRoute(Exchange exchange, List<String> allowedMethods) {
     if (!enabled) {
-      return refusal(HttpErrors.of(Code.NOT_FOUND, "the catalog is disabled; see --catalogue"));
+      return refusal(DISABLED);
     }
     if (allowedMethods.isEmpty()) {
       List<String> paths = Stream.of(Route.values()).map(it -> it.path).distinct().toList();

@@ -1,6 +1,7 @@
 package io.mooring.registry.api;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.Endpoint;
@@ -8,6 +9,8 @@ import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
+import io.mooring.catalogue.Selection;
+import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.catalogue.control.InstanceRegistrar;
@@ -83,6 +86,50 @@ public final class Registrations {
             admitted ->
                 registrar.register(requester, name, VIA, own -> replace(own, draft(arguments))))
         .compose(stored -> describe(context, name));
+  }
+
+  /** Like {@link #register}, but fails if the service has an instance with that ID or address. */
+  Future<Buffer> create(CallContext context, Arguments arguments) {
+    Draft wanted = draft(arguments);
+    InstanceName name = wanted.name();
+    String address = Draft.endpoint(arguments.array("endpoints", String.class).get(0)).address();
+    EtcdException exists =
+        HttpErrors.of(Code.ALREADY_EXISTS, "the service already has an instance at " + address)
+            .exception();
+    InstanceRegistrar.Edit ifAbsent =
+        stored -> {
+          if (stored != null) {
+            throw exists;
+          }
+          return draft(arguments);
+        };
+    Requester requester = Requester.of(context);
+    return registrar
+        .requireWrite(requester, name)
+        .compose(allowed -> policy.admit(loop.context(), wanted.checks()))
+        .compose(admitted -> isListed(context, name.service(), address))
+        .compose(
+            listed ->
+                listed ? Future.failedFuture(exists) : registrar.edit(requester, name, ifAbsent))
+        .compose(stored -> describe(context, name));
+  }
+
+  /** Returns whether the caller can see an instance at an address, under any ID or framework. */
+  private Future<Boolean> isListed(CallContext context, ServiceName name, String address) {
+    return registrar
+        .currentView(Requester.of(context))
+        .compose(
+            view ->
+                service
+                    .reader(context)
+                    .map(
+                        reader -> {
+                          Service found = view.service(name);
+                          Selection atAddress =
+                              Selection.of(reader::mayRead)
+                                  .and(instance -> instance.endpoint().address().equals(address));
+                          return found != null && atAddress.count(found).total() > 0;
+                        }));
   }
 
   /** Registering again changes no status: a probe keeps its result. */
