@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A transport of Vert.x that adds a handler to the listening channel of each server before it
  * binds. Only a transport gets at a connection before Vert.x reads from it. Its event loops are
- * {@link VerticleLoops}.
+ * {@link VerticleLoops}, and all TCP connections that it accepts or dials use {@link TcpKeepalive}.
  */
 public final class AcceptingTransport implements io.vertx.core.transport.Transport, Transport {
 
@@ -35,7 +35,7 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   }
 
   /**
-   * Wraps a transport.
+   * Wraps the epoll or NIO transport.
    *
    * @param acceptor a sharable handler, whose messages are the accepted channels
    */
@@ -48,6 +48,24 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   public void configure(TcpConfig config, boolean domain, ServerBootstrap bootstrap) {
     implementation.configure(config, domain, bootstrap);
     bootstrap.handler(acceptor);
+    enableKeepalive(domain, bootstrap::childOption);
+  }
+
+  @Override
+  public void configure(TcpConfig config, boolean domain, Bootstrap bootstrap) {
+    implementation.configure(config, domain, bootstrap);
+    enableKeepalive(domain, bootstrap::option);
+  }
+
+  private void enableKeepalive(boolean domain, TcpKeepalive.Options options) {
+    if (domain) {
+      return;
+    }
+    if (original.equals(io.vertx.core.transport.Transport.EPOLL)) {
+      TcpKeepalive.enableForEpoll(options);
+    } else {
+      TcpKeepalive.enableForNio(options);
+    }
   }
 
   @Override
@@ -131,10 +149,5 @@ public final class AcceptingTransport implements io.vertx.core.transport.Transpo
   @Override
   public void configure(DatagramChannel channel, DatagramSocketOptions options) {
     implementation.configure(channel, options);
-  }
-
-  @Override
-  public void configure(TcpConfig config, boolean domain, Bootstrap bootstrap) {
-    implementation.configure(config, domain, bootstrap);
   }
 }
