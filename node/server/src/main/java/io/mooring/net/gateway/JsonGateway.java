@@ -13,6 +13,7 @@ import io.mooring.net.grpc.GrpcMethod;
 import io.mooring.net.grpc.Holders;
 import io.mooring.net.tls.CertificateUser;
 import io.mooring.net.vertx.WebSocketFragmenter;
+import io.vertx.core.http.Cookie;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -38,6 +39,9 @@ public final class JsonGateway {
 
   /** The prefix in etcd 3.3, which some clients still use. */
   private static final String OLD_PREFIX = "/v3beta/";
+
+  /** The name of both the cookie and the metadata key. */
+  private static final String TOKEN = "token";
 
   private static final Pattern TIMEOUT = Pattern.compile("[0-9]{1,8}[HMSmun]");
 
@@ -96,7 +100,7 @@ public final class JsonGateway {
     String timeout = request.getHeader("Grpc-Timeout");
     Holder holder = Holders.of(request);
     int maxTextBytes = JsonTransport.maxTextBytes(calls);
-    CallMetadata metadata = CallMetadata.of(key -> metadata(request, key.toString(), webSocket));
+    CallMetadata metadata = metadata(request, webSocket);
     if (!webSocket && !request.method().equals(HttpMethod.POST)) {
       refuse(request, 501, new TransportError(Code.UNIMPLEMENTED, "Method Not Allowed"));
     } else if (!calls.serves(route.method())) {
@@ -159,6 +163,22 @@ public final class JsonGateway {
   private static long bodyBytes(HttpServerRequest request) {
     String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
     return length == null ? 0 : Long.parseLong(length);
+  }
+
+  /**
+   * Returns a request's metadata. As in etcd, a WebSocket can also take its token from a cookie.
+   * That is safe only behind {@code BrowserGuard}, which removes cookies sent for other websites.
+   */
+  private static CallMetadata metadata(HttpServerRequest request, boolean webSocket) {
+    CallMetadata sent = CallMetadata.of(key -> metadata(request, key.toString(), webSocket));
+    Cookie cookie = webSocket && sent.token() == null ? request.getCookie(TOKEN) : null;
+    return cookie == null
+        ? sent
+        : CallMetadata.of(
+            key ->
+                TOKEN.contentEquals(key)
+                    ? cookie.getValue()
+                    : metadata(request, key.toString(), webSocket));
   }
 
   /**

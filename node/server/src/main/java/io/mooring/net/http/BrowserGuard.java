@@ -20,12 +20,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Protects the server from web pages. A page of any web site can make the browser that shows it
  * send requests to a server inside the network, or to one on the same machine. Browsers say which
- * site a request comes from, and three rules follow from that:
+ * site a request comes from, and four rules follow from that:
  *
  * <ul>
  *   <li>A request that may change something must come from a page of this server, or from a web
  *       site that {@code --cors} names.
  *   <li>Only pages of the sites that {@code --cors} names may read responses.
+ *   <li>Only a page of this server may open a WebSocket with cookies, whatever {@code --cors} says.
+ *       The gateway accepts a token there, and browsers attach cookies for any page.
  *   <li>Without TLS, the host name of a request must be one of {@code --host-whitelist}. Otherwise
  *       a site could point its own name to this server, and so pass for a page of it (DNS
  *       rebinding).
@@ -86,6 +88,10 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     if (otherSite) {
       context.put(OTHER_SITE, true);
     }
+    if (request.getHeader(HttpHeaders.UPGRADE) != null
+        && (otherSite || !isTrustedWithCookies(origin, request))) {
+      request.headers().remove(HttpHeaders.COOKIE);
+    }
     if (request.method().equals(HttpMethod.OPTIONS)) {
       request.response().end();
     } else if (!allowed && mayChange(request) && otherSite) {
@@ -93,6 +99,17 @@ public final class BrowserGuard implements Handler<RoutingContext> {
     } else {
       context.next();
     }
+  }
+
+  /**
+   * Whether an origin that matches this server's host proves where a WebSocket comes from. Browsers
+   * always send one, so a proxy may have removed a missing one. An HTTP page must not use the
+   * cookies of the HTTPS site with the same name, because anyone on the network can forge it.
+   */
+  private static boolean isTrustedWithCookies(@Nullable String origin, HttpServerRequest request) {
+    boolean secure =
+        request.isSSL() || "https".equalsIgnoreCase(request.getHeader("X-Forwarded-Proto"));
+    return origin != null && (!secure || normal(origin).startsWith("https:"));
   }
 
   /** Returns a host without brackets around an IPv6 address. */

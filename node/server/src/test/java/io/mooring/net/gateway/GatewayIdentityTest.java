@@ -96,6 +96,26 @@ class GatewayIdentityTest {
 
   @Test
   @Covers("X7")
+  void aWebSocketFallsBackToTheTokenCookie() throws Exception {
+    assertThat(range(builder().header("Cookie", "a=b; token=" + token))).startsWith("{\"header\"");
+    assertThat(range(builder().header("Cookie", "token=stale").subprotocols("Bearer", token)))
+        .startsWith("{\"header\"");
+    assertThat(range(builder().header("Cookie", "token=stale"))).contains("invalid auth token");
+  }
+
+  private static WebSocket.Builder builder() {
+    return HttpClient.newHttpClient().newWebSocketBuilder();
+  }
+
+  private String range(WebSocket.Builder builder) throws Exception {
+    TextMessages replies = new TextMessages();
+    URI url = URI.create("ws://127.0.0.1:" + member.wire.port() + "/v3/kv/range");
+    builder.buildAsync(url, replies).get(20, TimeUnit.SECONDS).sendText(PUT, true).join();
+    return replies.next();
+  }
+
+  @Test
+  @Covers("X7")
   void aWebSocketHasItsTokenAmongTheProtocols() throws Exception {
     TextMessages replies = new TextMessages();
     WebSocket socket =

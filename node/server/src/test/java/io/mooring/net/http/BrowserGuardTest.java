@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +40,11 @@ class BrowserGuardTest {
                         router
                             .route()
                             .handler(new BrowserGuard(origins, hosts))
-                            .handler(context -> context.end("passed"))));
+                            .handler(
+                                context ->
+                                    context.end(
+                                        Objects.toString(context.request().getHeader("Cookie"), "")
+                                            + "passed"))));
     port =
         server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture().join().actualPort();
   }
@@ -73,6 +78,30 @@ class BrowserGuardTest {
     // A WebSocket opens with GET, and the browser lets any page read it.
     assertThat(send("GET", HOST, "Upgrade: websocket", "Origin: https://evil.example"))
         .startsWith("http/1.1 403 ");
+  }
+
+  @Test
+  @Covers("X16")
+  void onlyPagesOfTheServerOpenWebSocketsWithCookies() {
+    String behindTls = "\r\nX-Forwarded-Proto: https";
+    for (String cors : List.of("*", "https://other.example")) {
+      serve(Set.of(cors), Set.of("*"));
+      assertThat(upgrade("Origin: http://kv.example")).contains("token=t");
+      assertThat(upgrade("Origin: https://kv.example" + behindTls)).contains("token=t");
+      for (String other :
+          List.of(
+              "Origin: https://other.example",
+              "Origin: http://kv.example:8080",
+              "Origin: null",
+              "Origin: http://kv.example" + behindTls,
+              "X-Without-Origin: 1")) {
+        assertThat(upgrade(other)).as(other).doesNotContain("token=t");
+      }
+    }
+  }
+
+  private String upgrade(String origin) {
+    return send("GET", "Host: kv.example", "Upgrade: websocket", "Cookie: token=t", origin);
   }
 
   private void assertRefused(String... headers) {
