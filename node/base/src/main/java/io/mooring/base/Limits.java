@@ -265,6 +265,9 @@ public final class Limits {
   /** TCP connections. A further one closes that which has been idle for longest. */
   public static final int DNS_CONNECTIONS = 128;
 
+  /** Addresses that get their own UDP socket, and file descriptor, on a wildcard listener. */
+  public static final int DNS_ADDRESSES = 64;
+
   /** Time without a whole query after which a TCP connection closes. */
   public static final int DNS_IDLE_SECONDS = 10;
 

@@ -10,6 +10,7 @@ import io.mooring.base.StartException;
 import io.mooring.catalogue.CatalogueReader;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.config.DnsSettings;
+import io.mooring.net.vertx.TcpKeepalive;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -132,11 +133,17 @@ public final class DnsServer implements AutoCloseable {
     for (int attempt = 1; ; attempt++) {
       Channel tcp = bound(tcp(responder, connections).bind(address));
       int port = ((InetSocketAddress) tcp.localAddress()).getPort();
-      ChannelFuture udp = udp(responder, limit).bind(address.getAddress(), port);
+      ChannelFuture udp =
+          udp(responder, limit).channel(NioDatagramChannel.class).bind(address.getAddress(), port);
       if (udp.awaitUninterruptibly().isSuccess()
           || address.getPort() != 0
           || attempt == ANY_PORT_ATTEMPTS) {
-        bound(udp);
+        Channel socket = bound(udp);
+        if (address.getAddress().isAnyLocalAddress()) {
+          AddressSockets sockets =
+              new AddressSockets(socket, () -> udp(responder, limit), AddressSockets::ofHost);
+          loop.submit(sockets::start).syncUninterruptibly();
+        }
         address = new InetSocketAddress(address.getAddress(), port);
         return;
       }
@@ -154,7 +161,9 @@ public final class DnsServer implements AutoCloseable {
   }
 
   private ServerBootstrap tcp(Responder responder, TcpConnections connections) {
-    return new ServerBootstrap()
+    ServerBootstrap bootstrap = new ServerBootstrap();
+    TcpKeepalive.enableForNio(bootstrap::childOption);
+    return bootstrap
         .group(loop)
         .channel(NioServerSocketChannel.class)
         .option(ChannelOption.SO_REUSEADDR, true)
@@ -173,7 +182,6 @@ public final class DnsServer implements AutoCloseable {
   private Bootstrap udp(Responder responder, RateLimit limit) {
     return new Bootstrap()
         .group(loop)
-        .channel(NioDatagramChannel.class)
         .option(ChannelOption.SO_RCVBUF, UDP_BUFFER_BYTES)
         .option(ChannelOption.SO_SNDBUF, UDP_BUFFER_BYTES)
         .option(

@@ -28,7 +28,8 @@ final class ServiceRecords {
 
   private enum Kind {
     SCHEME,
-    TAG
+    TAG,
+    TAG_SUFFIX
   }
 
   private record SubsetName(Object owner, Kind kind, String label) {}
@@ -93,6 +94,11 @@ final class ServiceRecords {
     return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
   }
 
+  /** Returns false only if no instance that takes traffic has a tag with this lowercase suffix. */
+  boolean mayHaveTagEndingIn(Service current, String suffix) {
+    return subset(Kind.TAG_SUFFIX, suffix, () -> findTagEndingIn(current, suffix)) != null;
+  }
+
   private @Nullable Records subset(Kind kind, String label, Supplier<@Nullable Records> find) {
     SubsetName name = new SubsetName(cacheOwner, kind, label);
     if (subsets.get(name) instanceof Subset cached) {
@@ -120,28 +126,36 @@ final class ServiceRecords {
   private @Nullable Records findWithTag(Service current, String tag) {
     List<Destination> found = new ArrayList<>();
     for (Instance instance : instances(current)) {
-      if (hasTag(instance, tag)) {
+      if (tags(instance).anyMatch(tag::equals)) {
         found.add(mainOf(instance));
       }
     }
     return found.isEmpty() ? null : new Records(found, domain);
   }
 
+  /** Returns no records if there may be such a tag, else null. A sample cannot rule one out. */
+  private @Nullable Records findTagEndingIn(Service current, String suffix) {
+    boolean found =
+        instances(current).stream()
+            .anyMatch(instance -> tags(instance).anyMatch(tag -> tag.endsWith(suffix)));
+    return found || sampled ? new Records(List.of(), domain) : null;
+  }
+
   /**
-   * The metadata have the tags with commas between them. A door whose tags may contain a comma also
-   * keeps them as an array; its metadata then count only if they say something else.
+   * Returns the tags in lower case. The metadata have them with commas between them. A door whose
+   * tags may contain a comma also keeps them as an array; its metadata then count only if they say
+   * something else.
    */
-  private static boolean hasTag(Instance instance, String tag) {
+  private static Stream<String> tags(Instance instance) {
     String joined = instance.metadata().get(TAGS);
     if (joined == null) {
-      return false;
+      return Stream.empty();
     }
     List<String> exact =
         Fields.tolerant(instance.origin().details(), Fields.Names.EXACT).texts(TAGS);
     Stream<String> others =
         joined.equals(String.join(",", exact)) ? Stream.empty() : Stream.of(joined.split(","));
-    return Stream.concat(exact.stream(), others)
-        .anyMatch(one -> one.toLowerCase(Locale.ROOT).equals(tag));
+    return Stream.concat(exact.stream(), others).map(tag -> tag.toLowerCase(Locale.ROOT));
   }
 
   /** Whether it takes too long to prove that no instance has a scheme. */

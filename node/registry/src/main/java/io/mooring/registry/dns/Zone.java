@@ -174,6 +174,23 @@ final class Zone {
 
   /** Answers for the labels before {@code service}, of which there is at least one. */
   private Rcode service(Namespace namespace, List<String> name, int type, ResponseWriter out) {
+    Rcode rcode = exactName(namespace, name, type, out);
+    return rcode == Rcode.NXDOMAIN && isParentOfTagName(namespace, name) ? Rcode.NOERROR : rcode;
+  }
+
+  /** Whether a name is an empty non-terminal above the name of a tag. */
+  private boolean isParentOfTagName(Namespace namespace, List<String> name) {
+    int size = name.size();
+    if (size == 1) {
+      // Any _TAG may have a _NAME under it. Ruling that out would take a scan of all services.
+      return name.get(0).startsWith("_");
+    }
+    Service service = index.find(index.view(), namespace, name.get(size - 1));
+    String suffix = "." + String.join(".", name.subList(0, size - 1));
+    return service != null && index.recordsOf(service).mayHaveTagEndingIn(service, suffix);
+  }
+
+  private Rcode exactName(Namespace namespace, List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     String first = name.get(0);
     String last = name.get(size - 1);

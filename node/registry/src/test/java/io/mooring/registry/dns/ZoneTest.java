@@ -315,6 +315,28 @@ class ZoneTest {
   }
 
   @Test
+  void everyParentOfANameWithRecordsExists() {
+    String value =
+        DnsFixture.value("pay", "a", 1, "grpc://10.0.0.1:1")
+            .replace("\"weight\"", "\"tags\":\"blue,V1.2.3,a._b._tcp\",\"weight\"");
+    dns.put("/services/pay/a", value);
+    for (String name :
+        List.of("_pay._blue", "_pay._tcp", "_grpc._tcp.pay", "v1.2.3.pay", "a._b._tcp.pay")) {
+      for (String zone : List.of(".service.mooring.", ".service.dc1.mooring.")) {
+        assertThat(dns.answers(name + zone, SRV)).as(name).hasSize(1);
+        for (String parent = name + zone; !parent.isEmpty(); parent = parent.split("\\.", 2)[1]) {
+          assertThat(dns.ask(parent, A).getRcode()).as(parent).isEqualTo(NOERROR);
+        }
+      }
+    }
+    assertNegative(dns.ask("2.3." + PAY, A), NOERROR);
+    assertNegative(dns.ask("_blue.service.test.ns.mooring.", SRV), NOERROR);
+    assertNegative(dns.ask("1.2.3." + PAY, A), NXDOMAIN);
+    assertNegative(dns.ask("v1." + PAY, A), NXDOMAIN);
+    assertNegative(dns.ask("_pay._green.service.mooring.", SRV), NXDOMAIN);
+  }
+
+  @Test
   void theAnswersForManyTagsStayWithinTheirCache() {
     List<String> tags = IntStream.range(0, 500).mapToObj(i -> "t" + i).toList();
     dns.put(
