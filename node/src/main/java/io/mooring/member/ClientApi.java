@@ -216,6 +216,7 @@ final class ClientApi {
             routes,
             grpcStats,
             new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
+    grpc.calls().whenDraining(own.maintenance()::stop);
     Map<String, DialectServer> dialects = registry.dialects(loop, hub, own, readers, number == 0);
     Map<String, Handler<HttpServerRequest>> routers = new HashMap<>();
     dialects.forEach(

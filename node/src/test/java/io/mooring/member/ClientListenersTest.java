@@ -7,6 +7,9 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.SnapshotRequest;
+import io.mooring.api.etcdserverpb.WatchCreateRequest;
+import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.net.gateway.RawExchange;
 import io.mooring.net.gateway.TextMessages;
 import io.mooring.net.http.Http2Bytes;
@@ -27,6 +30,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -44,6 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("gate")
 class ClientListenersTest {
 
+  private static final int DEFAULT_WINDOW_BYTES = 65_535;
   private static final int VALUES = 4;
   private static final int VALUE_BYTES = 1 << 20;
 
@@ -148,6 +153,62 @@ class ClientListenersTest {
 
     assertThat(replies.next()).contains("etcdserver: server stopped");
     assertThat(replies.next()).isEqualTo(TextMessages.CLOSED);
+  }
+
+  /** Otherwise the Go client would authenticate here again, and get a token that dies with us. */
+  @ParameterizedTest(name = "TLS {0}")
+  @ValueSource(booleans = {false, true})
+  void portsCloseAndGoAwayArrivesBeforeAWatchEnds(boolean secure) throws IOException {
+    int port = node.clientPort(secure ? 1 : 0);
+    try (RawHttp2 client = new RawHttp2(connect(secure, "h2"), new byte[0])) {
+      WatchCreateRequest.Builder all = WatchCreateRequest.newBuilder().setRangeEnd(ALL);
+      client.message(
+          client.open("Watch/Watch"), 0, WatchRequest.newBuilder().setCreateRequest(all).build());
+      client.send();
+      readUntil(client, Http2Bytes.DATA);
+
+      beginStop();
+
+      assertThat(readUntil(client, Http2Bytes.GOAWAY, Http2Bytes.HEADERS).type())
+          .isEqualTo(Http2Bytes.GOAWAY);
+      assertThat(MemberFixture.accepts(port)).isFalse();
+      readUntil(client, Http2Bytes.HEADERS);
+    }
+  }
+
+  /** The client never extends its flow-control window, so a status could not reach it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Maintenance/Snapshot", "Watch/Watch"})
+  void aStalledStreamIsResetInsteadOfAwaited(String method) throws IOException {
+    fill();
+    WatchCreateRequest.Builder history =
+        WatchCreateRequest.newBuilder().setRangeEnd(ALL).setStartRevision(1);
+    try (RawHttp2 client = new RawHttp2(connect(false, "h2"), new byte[0])) {
+      client.message(
+          client.open(method),
+          Http2Bytes.END_STREAM,
+          method.equals("Watch/Watch")
+              ? WatchRequest.newBuilder().setCreateRequest(history).build()
+              : SnapshotRequest.getDefaultInstance());
+      client.send();
+      for (int bytes = 0; bytes < DEFAULT_WINDOW_BYTES; ) {
+        bytes += readUntil(client, Http2Bytes.DATA).payload().length;
+      }
+
+      beginStop();
+
+      assertThat(readUntil(client, Http2Bytes.RST_STREAM).payload())
+          .as("INTERNAL_ERROR, which clients retry")
+          .isEqualTo(int32(2));
+    }
+  }
+
+  private static Frame readUntil(RawHttp2 client, Integer... types) throws IOException {
+    Frame frame;
+    do {
+      frame = client.read();
+    } while (!List.of(types).contains(frame.type()));
+    return frame;
   }
 
   /** Load balancers open such connections. The limit for open calls is seven seconds. */

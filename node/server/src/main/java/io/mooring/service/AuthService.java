@@ -22,6 +22,7 @@ import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.StreamRetries;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -66,7 +67,8 @@ public final class AuthService {
 
   /** Serves Auth.Authenticate: checks a password and issues a token. */
   public Future<ReplyBuffer> authenticate(CallContext context, AuthenticateRequest request) {
-    return authenticate(context, request, 1);
+    return authenticate(context, request, 1)
+        .recover(cause -> StreamRetries.failLogin(context, cause));
   }
 
   private Future<ReplyBuffer> authenticate(
@@ -81,10 +83,7 @@ public final class AuthService {
                     : Future.failedFuture(cause));
   }
 
-  /**
-   * Whether the password has changed before the token was issued, or the leader has. Clients log in
-   * just when a member stops, and etcd's Go client ends all its watches if that login fails.
-   */
+  /** Whether the password has changed before the token was issued, or the leader has. */
   private static boolean isTransient(Throwable cause) {
     return cause instanceof EtcdException refused
         && (refused.error() == EtcdError.OLD_AUTH_REVISION

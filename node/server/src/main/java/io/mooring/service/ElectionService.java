@@ -2,6 +2,7 @@ package io.mooring.service;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
@@ -25,6 +26,7 @@ import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
+import io.mooring.service.call.StreamRetries;
 import io.mooring.service.local.KeyQueue;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
@@ -172,7 +174,16 @@ public final class ElectionService {
     client
         .open(context, KeyQueue.below(request.getName()))
         .onSuccess(session -> new Observer(context, session, request.getName(), replies).begin())
-        .onFailure(denied -> replies.end());
+        .onFailure(cause -> endObserving(replies, cause));
+  }
+
+  /** A stream that ends without an error is not reopened, so a transient failure must show. */
+  private static void endObserving(ReplyStream replies, Throwable cause) {
+    if (cause instanceof EtcdException failure && StreamRetries.isTransient(failure.error())) {
+      replies.fail(StreamRetries.retryable(failure.error()));
+    } else {
+      replies.end();
+    }
   }
 
   /**
@@ -228,7 +239,7 @@ public final class ElectionService {
                   if (LocalClient.isTemporary(cause)) {
                     call.loop().timer(KeyQueue.RETRY_NS, this::findLeader);
                   } else {
-                    replies.end();
+                    endObserving(replies, cause);
                   }
                 });
       }

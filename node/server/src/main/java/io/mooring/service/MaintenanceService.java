@@ -40,6 +40,10 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.leader.LeaderRouter;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -69,6 +73,11 @@ public final class MaintenanceService {
   private final LongSupplier unixSeconds;
   private final BooleanSupplier disputed;
   private final @Nullable Auditor auditor;
+
+  /** Interrupts each backup, hash and defragmentation in progress. */
+  private final Set<Runnable> longCalls = new HashSet<>();
+
+  private boolean stopped;
 
   /** Creates the service of a loop; only the scans of the whole store are shared by all loops. */
   public MaintenanceService(
@@ -140,7 +149,7 @@ public final class MaintenanceService {
   public Future<ReplyBuffer> defragment(CallContext context, DefragmentRequest request) {
     return access
         .local(context, () -> Access.need(Access.Need.ROOT))
-        .compose(view -> scans.defragment(context.loop(), view))
+        .compose(view -> untilStopped(() -> scans.defragment(context.loop(), view)))
         .map(done -> ReplyBuffer.of(DefragmentResponse.getDefaultInstance()));
   }
 
@@ -155,8 +164,7 @@ public final class MaintenanceService {
         .local(context, () -> Access.need(Access.Need.ROOT))
         .compose(
             view ->
-                scans
-                    .hash(context.loop(), view, request.getRevision(), ended)
+                untilStopped(() -> scans.hash(context.loop(), view, request.getRevision(), ended))
                     .map(hash -> proposer.reply(response(hash), view.revision())));
   }
 
@@ -166,12 +174,31 @@ public final class MaintenanceService {
         .local(context, () -> Access.need(Access.Need.ROOT))
         .compose(
             view ->
-                scans
-                    .databaseHash(context.loop(), view, member.clusterVersion(), ended)
+                untilStopped(
+                        () ->
+                            scans.databaseHash(
+                                context.loop(), view, member.clusterVersion(), ended))
                     .map(
                         hash ->
                             proposer.reply(
                                 HashResponse.newBuilder().setHash(hash).build(), view.revision())));
+  }
+
+  /** Fails the calls whose duration depends on the store's size, so they don't delay a shutdown. */
+  public void stop() {
+    stopped = true;
+    List.copyOf(longCalls).forEach(Runnable::run);
+  }
+
+  private <T> Future<T> untilStopped(Supplier<Future<T>> work) {
+    if (stopped) {
+      return Future.failedFuture(EtcdError.STOPPED.exception());
+    }
+    Promise<T> result = Promise.promise();
+    Runnable interrupt = () -> result.tryFail(EtcdError.STOPPED.exception());
+    work.get().onComplete(result::tryComplete, result::tryFail);
+    longCalls.add(interrupt);
+    return result.future().andThen(done -> longCalls.remove(interrupt));
   }
 
   private static HashKVResponse response(KvHash hash) {
@@ -191,7 +218,7 @@ public final class MaintenanceService {
   public void snapshot(CallContext context, SnapshotRequest request, ReplyStream replies) {
     long beganUnixSeconds = unixSeconds.getAsLong();
     permitBackup(context)
-        .compose(permitted -> catchUp(context))
+        .compose(permitted -> untilStopped(() -> catchUp(context)))
         .onFailure(replies::fail)
         .onSuccess(
             upToDate ->
@@ -225,12 +252,26 @@ public final class MaintenanceService {
   }
 
   private void sendSnapshot(CallContext context, ReplyStream replies, Runnable onSent) {
+    Runnable interrupt =
+        () -> {
+          if (replies.full()) {
+            replies.reset(); // the status would wait behind the unread data
+          } else {
+            replies.fail(EtcdError.STOPPED);
+          }
+        };
+    longCalls.add(interrupt);
+    replies.onClose(() -> longCalls.remove(interrupt));
     scans
         .database(context.loop(), consensus.view(), member.clusterVersion(), replies::isClosed)
         .onFailure(replies::fail)
         .onSuccess(
             database -> {
-              replies.onClose(database::close);
+              replies.onClose(
+                  () -> {
+                    longCalls.remove(interrupt);
+                    database.close();
+                  });
               database.onTooSlow(() -> replies.fail(OutgoingDatabase.TOO_SLOW));
               sendNext(database, replies, onSent);
             });

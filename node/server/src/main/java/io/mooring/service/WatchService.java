@@ -23,6 +23,7 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
+import io.mooring.service.call.StreamRetries;
 import io.mooring.watch.WatchClient;
 import io.mooring.watch.WatchHub;
 import io.mooring.watch.WatchSession;
@@ -54,6 +55,7 @@ public final class WatchService {
   private final WatchHub hub;
   private final Bounds bounds;
   private final WatchQueues queues;
+  private final StreamRetries retries = new StreamRetries();
   private final Set<Stream> streams = new HashSet<>();
 
   /** The users and roles against which the open watchers were last checked. */
@@ -129,6 +131,9 @@ public final class WatchService {
     private final WatchSession session;
     private final WatchQueues.Queue queue;
     private boolean paused;
+
+    /** Whether the stream's credentials have been sufficient for a watcher. */
+    private boolean served;
 
     /** The user of the stream; the last one, if its token was replaced. */
     private String user = "";
@@ -206,7 +211,7 @@ public final class WatchService {
             if (done.succeeded()) {
               user = done.result().user();
               createOrRefuse(spec);
-            } else {
+            } else if (!failForRetry(done.cause())) {
               session.reject(refusalText(done.cause()));
             }
             if (waits && !paused && !replies.isClosed()) {
@@ -215,11 +220,23 @@ public final class WatchService {
           });
     }
 
+    /** Fails the stream and returns true if reopening it can cure a failed permission check. */
+    private boolean failForRetry(Throwable cause) {
+      if (cause instanceof EtcdException failure
+          && (StreamRetries.isTransient(failure.error())
+              || retries.curedByNewToken(context, failure.error(), served))) {
+        replies.fail(StreamRetries.retryable(failure.error()));
+        return true;
+      }
+      return false;
+    }
+
     /**
      * etcd's Go client gives up a watcher that is rejected, but opens a failed stream again,
      * perhaps to another member. So a stream fails unless that would interrupt its other watchers.
      */
     private void createOrRefuse(WatchSpec spec) {
+      served = true;
       if (session.tryCreate(spec, context.holder())) {
         return;
       }
@@ -235,15 +252,19 @@ public final class WatchService {
         cancelDenied(consensus.view().auth());
         return;
       }
+      if (session.watcherCount() == 0 || !access.enabled()) {
+        return;
+      }
       // The watchers date from before authentication was enabled, so their user is not known yet.
       access
           .authenticate(context)
           .onComplete(
               done -> {
-                if (done.succeeded()) {
-                  user = done.result().user();
+                user = done.succeeded() ? done.result().user() : "";
+                Throwable cause = done.failed() ? done.cause() : EtcdError.USER_EMPTY.exception();
+                if (!user.isEmpty() || !failForRetry(cause)) {
+                  cancelDenied(consensus.view().auth());
                 }
-                cancelDenied(consensus.view().auth());
               });
     }
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mooring.api.authpb.User;
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
@@ -14,25 +16,35 @@ import io.mooring.api.internalpb.AuthState;
 import io.mooring.api.internalpb.UserRecord;
 import io.mooring.api.mvccpb.Event;
 import io.mooring.api.testing.Covers;
+import io.mooring.auth.Tokens;
+import io.mooring.base.BackPressure;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.Resources;
+import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.AuthTable;
+import io.mooring.machine.auth.Caller;
 import io.mooring.machine.mvcc.KeyRange;
+import io.mooring.read.LeaseReader;
 import io.mooring.read.ReplyBuffer;
+import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.OpenAccess;
+import io.mooring.service.call.Origin;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
+import io.mooring.service.call.StreamRetries;
 import io.mooring.service.local.LocalClient;
 import io.mooring.watch.HubWorld;
 import io.mooring.watch.WatchLimits;
+import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +52,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The limits of a stream's queue, and streams that require a leader. */
 class WatchServiceTest {
@@ -54,6 +68,20 @@ class WatchServiceTest {
 
   private final MemoryAccount memory = new MemoryAccount(8 << 20);
   private AuthTable auth = AuthTable.OFF;
+  private boolean goClients;
+
+  private record Sender(Credentials credentials, boolean isGoClient) implements Origin {
+    @Override
+    public String callName() {
+      return "Watch/Watch";
+    }
+
+    @Override
+    public String clientAddress() {
+      return "";
+    }
+  }
+
   private final StatusOnly consensus = new StatusOnly(this::view);
 
   private View view() {
@@ -107,6 +135,7 @@ class WatchServiceTest {
     Client(WatchService service, boolean requireLeader, Credentials credentials) {
       CallContext context =
           new CallContext(world.client, CallContext.NO_DEADLINE, credentials, requireLeader);
+      context.setOrigin(new Sender(credentials, goClients));
       requests = service.watch(context, this);
     }
 
@@ -369,6 +398,102 @@ class WatchServiceTest {
     enableAuthentication();
     assertThat(root.mayRead()).isTrue();
     assertThat(stranger.mayRead()).isFalse();
+  }
+
+  @Test
+  void anInvalidTokenFailsAGoStreamUntilItIsClearThatTheTokenIsFixed() {
+    WatchService service = serviceWhoseTokenChecks(Future.succeededFuture(null));
+    Client other = watchWithToken(service, "stale");
+    assertThat(other.read.get(0).getCancelReason()).endsWith("invalid auth token");
+
+    goClients = true;
+    assertRetried(watchWithToken(service, "stale"));
+    assertRetried(watchWithToken(service, "stale"));
+    world.sim.advance(3 * CHECK_NS);
+
+    assertThat(watchWithToken(service, "stale").read.get(0).getCancelReason())
+        .endsWith("invalid auth token");
+    assertRetried(watchWithToken(service, "another"));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"TIMEOUT", "STOPPED", "NO_LEADER", "TOO_MANY_REQUESTS"})
+  void aTokenThatCannotBeCheckedYetFailsTheStream(EtcdError error) {
+    assertRetried(
+        watchWithToken(serviceWhoseTokenChecks(Future.failedFuture(error.exception())), "new"));
+  }
+
+  @Test
+  void enablingAuthenticationLetsAGoClientLogIn() {
+    goClients = true;
+    WatchService service = service();
+    Client before = client(service, false, Credentials.NONE);
+    before.watchAll(0);
+    enableAuthentication();
+    world.sim.advance(10 * CHECK_NS);
+    assertRetried(before);
+
+    Client withoutPassword = client(service, false, Credentials.NONE);
+    withoutPassword.watchAll(0);
+    withoutPassword.readAll();
+    assertThat(withoutPassword.read.get(0).getCancelReason()).endsWith("user name is empty");
+  }
+
+  /** The Go client gives up its watches after any of etcd's own messages. */
+  @Test
+  void anOverloadedLoginIsRetriedByAGoClientAfterABackoff() {
+    CallContext context =
+        new CallContext(world.client, CallContext.NO_DEADLINE, Credentials.NONE, false);
+    EtcdException overload = BackPressure.Reason.LOGINS.exception();
+    EtcdException wrongPassword = EtcdError.AUTH_FAILED.exception();
+    assertThat(StreamRetries.failLogin(context, overload).cause()).isSameAs(overload);
+
+    context.setOrigin(new Sender(Credentials.NONE, true));
+    assertThat(StreamRetries.failLogin(context, wrongPassword).cause()).isSameAs(wrongPassword);
+    Future<Void> login = StreamRetries.failLogin(context, overload);
+    assertThat(login.isComplete()).isFalse();
+    world.sim.advance(CHECK_NS);
+    assertThat(login.cause())
+        .hasMessage("mooring: retry the request: etcdserver: too many requests");
+  }
+
+  private static void assertRetried(Client client) {
+    assertThat(client.read).noneMatch(WatchResponse::getCanceled);
+    WireError failure = Objects.requireNonNull(client.failure, "the stream has not failed");
+    assertThat(failure.code()).isEqualTo(Code.UNAVAILABLE);
+    assertThat(failure.text()).startsWith("mooring: retry the request: ");
+  }
+
+  private Client watchWithToken(WatchService service, String token) {
+    Client client = client(service, false, Credentials.of(token, null));
+    client.watchAll(0);
+    client.readAll();
+    return client;
+  }
+
+  private WatchService serviceWhoseTokenChecks(Future<@Nullable Caller> result) {
+    enableAuthentication();
+    Tokens tokens =
+        new Tokens() {
+          @Override
+          public @Nullable Caller verify(String token, View view) {
+            return null;
+          }
+
+          @Override
+          public Future<@Nullable Caller> verifyNew(
+              Loop loop, long deadlineNs, String token, View view) {
+            return result;
+          }
+
+          @Override
+          public Future<String> issue(Loop loop, long deadlineNs, String user, View view) {
+            throw new UnsupportedOperationException();
+          }
+        };
+    AccessControl access =
+        new AccessControl(consensus, tokens, new LeaseReader(world.client, task -> false));
+    return new WatchService(consensus, access, world.hub, WatchService.Bounds.of(CHECK_NS), memory);
   }
 
   private void enableAuthentication() {

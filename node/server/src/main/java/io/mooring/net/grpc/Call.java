@@ -13,6 +13,7 @@ import io.mooring.read.ReplyBuffer;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
+import io.mooring.service.call.StreamRetries;
 import io.vertx.core.Future;
 import io.vertx.grpc.common.GrpcStatus;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,7 @@ public abstract class Call<Q extends Message> implements Origin {
   private final CallContext context;
   private @Nullable WireError refusal;
   private Holder holder;
+  private boolean goClient;
 
   /** Not null while the {@link LeaderGate} holds the call. */
   private LeaderGate.@Nullable Waiter held;
@@ -92,6 +94,15 @@ public abstract class Call<Q extends Message> implements Origin {
   @Override
   public final Holder holder() {
     return holder;
+  }
+
+  @Override
+  public final boolean isGoClient() {
+    return goClient;
+  }
+
+  final void setGoClient(boolean value) {
+    goClient = value;
   }
 
   @Override
@@ -203,7 +214,9 @@ public abstract class Call<Q extends Message> implements Origin {
   public final void refuseMessage(WireError error) {
     if (!closed) {
       stats.receiveFailed();
-      finish(error);
+      boolean overloaded = error.equals(DecodedRequests.NO_MEMORY) || error == MessageReader.LATE;
+      boolean goStream = route.bidi() != null && goClient;
+      finish(overloaded && goStream ? StreamRetries.retryable(error) : error);
     }
   }
 
@@ -311,6 +324,17 @@ public abstract class Call<Q extends Message> implements Origin {
   /** Ends the call with an error, after all messages written so far. */
   final void finish(WireError error) {
     endWith(error);
+  }
+
+  /**
+   * Ends the call at shutdown. The status would wait behind whatever a slow client has not read.
+   */
+  final void interrupt() {
+    if (!closed && transport.full()) {
+      resetUnread();
+    } else {
+      finish(EtcdError.STOPPED);
+    }
   }
 
   /** Ends the call with the error for a failure. */

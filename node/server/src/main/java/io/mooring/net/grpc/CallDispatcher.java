@@ -87,7 +87,9 @@ public final class CallDispatcher {
     CallContext context =
         new CallContext(
             loop, deadlineNs, credentials, metadata.requireLeader(), metadata.background());
-    return create(route, transport, context, refusal(metadata));
+    Call<?> call = create(route, transport, context, refusal(metadata));
+    call.setGoClient(metadata.clientVersion() != null);
+    return call;
   }
 
   private <Q extends Message> Call<Q> create(
@@ -106,9 +108,8 @@ public final class CallDispatcher {
   }
 
   /**
-   * Called on the loop when the member stops. First all calls that end by themselves are answered,
-   * because a client cannot know whether an interrupted write was applied. Then the endless streams
-   * are ended, which clients open again on another member.
+   * Lets the calls that end by themselves finish, because a client cannot know whether an
+   * interrupted write was applied, and then ends the endless ones. Called on the loop at shutdown.
    */
   void drain() {
     draining = true;
@@ -144,7 +145,7 @@ public final class CallDispatcher {
 
   private void endStreamsIfDrained() {
     if (draining && finiteCallCount == 0 && !endlessCalls.isEmpty()) {
-      List.copyOf(endlessCalls).forEach(call -> call.finish(EtcdError.STOPPED));
+      List.copyOf(endlessCalls).forEach(Call::interrupt);
     }
   }
 

@@ -108,11 +108,7 @@ public final class GrpcHandler {
     return type.length() == end || "+;".indexOf(type.charAt(end)) >= 0;
   }
 
-  /**
-   * Called on the loop when the member stops. First all calls that end by themselves are answered,
-   * because a client cannot know whether an interrupted write was applied. Then the endless streams
-   * are ended, which clients open again on another member.
-   */
+  /** See {@link CallDispatcher#drain}. */
   public void drain() {
     calls.drain();
   }

@@ -29,7 +29,7 @@ final class MessageReader {
 
   private static final int PREFIX_BYTES = Codec.FRAME_HEADER_BYTES;
 
-  private static final WireError LATE =
+  static final WireError LATE =
       new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: the request did not arrive in time");
 
   private static final WireError TRUNCATED = new TransportError(Code.INTERNAL, "unexpected EOF");

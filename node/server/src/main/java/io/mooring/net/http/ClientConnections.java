@@ -18,7 +18,12 @@ import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.NetUtil;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.EnumMap;
@@ -66,6 +71,9 @@ public final class ClientConnections {
   private final Settings settings;
   private final AtomicInteger open = new AtomicInteger();
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+
+  /** All listening sockets of the member, including those for peers and metrics. */
+  private final ChannelGroup listeners = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
   private final Map<Reason, LongAdder> ended = new EnumMap<>(Reason.class);
 
@@ -181,6 +189,20 @@ public final class ClientConnections {
 
   void setListening(boolean value) {
     listening = value;
+  }
+
+  void bound(Channel listener) {
+    listeners.add(listener);
+  }
+
+  /** Closes the listening sockets of the client ports, and leaves their connections open. */
+  Future<Void> closeListeners() {
+    listening = false;
+    Promise<Void> closed = Promise.promise();
+    listeners
+        .close(listener -> ports.contains(portOf(listener.localAddress())))
+        .addListener(done -> closed.complete());
+    return closed.future();
   }
 
   /** Connections to the client ports that are open now. */

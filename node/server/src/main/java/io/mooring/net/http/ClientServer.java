@@ -64,10 +64,16 @@ public final class ClientServer {
     return ports;
   }
 
-  /** Stops listening, waits up to 7 s for open calls, and closes every connection. */
+  /**
+   * Stops listening, waits up to 7 s for open calls, and closes every connection. Vert.x alone
+   * would keep accepting until its last loop stops, so clients of the first would reconnect to this
+   * member.
+   */
   public Future<Void> stop() {
-    connections.setListening(false);
-    return Future.join(deployments.stream().map(vertx::undeploy).toList()).mapEmpty();
+    return connections
+        .closeListeners()
+        .compose(closed -> Future.join(deployments.stream().map(vertx::undeploy).toList()))
+        .mapEmpty();
   }
 
   private static Future<Void> undeploy(Vertx vertx, List<Future<String>> deployed) {

@@ -24,7 +24,9 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.SocketAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +70,7 @@ final class ClientVerticle extends VerticleBase {
   private final ClientConnections connections;
   private final Function<VertxLoop, ClientHandlers> handlersOf;
   private final List<HttpServer> servers = new ArrayList<>();
+  private final Set<ServerConnection> http2Connections = new HashSet<>();
   private Runnable drain = () -> {};
 
   /**
@@ -166,6 +169,8 @@ final class ClientVerticle extends VerticleBase {
             });
     NettyChannel.addBeforeVertx(channel, new InContext(), http2, relay);
     connections.guardHttp2(channel, http2);
+    http2Connections.add(http2);
+    var unused = channel.closeFuture().addListener(closed -> http2Connections.remove(http2));
   }
 
   /** Runs the following handlers in the verticle's context, where Vert.x notices a blocked loop. */
@@ -188,11 +193,13 @@ final class ClientVerticle extends VerticleBase {
   }
 
   /**
-   * Tells every connection that no new call is accepted (HTTP/2 GOAWAY). A connection closes when
-   * its client has got the reply to its last call.
+   * Sends GOAWAY, and then ends the calls that would not end by themselves. A connection closes
+   * when its client has received the response to its last call.
    */
   @Override
   public Future<?> stop() {
+    // Vert.x would send it in a later task, after the streams have ended.
+    List.copyOf(http2Connections).forEach(ServerConnection::shutDown);
     List<Future<Void>> closed = new ArrayList<>();
     for (HttpServer server : servers) {
       closed.add(server.shutdown(ServerConnection.SHUTDOWN_SECONDS, TimeUnit.SECONDS));

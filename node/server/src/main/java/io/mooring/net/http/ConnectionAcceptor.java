@@ -92,6 +92,13 @@ public final class ConnectionAcceptor {
   /** Receives accepted connections, which are the messages in a listening socket's pipeline. */
   @ChannelHandler.Sharable
   private final class AcceptHandler extends ChannelInboundHandlerAdapter {
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      connections.bound(context.channel());
+      context.fireChannelActive();
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
       if (message instanceof Channel accepted) {

@@ -41,6 +41,11 @@ public interface Origin {
     return Holder.MEMBER;
   }
 
+  /** Returns whether the call is from etcd's Go client, which sends {@code client-api-version}. */
+  default boolean isGoClient() {
+    return false;
+  }
+
   /** Called when the {@link #credentials} have proved a user. */
   default void authenticated(String user) {}
 }

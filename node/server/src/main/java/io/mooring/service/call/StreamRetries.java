@@ -1,0 +1,101 @@
+package io.mooring.service.call;
+
+import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.TransportError;
+import io.mooring.api.error.WireError;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import it.unimi.dsi.fastutil.ints.Int2LongLinkedOpenHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Chooses errors after which a client resumes its watches, if a retry can cure their cause.
+ *
+ * <p>etcd's Go client never recreates a canceled watcher. It does reopen a stream that fails with
+ * {@code UNAVAILABLE} or {@code INTERNAL}, except for "no leader", and resumes every watcher on it.
+ * It authenticates before each attempt, and gives up if that call fails with any of etcd's own
+ * messages, even one with a retryable status. It backs off for at most 100 ms.
+ *
+ * <p>jetcd and Mooring's client reopen failed streams too, but replace their token only after a
+ * cancellation that says it is invalid. Stale tokens therefore fail only the Go client's streams.
+ *
+ * <p>An instance is confined to one client loop.
+ */
+public final class StreamRetries {
+
+  /** The backoff that the Go client lacks. */
+  private static final long LOGIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** Streams that share a token all retry within this time. A later use means it is fixed. */
+  private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final int MAX_REJECTED_TOKENS = 4096;
+
+  /** When each token was first rejected, by its hash code, least recently used first. */
+  private final Int2LongLinkedOpenHashMap rejectedNs = new Int2LongLinkedOpenHashMap();
+
+  /** Returns an error with the same meaning, which every client retries. */
+  public static WireError retryable(WireError cause) {
+    return new TransportError(Code.UNAVAILABLE, "mooring: retry the request: " + cause.text());
+  }
+
+  /** Returns whether an error is caused by overload, an election or a shutdown. */
+  public static boolean isTransient(WireError error) {
+    return switch (error.code()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED -> true;
+      default -> error == EtcdError.TOO_MANY_REQUESTS || error == EtcdError.PROPOSAL_DROPPED;
+    };
+  }
+
+  /** Returns the failure of an Authenticate call, which may precede a Go client's watch stream. */
+  public static <T> Future<T> failLogin(CallContext context, Throwable cause) {
+    if (!isGoClient(context)
+        || !(cause instanceof EtcdException failure)
+        || !isTransient(failure.error())
+        || (failure.error() == EtcdError.NO_LEADER && context.requireLeader())) {
+      return Future.failedFuture(cause);
+    }
+    EtcdException retry = retryable(failure.error()).exception();
+    if (!context.holder().recordIfRefused(cause)) {
+      return Future.failedFuture(retry);
+    }
+    Promise<T> delayed = Promise.promise();
+    context.loop().timer(LOGIN_BACKOFF_NS, () -> delayed.fail(retry));
+    return delayed.future();
+  }
+
+  /**
+   * Returns whether a watch stream should fail, so that its client reopens it with a new token. A
+   * client that keeps presenting the same token, or none, soon gets the cancellation instead.
+   *
+   * @param error why a watcher was rejected
+   * @param served whether the stream's credentials were sufficient earlier
+   */
+  public boolean curedByNewToken(CallContext context, WireError error, boolean served) {
+    boolean stale =
+        error == EtcdError.INVALID_TOKEN
+            || error == EtcdError.OLD_AUTH_REVISION
+            || error == EtcdError.USER_EMPTY;
+    if (!stale || !isGoClient(context)) {
+      return false;
+    }
+    String token = context.credentials().token();
+    return served || (token != null && isNewlyRejected(token, context.loop().nowNs()));
+  }
+
+  private boolean isNewlyRejected(String token, long nowNs) {
+    long firstNs = rejectedNs.getOrDefault(token.hashCode(), nowNs);
+    rejectedNs.putAndMoveToLast(token.hashCode(), firstNs);
+    if (rejectedNs.size() > MAX_REJECTED_TOKENS) {
+      rejectedNs.removeFirstLong();
+    }
+    return nowNs - firstNs < TOKEN_RETRY_NS;
+  }
+
+  private static boolean isGoClient(CallContext context) {
+    Origin origin = context.origin();
+    return origin != null && origin.isGoClient();
+  }
+}
