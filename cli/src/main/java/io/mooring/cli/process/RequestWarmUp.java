@@ -98,6 +98,10 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     if (!hasTime.getAsBoolean()) {
       return;
     }
+    LOG.info(
+        "warming up the JVM with up to {} s of requests before opening the client ports"
+            + " (MOORING_WARM_UP=off skips this)",
+        length.maxSeconds);
     try (TemporaryDirectory certificates = TemporaryDirectory.create("mooring-warm-up-")) {
       Production security =
           tls != null
