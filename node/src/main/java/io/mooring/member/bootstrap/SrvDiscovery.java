@@ -25,7 +25,9 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>With {@code discovery-srv-name x} the services are {@code _etcd-server-ssl-x} and {@code
- * _etcd-server-x}. Lookups block for some seconds at most; only a first start needs them.
+ * _etcd-server-x}. A host and port that both services list is one member, which is assumed to use
+ * the same scheme as this one. Lookups block for some seconds at most; only a first start needs
+ * them.
  */
 public final class SrvDiscovery {
 
@@ -64,23 +66,37 @@ public final class SrvDiscovery {
     }
     Map<String, List<URI>> members = new LinkedHashMap<>();
     int others = 0;
-    for (URI url : found) {
-      boolean own =
-          config.urls().advertisePeer().stream().anyMatch(mine -> PeerUrls.isSame(mine, url));
-      if (config.name().equals(String.valueOf(others))) {
-        others++; // the others are numbered until they publish their names
-      }
-      String name = own ? config.name() : String.valueOf(others++);
-      members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
-    }
-    if (!members.containsKey(config.name())) {
+    List<URI> own = found.stream().filter(url -> isAdvertised(url, config)).toList();
+    if (own.isEmpty()) {
       throw refuse(
           srv,
           "none of the SRV records (%s) matches initial-advertise-peer-urls (%s)"
               .formatted(found, config.urls().advertisePeer()));
     }
+    for (URI url : found) {
+      if (!own.contains(url) && isDuplicate(url, found, own)) {
+        continue;
+      }
+      if (config.name().equals(String.valueOf(others))) {
+        others++; // the others are numbered until they publish their names
+      }
+      String name = own.contains(url) ? config.name() : String.valueOf(others++);
+      members.computeIfAbsent(name, n -> new ArrayList<>()).add(url);
+    }
     members.replaceAll((name, urls) -> List.copyOf(urls));
     return config.withMembers(members);
+  }
+
+  private static boolean isAdvertised(URI url, NodeConfig config) {
+    return config.urls().advertisePeer().stream().anyMatch(own -> PeerUrls.isSame(own, url));
+  }
+
+  /** Returns whether the same host and port is also listed with a scheme that takes precedence. */
+  private static boolean isDuplicate(URI url, List<URI> found, List<URI> own) {
+    String otherScheme = url.getScheme().equals("https") ? "http" : "https";
+    URI twin = URI.create(otherScheme + "://" + url.getRawAuthority());
+    return own.contains(twin)
+        || (found.contains(twin) && otherScheme.equals(own.get(0).getScheme()));
   }
 
   private List<URI> lookUp(String scheme, String service, List<String> failures) {

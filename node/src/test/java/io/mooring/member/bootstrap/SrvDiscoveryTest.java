@@ -25,6 +25,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SrvDiscoveryTest {
 
@@ -37,6 +39,8 @@ class SrvDiscoveryTest {
           "_etcd-server._tcp.cluster.test", List.of("localhost:2390", "a.invalid:2381"),
           "_etcd-server-x._tcp.cluster.test", List.of("localhost:2390"),
           "_etcd-server._tcp.members.svc.test", List.of("kv_1:2380", "kv.3rd:2381"),
+          "_etcd-server._tcp.both.test", List.of("localhost:2390", "localhost:2391"),
+          "_etcd-server-ssl._tcp.both.test", List.of("localhost:2390", "localhost:2391"),
           "_etcd-server._tcp.broken.test", List.of("localhost:2390"));
 
   private DatagramSocket dns;
@@ -138,6 +142,20 @@ class SrvDiscoveryTest {
                 "m1", List.of(URI.create("http://localhost:2390")),
                 "0", List.of(URI.create("https://b.invalid:2382")),
                 "1", List.of(URI.create("http://a.invalid:2381"))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"http", "https"})
+  void aMemberListedUnderBothSchemesCountsOnce(String scheme) {
+    NodeConfig config =
+        discover(
+            "--discovery-srv=both.test",
+            "--initial-advertise-peer-urls=" + scheme + "://127.0.0.1:2390");
+    assertThat(config.cluster().members())
+        .isEqualTo(
+            Map.of(
+                "default", List.of(URI.create(scheme + "://localhost:2390")),
+                "0", List.of(URI.create(scheme + "://localhost:2391"))));
   }
 
   @Test
