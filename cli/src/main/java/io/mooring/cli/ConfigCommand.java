@@ -153,7 +153,7 @@ final class ConfigCommand {
         String value = setting.printable();
         String origin = setting.origin();
         if (flag.name().equals("data-dir")) {
-          value = Secrets.plainPart(start.config.dataDir().toString());
+          value = Secrets.singleValue(start.config.dataDir().toString());
         } else if (flag.name().equals("storage-engine")) {
           value = start.engine;
           origin = start.engineOrigin;

@@ -49,7 +49,7 @@ public record MemberTls(Tls clients, Tls peers) {
 
   static String refusal(TlsException fault) {
     return String.valueOf(
-        ConfigException.rule(fault.setting(), fault.value(), fault.rule()).getMessage());
+        ConfigException.file(fault.setting(), fault.value(), fault.rule()).getMessage());
   }
 
   /**

@@ -26,16 +26,23 @@ public final class Secrets {
   private static final Pattern USER_OPTION = Pattern.compile("-[\\w-]*user");
   private static final Pattern BEFORE_LOGIN = Pattern.compile("(?:[\\w.-]++=){0,3}+[\\w+.-]++://");
 
+  /** A space or semicolon between URLs, where a comma was meant. */
+  private static final String BEFORE_NEXT_URL = "[ ;]++(?=(?:[\\w.-]++=)?https?://)";
+
   /** Words, paths, addresses and lists of them. Every other separator may introduce a secret. */
   private static final Pattern PLAIN =
       Pattern.compile(
           "(?:, *+|\\[[\\p{XDigit}:.]++]|[\\p{L}\\p{N}]{1,64}+(?![\\p{L}\\p{N}])|[_./\\\\*+~$(){}-]"
-              + "|://|::(?=\\p{XDigit}{0,4}+(?:[/,]|\\z))|:\\d{1,5}+(?=[/,]|\\z)"
-              + "|=(?=(?:https?|unixs?)://))*+");
+              + "|://|::(?=\\p{XDigit}{0,4}+(?:[/,]|\\z))|=(?=(?:https?|unixs?)://)"
+              + ("|:\\d{1,5}+(?=[/,]|\\z|" + BEFORE_NEXT_URL + ")|" + BEFORE_NEXT_URL)
+              + ")*+");
 
-  /** An absolute path may also contain spaces and other punctuation, unless a flag follows it. */
-  private static final Pattern PATH =
-      Pattern.compile("(?:/|[A-Za-z]:[\\\\/])(?!.*(?: -|\\p{Alnum}{65}))[^:=\\p{C}]*+");
+  /** A text that contains no flag, assignment, credentials or key. */
+  private static final Pattern SINGLE_VALUE =
+      Pattern.compile(
+          "(?!-\\D|.*(?: -\\S|BEGIN |\\p{Alnum}{65}))(?:[A-Za-z]:[\\\\/])?[^:=\\p{C}]*+");
+
+  private static final Pattern ABSOLUTE = Pattern.compile("/|[A-Za-z]:[\\\\/]");
 
   private Secrets() {}
 
@@ -44,10 +51,11 @@ public final class Secrets {
    * the first other separator, such as a colon, an equals sign or a space, becomes {@link #HIDDEN}.
    */
   public static String plainPart(String text) {
-    if (PATH.matcher(text).matches()) {
+    if (ABSOLUTE.matcher(text).lookingAt() && SINGLE_VALUE.matcher(text).matches()) {
       return text;
     }
-    Matcher plain = PLAIN.matcher(text);
+    // Without a colon there are no credentials, so an @ is part of a name.
+    Matcher plain = PLAIN.matcher(text.contains(":") ? text : text.replace('@', '.'));
     int end = plain.lookingAt() ? plain.end() : 0;
     if (end == text.length()) {
       return text;
@@ -59,6 +67,14 @@ public final class Secrets {
     }
     boolean separator = ":= ".indexOf(text.charAt(end)) >= 0;
     return text.substring(0, separator ? end + 1 : end) + HIDDEN;
+  }
+
+  /**
+   * Returns a path, number or duration in full, with any spaces and punctuation. If the text looks
+   * like a flag, an assignment, credentials or a key instead, returns its {@link #plainPart}.
+   */
+  public static String singleValue(String text) {
+    return SINGLE_VALUE.matcher(text).matches() ? text : plainPart(text);
   }
 
   /**

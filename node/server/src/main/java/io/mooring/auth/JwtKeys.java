@@ -3,7 +3,6 @@ package io.mooring.auth;
 import io.mooring.api.error.Secrets;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.IoReason;
-import io.mooring.base.ParseFailure;
 import io.mooring.net.tls.CertifiedKey;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -54,6 +53,9 @@ public final class JwtKeys {
     /** Returns null if the signature is wrong, and may throw for a malformed token. */
     @Nullable JsonObject claimsOf(String token);
   }
+
+  /** Long enough for every RSA algorithm. Shorter keys are accepted where they work. */
+  private static final int SAFE_RSA_BITS = 2048;
 
   private final JWTAuth provider;
   private final Verifier verifier;
@@ -121,9 +123,17 @@ public final class JwtKeys {
       return keys;
     } catch (RuntimeException unusable) {
       Path file = privateKey == null ? publicKey : privateKey;
-      throw refuse(
-          file, "cannot be used with " + algorithm + ": " + ParseFailure.describe(unusable));
+      throw refuse(file, "cannot be used with " + algorithm + ": " + whyUnusable(verifying));
     }
+  }
+
+  /** The provider's own message is not used, because it may quote the key. */
+  private static String whyUnusable(@Nullable AsymmetricKeyParameter key) {
+    if (key instanceof RSAKeyParameters rsa && rsa.getModulus().bitLength() < SAFE_RSA_BITS) {
+      return "the key is too short (%s bits); use at least %s"
+          .formatted(rsa.getModulus().bitLength(), SAFE_RSA_BITS);
+    }
+    return "the key is corrupt, or this JVM does not support it";
   }
 
   private static @Nullable JsonObject claimsOf(String token, JWTAuth provider) {
@@ -212,7 +222,7 @@ public final class JwtKeys {
       }
       return null;
     } catch (IOException | RuntimeException e) {
-      throw refuse(file, "cannot be read: " + ParseFailure.describe(e));
+      throw refuse(file, "is not valid PEM; check that it was copied completely");
     }
   }
 
@@ -305,6 +315,6 @@ public final class JwtKeys {
   }
 
   private static IllegalArgumentException refuse(@Nullable Path file, String rule) {
-    return new IllegalArgumentException(Secrets.plainPart(String.valueOf(file)) + ": " + rule);
+    return new IllegalArgumentException(Secrets.singleValue(String.valueOf(file)) + ": " + rule);
   }
 }

@@ -22,6 +22,11 @@ public final class ConfigException extends RuntimeException {
     return displayed(key, Secrets.plainPart(value), rule);
   }
 
+  /** Like {@link #rule}, for the path of a file that cannot be used. */
+  public static ConfigException file(String key, String path, String rule) {
+    return displayed(key, Secrets.singleValue(path), rule);
+  }
+
   /** Like {@link #rule}, for a value from {@link Setting#printable}. */
   static ConfigException displayed(String key, String printable, String rule) {
     return new ConfigException(key + ": " + escape(printable) + ": " + rule, 1);

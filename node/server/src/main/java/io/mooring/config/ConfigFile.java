@@ -323,7 +323,7 @@ final class ConfigFile {
   }
 
   private ConfigException refuse(String rule) {
-    return ConfigException.rule("config-file", path.toString(), rule);
+    return ConfigException.file("config-file", path.toString(), rule);
   }
 
   private void warn(String text) {

@@ -1,31 +1,26 @@
 package io.mooring.config;
 
 import io.mooring.api.error.Secrets;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides how much of a setting's value appears in messages and in {@code config show}. It keeps
- * only what it recognizes as harmless, so an unforeseen mistake hides too much instead of leaking.
+ * Applies a flag's {@link Flag.Disclosure} to its value. Even a value that cannot contain a secret
+ * may have absorbed another setting through wrong quoting or indentation, and is cut off there.
  */
 final class DisplayedValue {
 
-  /** The list entries that are known to contain no secret, by flag. */
-  private static final Map<String, String> PUBLIC_ENTRIES =
-      Map.of(
-          "auth-token", "jwt|(?:sign-method|ttl|pub-key)=[\\w./-]*+",
-          "catalogue-prefixes", "[a-z][a-z-]*+=[\\w./-]*+",
-          "lease-expiry-guard-prefixes", "[\\w./*-]++=\\d{1,3}",
-          "health-check-networks", "[\\p{XDigit}:.]++(?:/\\d{1,3})?",
-          "client-cert-allowed-cn", "[\\w.@-]++",
-          "peer-cert-allowed-cn", "[\\w.@-]++",
-          "feature-gates", "\\w++=(?i:true|false)",
-          "engine-option",
-              "(?i:[\\w.-]++=(?:true|false|\\d++ ?[kmgt]ib?)|(?:\\w++\\.)?"
-                  + "(?:[\\w-]+-bytes|value-layout|compression|background-jobs)=[\\w-]++)",
-          "log-rotation-config-json",
-              "\\{?\\s*+\"(?:max(?:size|age|backups)|localtime|compress)\":\\s*+[\\w.]++\\s*+}?");
+  /** The leading token and engine options whose values are never secret. */
+  private static final Pattern PUBLIC_OPTIONS =
+      Pattern.compile(
+          "(?i)(?:(?:jwt|(?:sign-method|ttl|pub-key)=[\\w./@-]*+"
+              + "|[\\w.-]++=(?:true|false|\\d++ ?[kmgt]ib?)"
+              + "|(?:\\w++\\.)?(?:[\\w-]+-bytes|value-layout|compression|background-jobs)=[\\w-]++"
+              + ")(?:, *+|\\z))*+");
+
+  /** The start of a flag, a variable or a YAML key, other than a list entry after a comma. */
+  private static final Pattern OTHER_SETTING =
+      Pattern.compile("^-|\\s-\\S|\\s(?=[\\w.-]++:\\s)|(?<!,)\\s(?=[A-Za-z][\\w.-]*+[:=])");
 
   private DisplayedValue() {}
 
@@ -33,16 +28,27 @@ final class DisplayedValue {
     if (value.isEmpty() || value.equals(flag.defaultValue())) {
       return value;
     }
-    if (flag.isSecret()) {
-      return Secrets.HIDDEN;
-    }
     String text = flag.kind() == Flag.Kind.PAIRS ? value.replace('\n', ',') : value.strip();
-    String entry = PUBLIC_ENTRIES.get(flag.name());
-    int known = 0;
-    if (entry != null) {
-      Matcher entries = Pattern.compile("(?:(?:" + entry + ")(?:, *+|\\z))*+").matcher(text);
-      known = entries.lookingAt() ? entries.end() : 0;
+    return switch (flag.disclosure()) {
+      case NONE -> Secrets.HIDDEN;
+      case PLAIN_PART -> Secrets.plainPart(text);
+      case SINGLE_VALUE -> Secrets.singleValue(text);
+      case PUBLIC_OPTIONS -> publicOptions(text);
+      case ALL -> untilOtherSetting(Secrets.hide(text));
+    };
+  }
+
+  private static String publicOptions(String text) {
+    Matcher options = PUBLIC_OPTIONS.matcher(text);
+    int end = options.lookingAt() ? options.end() : 0;
+    return text.substring(0, end) + Secrets.plainPart(text.substring(end));
+  }
+
+  private static String untilOtherSetting(String text) {
+    Matcher other = OTHER_SETTING.matcher(text);
+    if (!other.find()) {
+      return text;
     }
-    return text.substring(0, known) + Secrets.plainPart(text.substring(known));
+    return text.substring(0, other.start()) + Secrets.plainPart(text.substring(other.start()));
   }
 }

@@ -10,10 +10,17 @@ import java.util.Locale;
  * @param defaultValue value when nothing sets the flag; empty for "not set"
  * @param group heading in the help
  * @param treatment what this version does with the flag
+ * @param disclosure how much of the value messages may show
  * @param help complete sentences that make sense on their own, with the rules for the value
  */
 public record Flag(
-    String name, Kind kind, String defaultValue, Group group, Treatment treatment, String help) {
+    String name,
+    Kind kind,
+    String defaultValue,
+    Group group,
+    Treatment treatment,
+    Disclosure disclosure,
+    String help) {
 
   /** Forms of values. */
   public enum Kind {
@@ -45,6 +52,30 @@ public record Flag(
     /** Stands for the value in the help. */
     public String label() {
       return label;
+    }
+  }
+
+  /** How much of a value appears in errors, the server log and {@code config show}. */
+  public enum Disclosure {
+    /** Nothing, because the value is a secret. */
+    NONE,
+    /** Words and addresses, up to the first separator that may introduce a secret. */
+    PLAIN_PART,
+    /** A path, number or duration in full. */
+    SINGLE_VALUE,
+    /** Options up to the first one that is not known to be public. */
+    PUBLIC_OPTIONS,
+    /** Everything, because no entry can contain a secret. */
+    ALL;
+
+    /** Returns the disclosure of a flag that declares none. */
+    static Disclosure of(Kind kind) {
+      return switch (kind) {
+        case SECRET -> NONE;
+        case TEXT, LIST, URLS, OPTIONAL -> PLAIN_PART;
+        case FILE, NUMBER, BYTES, MILLISECONDS, DURATION, SWITCH -> SINGLE_VALUE;
+        case PAIRS -> PUBLIC_OPTIONS;
+      };
     }
   }
 
@@ -84,7 +115,7 @@ public record Flag(
 
   /** Whether the value must not appear in messages. */
   boolean isSecret() {
-    return kind == Kind.SECRET;
+    return disclosure == Disclosure.NONE;
   }
 
   /** Returns the name of the environment variable, for a prefix such as {@code ETCD_}. */

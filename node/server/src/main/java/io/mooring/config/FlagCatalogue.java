@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.config.Flag.Disclosure;
 import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Kind;
 import io.mooring.config.Flag.Treatment;
@@ -346,6 +347,7 @@ public final class FlagCatalogue {
     honoured(
         "lease-expiry-guard-prefixes",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Defer lease expiry under a key prefix when more than a percentage (1 to 99) of its leases"
             + " stop being renewed together. /pay/=30 guards one prefix, and /services/*=50 guards"
@@ -385,6 +387,7 @@ public final class FlagCatalogue {
     honoured(
         "auto-compaction-retention",
         Kind.TEXT,
+        Disclosure.SINGLE_VALUE,
         "0",
         "History to keep: hours or a duration such as 30m in periodic mode, or a number of"
             + " revisions in revision mode. 0 keeps all history.");
@@ -418,6 +421,7 @@ public final class FlagCatalogue {
     honoured(
         "catalogue-prefixes",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Additional key prefixes to read into the service catalog, as LAYOUT=PREFIX, such as"
             + " go-zero=user.rpc or grpc=/rpc.");
@@ -435,6 +439,7 @@ public final class FlagCatalogue {
     honoured(
         "health-check-networks",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Networks that health checks may connect to, such as 10.0.0.0/8. If empty, HTTP, TCP and"
             + " gRPC checks are disabled. Set it on every member.");
@@ -457,6 +462,7 @@ public final class FlagCatalogue {
     honoured(
         "log-outputs",
         Kind.LIST,
+        Disclosure.SINGLE_VALUE,
         "default",
         "Log destinations: default (stderr), stderr, stdout or file paths. Startup fails if a file"
             + " is not writable.");
@@ -473,6 +479,7 @@ public final class FlagCatalogue {
     honoured(
         "log-rotation-config-json",
         Kind.TEXT,
+        Disclosure.ALL,
         LogRotation.DEFAULT,
         "Log rotation settings as JSON. maxsize is the file size in megabytes. maxage (days) and"
             + " maxbackups limit the old files; 0 keeps all. localtime uses local time in file"
@@ -480,6 +487,7 @@ public final class FlagCatalogue {
     honoured(
         "audit-log",
         Kind.TEXT,
+        Disclosure.SINGLE_VALUE,
         "",
         "Path to the audit log, which records who changed what and when. If empty, auditing is"
             + " disabled.");
@@ -555,6 +563,7 @@ public final class FlagCatalogue {
     honoured(
         "client-cert-allowed-cn",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Common names allowed in client certificates. Cannot be combined with"
             + " client-cert-allowed-hostname.");
@@ -603,6 +612,7 @@ public final class FlagCatalogue {
     honoured(
         "peer-cert-allowed-cn",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Common names allowed in peer certificates. Cannot be combined with"
             + " peer-cert-allowed-hostname.");
@@ -625,6 +635,7 @@ public final class FlagCatalogue {
     honoured(
         "cipher-suites",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "TLS 1.2 cipher suites to allow, by their Go names. Cannot be set if tls-min-version is"
             + " TLS1.3.");
@@ -655,6 +666,7 @@ public final class FlagCatalogue {
     honoured(
         "auth-token",
         Kind.TEXT,
+        Disclosure.PUBLIC_OPTIONS,
         "simple",
         "Authentication token type: simple, or jwt followed by the options sign-method, pub-key,"
             + " priv-key and ttl, as in jwt,sign-method=RS256,priv-key=FILE. For HS256, HS384 and"
@@ -722,6 +734,7 @@ public final class FlagCatalogue {
     honoured(
         "dns-prefixes",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Key prefixes of the instances to serve over DNS. If empty, all instances are served, or"
             + " none when authentication is enabled.");
@@ -744,6 +757,7 @@ public final class FlagCatalogue {
     honoured(
         "dns-label-owners",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "Services that keep their DNS label when other service names map to the same label. Use the"
             + " same value on all members.");
@@ -754,6 +768,7 @@ public final class FlagCatalogue {
     honoured(
         "feature-gates",
         Kind.LIST,
+        Disclosure.ALL,
         "",
         "etcd feature gates as Name=true or Name=false. The names are validated but have no"
             + " effect.");
@@ -787,14 +802,19 @@ public final class FlagCatalogue {
   }
 
   private void honoured(String name, Kind kind, String defaultValue, String help) {
-    add(name, kind, defaultValue, Treatment.HONOURED, help);
+    honoured(name, kind, Disclosure.of(kind), defaultValue, help);
+  }
+
+  private void honoured(
+      String name, Kind kind, Disclosure disclosure, String defaultValue, String help) {
+    add(new Flag(name, kind, defaultValue, group, Treatment.HONOURED, disclosure, help));
   }
 
   private void noted(String name, Kind kind, String defaultValue, String help) {
-    add(name, kind, defaultValue, Treatment.NOTED, help);
+    add(new Flag(name, kind, defaultValue, group, Treatment.NOTED, Disclosure.of(kind), help));
   }
 
-  private void add(String name, Kind kind, String defaultValue, Treatment treatment, String help) {
-    byName.put(name, new Flag(name, kind, defaultValue, group, treatment, help));
+  private void add(Flag flag) {
+    byName.put(flag.name(), flag);
   }
 }

@@ -227,7 +227,7 @@ public final class Settings {
     for (Flag secret : FlagCatalogue.instance().all()) {
       if (secret.isSecret()
           && text.contains(secret.name())
-          && Pattern.compile(secret.name() + "[\"']?[:=\\s]").matcher(text).find()) {
+          && Pattern.compile("(?<!/)" + secret.name() + "[\"']?[:=\\s]").matcher(text).find()) {
         throw ConfigException.of(
             "%s: the value contains the setting %s; check for a missing value, or wrong quotes or"
                     .formatted(setting.flag().name(), secret.name())

@@ -24,6 +24,7 @@ import io.vertx.ext.auth.jwt.JWTAuthOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.util.Base64;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -379,6 +380,16 @@ class JwtTokensTest {
     assertRefused("ES256", files.otherPublicKey("ES256"), files.privateKey("ES256"), "is not the");
     assertRefused("RS256", null, files.encrypted(), "unencrypted");
     assertRefused("RS256", null, files.unknownKind(), "unsupported");
+  }
+
+  @Test
+  void anRsaKeyThatIsTooShortIsRejectedWithItsSize() throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(1024);
+    String pem =
+        CertifiedKey.pem("PRIVATE KEY", generator.generateKeyPair().getPrivate().getEncoded());
+    Path key = Files.writeString(directory.resolve("short.pem"), pem);
+    assertRefused("PS512", null, key, "the key is too short (1024 bits); use at least 2048");
   }
 
   private static void assertRefused(

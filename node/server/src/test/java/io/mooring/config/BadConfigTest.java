@@ -189,4 +189,45 @@ class BadConfigTest {
   void controlCharactersAreLocatedButNotShown() {
     assertRefused("--name a\u001b[31m/b", "\"a...\"", "character 2 is a control character");
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "initial-cluster=default=http://127.0.0.1:2380 b=http://127.0.0.1:2381",
+        "listen-peer-urls=http://127.0.0.1:2380;http://127.0.0.1:2381",
+        "lease-expiry-guard-prefixes=/a:b/=20,/c/=200",
+        "lease-expiry-guard-prefixes=/discovery-user=20,/c/=20%",
+        "catalogue-prefixes=go-zero:user.rpc",
+        "health-check-networks=10.0.0.0/8 10.1.0.0/16",
+        "feature-gates=StopGRPCServiceOnDefrag=maybe",
+        "quota-backend-bytes=2 gigs",
+        "lease-expiry-guard=50%",
+        "auto-compaction-retention=1 hour",
+        "dns-domain=ops@example.com",
+      })
+  void aMistakeInAValueWithoutSecretsIsShown(String setting) {
+    assertThat(
+            catchThrowableOfType(ConfigException.class, () -> ConfigTestKit.read("--" + setting)))
+        .hasMessageContaining('"' + setting.split("=", 2)[1] + '"');
+  }
+
+  @ParameterizedTest
+  @Covers("X20")
+  @ValueSource(
+      strings = {
+        "x --discovery-pasword hunter2",
+        "x discovery-pasword: hunter2",
+        "x, discovery-pasword: hunter2",
+        "x\nETCD_DISCOVERY_PASWORD=hunter2",
+        "--discovery-pasword=hunter2",
+        "http://ann:hunter2@a",
+        "ann:1 hunter2@a",
+        "-----BEGIN KEY-----hunter2",
+        "\"-----BEGIN KEY----- hunter2",
+      })
+  void noFlagShowsASecretThatEndedUpInItsValue(String value) {
+    for (Flag flag : FlagCatalogue.instance().all()) {
+      assertThat(DisplayedValue.of(flag, value)).as(flag.name()).doesNotContain("hunter2");
+    }
+  }
 }

@@ -19,7 +19,7 @@ public final class TlsException extends RuntimeException {
    * @param rule the rule that the file breaks, on one line
    */
   TlsException(String setting, String value, String rule) {
-    super(setting + ": " + Secrets.plainPart(value) + ": " + rule, null, false, false);
+    super(setting + ": " + Secrets.singleValue(value) + ": " + rule, null, false, false);
     this.setting = setting;
     this.value = value;
     this.rule = rule;
