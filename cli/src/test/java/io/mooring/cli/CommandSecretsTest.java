@@ -113,4 +113,19 @@ class CommandSecretsTest {
     }
     assertThat(terminal.out() + terminal.err()).doesNotContain(SECRET);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"certs/node@prod.pem", "my certs/node#1.pem"})
+  void aMissingFileIsNamedInFull(String file) {
+    terminal.run(
+        "config check --key-file=k.pem --listen-client-urls=https://127.0.0.1:1"
+            + " --advertise-client-urls=https://127.0.0.1:1",
+        "--cert-file=" + file);
+    assertThat(terminal.err()).contains(file);
+    assertThat(terminal.output("config show", "--wal-dir=" + file)).contains(file);
+    for (String command : List.of("get a", "health")) {
+      assertThatThrownBy(() -> terminal.run(command, "--endpoints=127.0.0.1:1", "--cacert=" + file))
+          .hasMessageContaining(file);
+    }
+  }
 }

@@ -117,7 +117,7 @@ public class TlsOptions {
     }
     Path ca = Path.of(directory, "client-ca.crt");
     if (!Files.isReadable(ca)) {
-      throw UsageException.invalid(
+      throw UsageException.invalidFile(
           "certs-dir",
           directory,
           "has no readable client-ca.crt; expected a directory such as certs/clients/NAME");
@@ -129,7 +129,8 @@ public class TlsOptions {
     }
   }
 
-  static void put(
+  /** Adds an option with the value of its flag or, failing that, of its environment variable. */
+  public static void put(
       Map<String, String> values,
       String name,
       @Nullable Object flag,

@@ -29,6 +29,11 @@ public final class UsageException extends RuntimeException {
     return invalid(name + ": " + ConfigException.quote(value) + ": " + rule);
   }
 
+  /** Returns the error for a file or directory that cannot be used. Exit code 1. */
+  public static UsageException invalidFile(String name, String path, String rule) {
+    return invalid(String.valueOf(ConfigException.file(name, path, rule).getMessage()));
+  }
+
   /** The exit code of the process. */
   public int exitCode() {
     return exitCode;

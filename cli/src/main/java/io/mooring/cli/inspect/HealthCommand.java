@@ -7,23 +7,27 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.TlsOptions;
 import io.mooring.cli.command.UsageException;
+import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.net.tls.ClientTls;
 import io.mooring.net.tls.TlsDiagnosis;
 import io.mooring.net.tls.TlsException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.HttpURLConnection;
 import java.net.MalformedURLException;
 import java.net.SocketTimeoutException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -33,11 +37,13 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     name = "health",
     description = {
-      "Check the health of a member.",
+      "Check the health of one or more members.",
       "",
-      "Prints the response. Exits with 0 if the member is healthy, and with 1 otherwise."
+      "Prints each response. Exits with 0 if all are healthy, and with 1 otherwise."
     },
-    footer = "The TLS options match etcdctl's and can also be set with its environment variables.")
+    footer =
+        "The options match etcdctl's and can also be set with its environment variables, such as"
+            + " ETCDCTL_ENDPOINTS.")
 public final class HealthCommand implements Command {
 
   private static final String DEFAULT_ADDRESS = "127.0.0.1:2379";
@@ -51,24 +57,67 @@ public final class HealthCommand implements Command {
       paramLabel = "URL",
       description =
           "Client or metrics URL, optionally with /health, /livez or /readyz (default:"
-              + " http://127.0.0.1:2379/health, or https if a TLS option is set)")
+              + " /health on each endpoint)")
   private @Nullable String address;
+
+  @Option(
+      names = "--endpoints",
+      order = 100,
+      paramLabel = "URL,...",
+      description = "Members to check if no URL is given (default: 127.0.0.1:2379)")
+  private @Nullable String endpoints;
 
   @Mixin private TlsOptions options = new TlsOptions();
 
   @Override
   public int run(Invocation invocation) {
-    boolean hasOptions = !options.values(Map.of()).isEmpty();
-    URL url =
-        url(address != null ? address : (hasOptions ? "https://" : "http://") + DEFAULT_ADDRESS);
-    ClientTls tls = url.getProtocol().equals("https") ? tls(invocation.environment()) : null;
-    if (tls == null && hasOptions) {
+    List<URL> urls = urls(invocation);
+    boolean secure = urls.get(0).getProtocol().equals("https");
+    if (!secure && hasTlsFlags()) {
       throw UsageException.invalid(
-          "health", url.toString(), "must use https when TLS options are set");
+          "health", urls.get(0).toString(), "must use https when TLS options are set");
     }
+    ClientTls tls = secure ? tls(invocation.environment()) : null;
     options.noteIgnoredTls(invocation, tls);
+    if (urls.size() == 1) {
+      return check(urls.get(0), tls, invocation.out()::println) ? 0 : 1;
+    }
+    boolean healthy = true;
+    for (URL url : urls) {
+      try {
+        healthy &= check(url, tls, body -> invocation.out().println(url + ": " + body));
+      } catch (StartException e) {
+        invocation.printError(String.valueOf(e.getMessage()));
+        healthy = false;
+      }
+    }
+    return healthy ? 0 : 1;
+  }
+
+  private boolean hasTlsFlags() {
+    return !options.values(Map.of()).isEmpty();
+  }
+
+  /** Returns at least one URL. All have the same scheme. */
+  private List<URL> urls(Invocation invocation) {
+    if (address != null) {
+      if (endpoints != null) {
+        invocation.noteIgnored("--endpoints", "a URL is given");
+      }
+      return List.of(url(address));
+    }
+    Map<String, String> values = new HashMap<>();
+    TlsOptions.put(values, "endpoints", endpoints, invocation.environment());
+    if (values.isEmpty()) {
+      return List.of(url((hasTlsFlags() ? "https://" : "http://") + DEFAULT_ADDRESS));
+    }
+    values.putAll(options.values(invocation.environment()));
+    return RemoteCluster.endpointsIn(values).stream().map(it -> url(it.toString())).toList();
+  }
+
+  private static boolean check(URL url, @Nullable ClientTls tls, Consumer<String> out) {
     try {
-      return ask(url, tls, invocation.out()) ? 0 : 1;
+      return ask(url, tls, out);
     } catch (IOException | IllegalArgumentException e) {
       int port = url.getPort() < 0 ? url.getDefaultPort() : url.getPort();
       boolean reached = e instanceof IOException && !(e instanceof SocketTimeoutException);
@@ -96,12 +145,13 @@ public final class HealthCommand implements Command {
     try {
       return ClientTls.read(options.values(environment), Instant::now);
     } catch (TlsException e) {
-      throw UsageException.invalid(e.setting(), e.value(), e.rule());
+      throw UsageException.invalidFile(e.setting(), e.value(), e.rule());
     }
   }
 
   /** Prints the answer, and returns whether the member is healthy. */
-  private static boolean ask(URL url, @Nullable ClientTls tls, PrintStream out) throws IOException {
+  private static boolean ask(URL url, @Nullable ClientTls tls, Consumer<String> out)
+      throws IOException {
     HttpURLConnection connection = (HttpURLConnection) url.openConnection();
     if (tls != null) {
       ((HttpsURLConnection) connection).setSSLSocketFactory(tls.sockets());
@@ -115,7 +165,7 @@ public final class HealthCommand implements Command {
     boolean healthy = status == HttpURLConnection.HTTP_OK;
     try (InputStream body = healthy ? connection.getInputStream() : connection.getErrorStream()) {
       if (body != null) {
-        out.println(
+        out.accept(
             SafeText.message(new String(body.readAllBytes(), StandardCharsets.UTF_8).strip()));
       }
     }

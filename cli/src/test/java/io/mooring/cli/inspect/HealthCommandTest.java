@@ -7,10 +7,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.mooring.base.StartException;
 import io.mooring.cli.Terminal;
 import io.mooring.cli.command.UsageException;
+import io.mooring.testing.Tools;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,5 +72,25 @@ class HealthCommandTest {
     assertThatThrownBy(() -> run("http://localhost:port/health"))
         .isInstanceOf(UsageException.class)
         .hasMessageContainingAll("http://localhost:", "must be http://HOST:PORT");
+  }
+
+  @Test
+  void everyEndpointIsChecked() {
+    String closed = "127.0.0.1:" + Tools.freePort();
+    assertThat(run("--endpoints", url)).isZero();
+    assertThat(terminal.out().strip()).isEqualTo("{\"health\":\"true\"}");
+
+    Terminal both = new Terminal().environment(Map.of("ETCDCTL_ENDPOINTS", closed + "," + url));
+    assertThat(both.run("health")).isEqualTo(1);
+    assertThat(both.out()).startsWith(url + "/health: {");
+    assertThat(both.err()).contains(closed + "/health is unreachable");
+  }
+
+  /** The health check of a container must not depend on the container's variables. */
+  @Test
+  void aUrlOverridesTheEndpoints() {
+    terminal.environment(Map.of("ETCDCTL_ENDPOINTS", "not an endpoint"));
+    assertThat(run(url)).isZero();
+    assertThat(terminal.err()).isEmpty();
   }
 }

@@ -62,18 +62,9 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws ConfigException names an option that cannot be used
    */
   public RemoteCluster(Map<String, String> options, Duration timeout) {
-    List<Endpoint> given =
-        Stream.of(options.getOrDefault("endpoints", "127.0.0.1:2379").split(",", -1))
-            .map(RemoteCluster::endpoint)
-            .toList();
+    endpoints = endpointsIn(options);
     endpointsGiven = options.containsKey("endpoints");
-    boolean secure = options.containsKey("cacert") || given.stream().anyMatch(Endpoint::secure);
-    endpoints =
-        given.stream()
-            .map(it -> new Endpoint(secure, it.host(), it.port(), it.socketPath()))
-            .distinct()
-            .toList();
-    tls = secure ? tls(options) : null;
+    tls = endpoints.get(0).secure() ? tls(options) : null;
     ClientBuilder builder =
         MooringClient.builder()
             .endpoints(endpoints())
@@ -98,6 +89,24 @@ public final class RemoteCluster implements AutoCloseable {
     client = builder.build();
   }
 
+  /**
+   * Returns the endpoints in etcdctl's options, at least one. All use TLS if one does, or if a CA
+   * is given.
+   *
+   * @throws ConfigException names an invalid endpoint
+   */
+  public static List<Endpoint> endpointsIn(Map<String, String> options) {
+    List<Endpoint> given =
+        Stream.of(options.getOrDefault("endpoints", "127.0.0.1:2379").split(",", -1))
+            .map(RemoteCluster::endpoint)
+            .toList();
+    boolean secure = options.containsKey("cacert") || given.stream().anyMatch(Endpoint::secure);
+    return given.stream()
+        .map(it -> new Endpoint(secure, it.host(), it.port(), it.socketPath()))
+        .distinct()
+        .toList();
+  }
+
   private static Endpoint endpoint(String text) {
     // As for etcdctl, a user or a path in a URL means nothing.
     String address = text.replaceFirst("^(https?://)?[^/]*@", "$1");
@@ -113,7 +122,7 @@ public final class RemoteCluster implements AutoCloseable {
     try {
       return ClientTls.read(options, Instant::now);
     } catch (TlsException e) {
-      throw ConfigException.rule(e.setting(), e.value(), e.rule());
+      throw ConfigException.file(e.setting(), e.value(), e.rule());
     }
   }
 
