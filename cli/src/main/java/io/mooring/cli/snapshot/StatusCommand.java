@@ -7,7 +7,9 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -24,11 +26,17 @@ final class StatusCommand implements Command {
   @Option(
       names = {"-w", "--write-out"},
       paramLabel = "FORMAT",
-      description = "Output format: simple, table or json (default: simple)")
-  private String format = "simple";
+      description =
+          "Output format: simple, table or json (default: table on a terminal, otherwise"
+              + " simple)")
+  private @Nullable String requestedFormat;
 
   @Override
   public int run(Invocation invocation) {
+    // Scripts parse etcdutl's unlabeled line.
+    String format =
+        Objects.requireNonNullElse(
+            requestedFormat, invocation.host().writesTerminal() ? "table" : "simple");
     Function<BackupStatus, String> text =
         switch (format) {
           case "simple" -> BackupStatus::simple;

@@ -556,6 +556,14 @@ class BackupRestoreTest {
     }
   }
 
+  @Test
+  void statusHasLabelsOnATerminalAndEtcdutlsLineElsewhere() {
+    assertThat(new Terminal().interactive().output("snapshot status", backup.toString()))
+        .contains("REVISION", "TOTAL KEYS");
+    assertThat(new Terminal().output("snapshot status", backup.toString()))
+        .startsWith("32deed57, 304, 299, ");
+  }
+
   /** These are the values of etcdutl 3.7 for the same file. */
   @Test
   void statusIsThatOfEtcdutl() {
