@@ -274,6 +274,7 @@ class ClientCommandsTest {
                     .matches(
                         "default +http://" + endpoint + " +\\p{XDigit}+ +leader .* MiB +memory"),
             gap -> assertThat(gap).isEmpty(),
+            quota -> assertThat(quota).startsWith("Quota: "),
             history -> assertThat(history).matches("History: from revision \\d+, at least .+"),
             last -> assertThat(last).endsWith("Any failure will cause a loss of quorum."));
     JsonObject status = json("status");

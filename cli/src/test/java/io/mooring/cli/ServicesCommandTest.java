@@ -70,6 +70,17 @@ class ServicesCommandTest {
   }
 
   @Test
+  void bothFormatsShowWhyAnInstanceIsDown() {
+    start();
+    api.call(
+        "POST register",
+        "{'service':'cart','id':'a','endpoints':['http://127.0.0.1:1'],'checks':[{'ttl':'1h'}]}");
+    api.call("POST renew", "{'service':'cart','id':'a','status':'critical','reason':'no disk'}");
+    assertThat(terminal.output("services")).contains("(no disk)");
+    assertThat(listed("services", "reason")).containsExactly("no disk");
+  }
+
+  @Test
   void itNeedsNoCatalogueAndTakesFurtherPrefixes() {
     start("--catalogue=false");
     api.put("/rpc/order/7", "10.0.0.2:80", 0);

@@ -48,19 +48,27 @@ record PublicPages(RemoteCluster cluster, String url) {
    */
   record History(long oldestRevision, long seconds) {}
 
+  /** How much of its storage quota a member uses. */
+  record Quota(long usedBytes, long limitBytes) {
+    double usedFraction() {
+      return (double) usedBytes / Math.max(1, limitBytes);
+    }
+  }
+
   /**
    * What the page of metrics adds to a status.
    *
    * @param history null if the member does not tell
+   * @param quota null if the member does not report one
    */
-  record Figures(Integrity integrity, @Nullable History history) {
-    static final Figures UNKNOWN = new Figures(Integrity.UNKNOWN, null);
+  record Figures(Integrity integrity, @Nullable History history, @Nullable Quota quota) {
+    static final Figures UNKNOWN = new Figures(Integrity.UNKNOWN, null, null);
   }
 
   Figures figures() {
     try {
       String metrics = MemberHttp.text(open("/metrics"));
-      return new Figures(integrity(metrics), history(metrics));
+      return new Figures(integrity(metrics), history(metrics), quota(metrics));
     } catch (IOException e) {
       return Figures.UNKNOWN;
     }
@@ -71,6 +79,16 @@ record PublicPages(RemoteCluster cluster, String url) {
       return new History(
           Math.max(1, gauge(metrics, "etcd_debugging_mvcc_compact_revision")),
           gauge(metrics, "mooring_history_reach_seconds"));
+    } catch (IOException | NumberFormatException e) {
+      return null;
+    }
+  }
+
+  private static @Nullable Quota quota(String metrics) {
+    try {
+      return new Quota(
+          gauge(metrics, "mooring_quota_used_bytes"),
+          gauge(metrics, "etcd_server_quota_backend_bytes"));
     } catch (IOException | NumberFormatException e) {
       return null;
     }

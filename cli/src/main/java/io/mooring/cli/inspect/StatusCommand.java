@@ -10,6 +10,7 @@ import io.mooring.cli.inspect.PublicPages.Build;
 import io.mooring.cli.inspect.PublicPages.Figures;
 import io.mooring.cli.inspect.PublicPages.History;
 import io.mooring.cli.inspect.PublicPages.Integrity;
+import io.mooring.cli.inspect.PublicPages.Quota;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
 import io.mooring.client.MemberStatus;
@@ -21,12 +22,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -38,11 +43,14 @@ import picocli.CommandLine;
       "Show the role, version, revision, size and storage engine of each member.",
       "",
       "Queries the given endpoints, then the remaining members at their client URLs. The summary"
-          + " shows how much history is retained and how many member failures the cluster can"
-          + " tolerate. Exits with 1 if any member is unreachable, has no leader or has an active"
-          + " alarm."
+          + " shows how much of the quota is used, how much history is retained and how many member"
+          + " failures the cluster can tolerate. Exits with 1 if any member is unreachable, has no"
+          + " leader or has an active alarm."
     })
 public final class StatusCommand extends ClientCommand {
+
+  /** An alarm in the errors of a status, in etcd's format. Every member lists every alarm. */
+  private static final Pattern ALARM = Pattern.compile("memberID:(\\d+) +alarm:(\\w+)$");
 
   /** The answer of a member, or why there is none. */
   private record Answer(
@@ -84,7 +92,7 @@ public final class StatusCommand extends ClientCommand {
             .toList();
     answers.addAll(ask(cluster, others));
     answers.sort(Comparator.comparing(answer -> name(answer, members)));
-    List<String> problems = new ArrayList<>();
+    Set<String> problems = new LinkedHashSet<>();
     Table table =
         new Table(
             "NAME", "ENDPOINT", "ID", "ROLE", "VERSION", "TERM", "REVISION", "SIZE", "ENGINE");
@@ -98,7 +106,7 @@ public final class StatusCommand extends ClientCommand {
                 "member %s has corrupt data (%s); see its server log".formatted(id, state)));
     for (Answer answer : answers) {
       List<String> errors = errors(answer, cluster);
-      problems.addAll(errors);
+      errors.forEach(error -> problems.add(describe(error, members)));
       String damage =
           members.stream()
               .filter(answer::isOf)
@@ -126,7 +134,11 @@ public final class StatusCommand extends ClientCommand {
         invocation
             .out()
             .println(
-                "\n" + history(answers) + verifications(answers, members) + tolerance.describe());
+                "\n"
+                    + quota(answers)
+                    + history(answers)
+                    + verifications(answers, members)
+                    + tolerance.describe());
       }
     }
     members.stream()
@@ -165,6 +177,38 @@ public final class StatusCommand extends ClientCommand {
               urls.get(i), state, failure, state == null ? Figures.UNKNOWN : pages.figures()));
     }
     return answers;
+  }
+
+  /** Rewrites an alarm so that it names its member as the table does. Other errors are kept. */
+  private static String describe(String error, List<Member> members) {
+    Matcher alarm = ALARM.matcher(error);
+    if (!alarm.find()) {
+      return error;
+    }
+    long id = Long.parseUnsignedLong(alarm.group(1));
+    String hex = Long.toHexString(id);
+    String member =
+        members.stream()
+            .filter(it -> it.id() == id)
+            .map(it -> it.name() + " (" + hex + ")")
+            .findFirst()
+            .orElse(hex);
+    return alarm.group(2) + " alarm on member " + member + "; for the fix, run: mooring alarm list";
+  }
+
+  /** Returns a line with the quota usage of the fullest member. */
+  private static String quota(List<Answer> answers) {
+    return answers.stream()
+        .flatMap(answer -> Stream.ofNullable(answer.figures.quota()))
+        .max(Comparator.comparingDouble(Quota::usedFraction))
+        .map(
+            it ->
+                "Quota: %s of %s used (%s%%).\n"
+                    .formatted(
+                        MemberText.size(it.usedBytes()),
+                        MemberText.size(it.limitBytes()),
+                        (long) (100 * it.usedFraction())))
+        .orElse("");
   }
 
   /** Returns a line with the reach of the history, which the oldest member knows best. */
@@ -281,6 +325,10 @@ public final class StatusCommand extends ClientCommand {
       object
           .put("oldest_revision", history.oldestRevision())
           .put("history_seconds", history.seconds());
+    }
+    Quota quota = answer.figures.quota();
+    if (quota != null) {
+      object.put("quota_used_bytes", quota.usedBytes()).put("quota_bytes", quota.limitBytes());
     }
     return object.put("release", build.release()).put("engine", build.engine());
   }

@@ -18,6 +18,7 @@ import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -157,8 +158,7 @@ final class CatalogueHttp {
             return answer;
           }
           HttpURLConnection again = MemberHttp.open(cluster, address, timeoutMs);
-          again.setRequestProperty(
-              "Authorization", cluster.call(Rpc.AUTHENTICATE, login).getToken());
+          again.setRequestProperty("Authorization", authorization(cluster, login));
           return MemberHttp.send(again, body);
         }
       } catch (IOException e) {
@@ -166,5 +166,14 @@ final class CatalogueHttp {
       }
     }
     throw failure;
+  }
+
+  /** Prefers Basic authentication, because a member issues tokens only while it has a leader. */
+  private static String authorization(RemoteCluster cluster, AuthenticateRequest login) {
+    if (login.getName().contains(":")) { // which Basic authentication cannot express
+      return cluster.call(Rpc.AUTHENTICATE, login).getToken();
+    }
+    String credentials = login.getName() + ":" + login.getPassword();
+    return "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8));
   }
 }

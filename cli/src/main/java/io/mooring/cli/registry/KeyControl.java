@@ -142,7 +142,12 @@ record KeyControl(RemoteCluster cluster, InstanceName name, String user, Instant
   }
 
   private CatalogueView read(@Nullable String service) {
-    return RemoteCatalogue.read(cluster, Source.DEFAULTS, name.service().namespace(), service)
+    return RemoteCatalogue.read(
+            cluster,
+            Source.DEFAULTS,
+            name.service().namespace(),
+            service,
+            RemoteCatalogue.Consistency.LINEARIZABLE)
         .view();
   }
 

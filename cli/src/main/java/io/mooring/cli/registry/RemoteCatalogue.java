@@ -27,6 +27,17 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
 
   private static final int PAGE_KEYS = 10_000;
 
+  /** Whether a read needs a quorum, or accepts one member's possibly stale data. */
+  enum Consistency {
+    LINEARIZABLE,
+    SERIALIZABLE;
+
+    private Get page(KeyRange range) {
+      Get get = Get.of(range).limit(PAGE_KEYS);
+      return this == SERIALIZABLE ? get.serializable() : get;
+    }
+  }
+
   /**
    * Reads all sources at one revision, so that an instance that moves between two is seen once.
    *
@@ -34,7 +45,11 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
    * @throws MooringException also if the user may read none of the prefixes
    */
   static RemoteCatalogue read(
-      RemoteCluster cluster, List<Source> all, Namespace namespace, @Nullable String service) {
+      RemoteCluster cluster,
+      List<Source> all,
+      Namespace namespace,
+      @Nullable String service,
+      Consistency consistency) {
     CatalogueIndex index = new CatalogueIndex(all, Long.MAX_VALUE);
     List<Source> sources =
         all.stream().filter(it -> it.isIn(namespace.keys()) && !it.equals(Source.ALIVE)).toList();
@@ -49,7 +64,13 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
               : new ServiceName(namespace, service).prefixesIn(source);
       for (String prefix : prefixes) {
         try {
-          revision = read(cluster.client().blocking(), KeyRange.prefix(prefix), revision, index);
+          revision =
+              read(
+                  cluster.client().blocking(),
+                  KeyRange.prefix(prefix),
+                  consistency,
+                  revision,
+                  index);
           readAny = true;
           break;
         } catch (MooringException e) {
@@ -71,8 +92,12 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
 
   /** Reads at a revision, or for 0 at the newest one, which it returns. */
   private static long read(
-      BlockingClient store, KeyRange range, long revision, CatalogueIndex index) {
-    Get get = Get.of(range).limit(PAGE_KEYS);
+      BlockingClient store,
+      KeyRange range,
+      Consistency consistency,
+      long revision,
+      CatalogueIndex index) {
+    Get get = consistency.page(range);
     GetResult page = store.execute(revision == 0 ? get : get.atRevision(revision));
     long readAt = revision == 0 ? page.revision() : revision;
     while (true) {
@@ -89,7 +114,7 @@ record RemoteCatalogue(CatalogueView view, List<String> denied) {
       }
       Bytes last = page.keyValues().get(page.keyValues().size() - 1).key();
       KeyRange rest = KeyRange.between(last.concat(Bytes.of(new byte[1])), range.end());
-      page = store.execute(Get.of(rest).limit(PAGE_KEYS).atRevision(readAt));
+      page = store.execute(consistency.page(rest).atRevision(readAt));
     }
   }
 }

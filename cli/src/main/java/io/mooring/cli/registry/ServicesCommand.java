@@ -1,8 +1,7 @@
 package io.mooring.cli.registry;
 
+import io.mooring.base.StartException;
 import io.mooring.catalogue.CatalogueView;
-import io.mooring.catalogue.HealthCheck;
-import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Service;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
@@ -10,6 +9,8 @@ import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.Table;
 import io.mooring.cli.command.UsageException;
+import io.mooring.cli.registry.RemoteCatalogue.Consistency;
+import io.mooring.client.MooringException;
 import io.mooring.config.CatalogueSettings;
 import io.mooring.config.catalogue.Source;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -18,6 +19,7 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +36,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Lists the instances of all supported frameworks, as the console does. Keys that cannot be"
           + " decoded are reported on standard error. Only instances with the status UP receive"
-          + " traffic. Exits with 3 if NAME has no instances."
+          + " traffic. Exits with 3 if NAME has no instances. Without a quorum, it prints a"
+          + " member's last known list and exits with 1."
     })
 public final class ServicesCommand extends ClientCommand {
 
@@ -55,9 +58,6 @@ public final class ServicesCommand extends ClientCommand {
 
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
-  /** An instance with the name of its service. */
-  private record Row(String service, Instance instance) {}
-
   @Override
   protected boolean printsTable() {
     return true;
@@ -77,7 +77,18 @@ public final class ServicesCommand extends ClientCommand {
     if (prefixes != null) {
       noteIgnoredPrefixes(sources, invocation);
     }
-    RemoteCatalogue catalogue = RemoteCatalogue.read(cluster, sources, namespace.get(), name);
+    List<InstanceRow> rows;
+    try {
+      rows = read(cluster, sources, Consistency.LINEARIZABLE, invocation);
+    } catch (MooringException e) {
+      if (e.reason() != MooringException.Reason.UNAVAILABLE) {
+        throw e;
+      }
+      print(lastKnown(cluster, sources, invocation).orElseThrow(() -> e), invocation);
+      invocation.printError(
+          "this is a member's last known list, which may be out of date: " + e.getMessage());
+      return 1;
+    }
     if (added.isEmpty()) {
       invocation
           .err()
@@ -85,22 +96,54 @@ public final class ServicesCommand extends ClientCommand {
               "mooring: only the default prefixes were read because the server did not report its"
                   + " own; see --catalogue-prefixes");
     }
+    print(rows, invocation);
+    return rows.isEmpty() && name != null ? NOT_FOUND : 0;
+  }
+
+  private List<InstanceRow> read(
+      RemoteCluster cluster, List<Source> sources, Consistency consistency, Invocation invocation) {
+    RemoteCatalogue catalogue =
+        RemoteCatalogue.read(cluster, sources, namespace.get(), name, consistency);
     warn(catalogue, invocation.err());
-    List<Row> rows = rows(catalogue.view());
+    return rows(catalogue.view());
+  }
+
+  /** Returns the instances that a member knows without a quorum; empty if none responds. */
+  private Optional<List<InstanceRow>> lastKnown(
+      RemoteCluster cluster, List<Source> sources, Invocation invocation) {
+    try {
+      if (cluster.login() == null) {
+        return Optional.of(read(cluster, sources, Consistency.SERIALIZABLE, invocation));
+      }
+      // Reading keys requires a token, and issuing one requires a leader.
+      Map<String, String> filter = name == null ? Map.of() : Map.of("service", name);
+      List<JsonObject> instances =
+          CatalogueHttp.list(
+              cluster, "instances", namespace.get(), filter, cluster.transport().timeout());
+      if (prefixes != null) {
+        invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
+      }
+      return Optional.of(instances.stream().map(InstanceRow::fromApi).toList());
+    } catch (MooringException | StartException e) {
+      return Optional.empty(); // the caller reports the first failure
+    }
+  }
+
+  private void print(List<InstanceRow> rows, Invocation invocation) {
+    Stream<InstanceRow> sorted =
+        rows.stream()
+            .sorted(Comparator.comparing(InstanceRow::service).thenComparing(InstanceRow::id));
     if (rows.isEmpty()) {
       String none =
           name == null ? "no services are registered" : "no such service: " + SafeText.of(name);
       invocation.err().println("mooring: " + none);
-      return name == null ? 0 : NOT_FOUND;
-    }
-    if (json()) {
-      rows.forEach(row -> invocation.out().println(SafeText.json(object(row))));
+    } else if (json()) {
+      sorted.forEach(row -> invocation.out().println(SafeText.json(row.json())));
     } else {
       Table table = new Table("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT");
-      rows.forEach(row -> table.add(cells(row)));
+      sorted.forEach(row -> table.add(row.cells()));
       invocation.out().print(table);
     }
-    return 0;
   }
 
   private static List<Source> sources(List<String> entries) {
@@ -133,52 +176,16 @@ public final class ServicesCommand extends ClientCommand {
     }
   }
 
-  private List<Row> rows(CatalogueView view) {
-    List<Row> rows = new ArrayList<>();
+  private List<InstanceRow> rows(CatalogueView view) {
+    List<InstanceRow> rows = new ArrayList<>();
     for (var services = view.servicesIn(namespace.get()); services.next(); ) {
       Service service = services.value();
       if (name == null || name.equals(service.name())) {
         for (var instances = service.instances().cursor(); instances.next(); ) {
-          rows.add(new Row(service.name(), instances.value()));
+          rows.add(InstanceRow.of(service.name(), instances.value()));
         }
       }
     }
-    rows.sort(Comparator.comparing(Row::service).thenComparing(row -> row.instance.id()));
     return rows;
-  }
-
-  private static List<String> cells(Row row) {
-    Instance instance = row.instance;
-    return List.of(
-        row.service,
-        instance.id(),
-        status(instance),
-        String.join(",", instance.urls()),
-        instance.version(),
-        instance.metadata().getOrDefault("zone", ""),
-        Integer.toString(instance.weight()));
-  }
-
-  private static String status(Instance instance) {
-    return instance.status()
-        + instance.checks().stream()
-            .filter(
-                check -> check.state() == HealthCheck.State.CRITICAL && !check.reason().isEmpty())
-            .map(check -> " (" + check.reason() + ")")
-            .findFirst()
-            .orElse("");
-  }
-
-  private static JsonObject object(Row row) {
-    Instance instance = row.instance;
-    return new JsonObject()
-        .put("name", row.service)
-        .put("id", instance.id())
-        .put("status", instance.status().name())
-        .put("endpoints", instance.urls())
-        .put("version", instance.version())
-        .put("weight", instance.weight())
-        .put("metadata", instance.metadata())
-        .put("framework", instance.layout().text());
   }
 }

@@ -3,7 +3,12 @@ package io.mooring.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.api.etcdserverpb.AlarmRequest;
+import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.cli.Terminal;
+import io.mooring.client.internal.Rpc;
+import io.mooring.member.bootstrap.RemoteCluster;
+import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import io.vertx.core.json.JsonObject;
@@ -17,6 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code mooring status} while a cluster loses members. */
 @Tag("gate")
@@ -107,6 +114,46 @@ class StatusCommandTest {
     assertThat(terminal.run("status -w json")).isEqualTo(1);
     assertThat(terminal.out()).contains("\"damage\":\"stopped\"", "\"verified\":\"20");
     assertThat(terminal.err()).contains("member " + id + " has corrupt data (stopped)");
+  }
+
+  @Test
+  void anAlarmIsReportedOnceWithTheNameOfItsMember() {
+    try (RemoteCluster remote =
+        new RemoteCluster(
+            Map.of("endpoints", "127.0.0.1:" + cluster.clientPort("a")), Duration.ofSeconds(30))) {
+      remote.call(
+          Rpc.ALARM,
+          AlarmRequest.newBuilder()
+              .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+              .setAlarm(AlarmType.NOSPACE)
+              .setMemberID(cluster.id("b"))
+              .build());
+    }
+    Terminal terminal = terminal();
+    assertThat(terminal.run("status")).isEqualTo(1);
+    assertThat(terminal.err())
+        .contains("NOSPACE alarm on member b (" + Long.toHexString(cluster.id("b")) + ")")
+        .hasLineCount(1);
+    assertThat(terminal.out()).containsPattern("Quota: .* MiB of .* MiB used \\(0%\\)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --user root:secret"})
+  void servicesPrintsTheLastKnownListWithoutAQuorum(String login) {
+    new CatalogueClient(cluster.clientPort("a")).register("cart", "x", "east", 0);
+    if (!login.isEmpty()) {
+      terminal().output("user add root:secret");
+      terminal().output("auth enable");
+    }
+    String current = terminal().output("services cart -w json" + login);
+    cluster.stop("b");
+    cluster.stop("c");
+    TestCluster.until(() -> metric("etcd_server_has_leader") == 0);
+
+    Terminal terminal = terminal();
+    assertThat(terminal.run("services cart -w json --command-timeout 2s" + login)).isEqualTo(1);
+    assertThat(new JsonObject(terminal.out())).isEqualTo(new JsonObject(current));
+    assertThat(terminal.err()).contains("last known").hasLineCount(1);
   }
 
   private Terminal terminal() {
