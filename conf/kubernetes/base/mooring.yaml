@@ -74,6 +74,9 @@ spec:
       containers:
         - name: mooring
           image: mooring
+          # MOORING_INITIAL_CLUSTER_TOKEN, which admits new members; see docs/operate/kubernetes.md.
+          envFrom:
+            - secretRef: {name: mooring-token, optional: true}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -293,6 +293,7 @@ class ProductionPageIT {
     if (own.contains("<contents of backup.password>")) {
       own = own.replace("<contents of backup.password>", password("backup"));
     }
+    own = own.replace("<contents of cluster.token>", read("cluster.token"));
     Files.writeString(machine.path(name), machine.localized(own));
   }
 
@@ -328,7 +329,13 @@ class ProductionPageIT {
   }
 
   private String password(String user) throws IOException {
-    return Files.readString(workstation.resolve(user + ".password")).strip();
+    String password = read(user + ".password");
+    assertThat(password).as("usable in a URL, as Eureka clients need").matches("\\p{Alnum}{12,}");
+    return password;
+  }
+
+  private String read(String name) throws IOException {
+    return Files.readString(workstation.resolve(name)).strip();
   }
 
   private void awaitReady() {
