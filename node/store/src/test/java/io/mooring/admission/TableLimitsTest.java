@@ -39,8 +39,8 @@ class TableLimitsTest extends AdmissionFixture {
   }
 
   /** Sends commands numbered from 1 until one is rejected, and returns how many were accepted. */
-  private int fill(IntFunction<Command> commands, String error) {
-    for (int i = 1; i <= 2 * LEASE_LIMIT; i++) {
+  private int fill(int maxCount, IntFunction<Command> commands, String error) {
+    for (int i = 1; i <= maxCount; i++) {
       Future<Outcome> outcome = send(commands.apply(i));
       if (outcome.failed()) {
         assertThat(outcome.cause())
@@ -73,7 +73,7 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void grantsStopAtTheLimitAndEverythingElseContinues() {
-    assertThat(fill(TableLimitsTest::grant, "leases: the limit is 24576")).isEqualTo(LEASE_LIMIT);
+    assertThat(fill(30_000, TableLimitsTest::grant, "leases: the limit is 24576")).isEqualTo(LEASE_LIMIT);
     capacity.measureHeap();
 
     assertAccepted(Commands.put("a", new byte[1], 1));
@@ -93,13 +93,13 @@ class TableLimitsTest extends AdmissionFixture {
   void theSmallestHeapSetsTheLimitEvenIfItsMemberIsDown() {
     capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().build());
     outliveReports();
-    assertThat(fill(TableLimitsTest::grant, "limited by member 2")).isEqualTo(LEASE_LIMIT / 2);
+    assertThat(fill(30_000, TableLimitsTest::grant, "limited by member 2")).isEqualTo(LEASE_LIMIT / 2);
   }
 
   @Test
   void aStoreOnTheHeapCountsLeasesAgainstItsOwnLimit() {
     capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().setIdleHeapResident(true).build());
-    assertThat(fill(TableLimitsTest::grant, "leases")).isEqualTo(LEASE_LIMIT);
+    assertThat(fill(30_000, TableLimitsTest::grant, "leases")).isEqualTo(LEASE_LIMIT);
   }
 
   private static MemberCapacity.Builder reportOfHalfTheHeap() {
@@ -126,7 +126,7 @@ class TableLimitsTest extends AdmissionFixture {
   @Test
   void clientsThatHaveBorrowedTheHeapLeaveAMinimumForLeases() {
     capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().setRevisionBytes(MIB / 2).build());
-    assertThat(fill(TableLimitsTest::grant, "clients and 4096 leases")).isEqualTo(4096);
+    assertThat(fill(30_000, TableLimitsTest::grant, "clients and 4096 leases")).isEqualTo(4096);
   }
 
   @Test
@@ -164,7 +164,7 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void usersStopAtTheLimitButPasswordsCanStillChange() {
-    int users = fill(TableLimitsTest::addUser, "users and roles: the limit is 1536 KiB");
+    int users = fill(2_000, TableLimitsTest::addUser, "users and roles: the limit is 1536 KiB");
     assertThat(users).isBetween(1_000, 2_000);
     assertThat(Machine.restore(view().engine()).view(view().engine()).auth().heapBytes())
         .as("after a restart")
@@ -194,7 +194,7 @@ class TableLimitsTest extends AdmissionFixture {
   void permissionsCountWithTheirKeys() {
     AuthRoleAddRequest.Builder add = AuthRoleAddRequest.newBuilder().setName("role");
     assertAccepted(auth(AuthCommand.newBuilder().setRoleAdd(add)));
-    assertThat(fill(TableLimitsTest::grantPermission, "users and roles")).isEqualTo(15);
+    assertThat(fill(20, TableLimitsTest::grantPermission, "users and roles")).isEqualTo(15);
 
     AuthRoleDeleteRequest.Builder delete = AuthRoleDeleteRequest.newBuilder().setRole("role");
     assertAccepted(auth(AuthCommand.newBuilder().setRoleDelete(delete)));
@@ -208,7 +208,7 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void clientsCannotRaiseAlarmsWithoutLimit() {
-    assertThat(fill(i -> operatorAlarm(100 + i, AlarmAction.ACTIVATE), "alarms")).isEqualTo(1024);
+    assertThat(fill(1_100, i -> operatorAlarm(100 + i, AlarmAction.ACTIVATE), "alarms")).isEqualTo(1024);
     assertAccepted(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
     assertAccepted(operatorAlarm(101, AlarmAction.DEACTIVATE));
   }
