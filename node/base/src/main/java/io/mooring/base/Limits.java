@@ -108,6 +108,12 @@ public final class Limits {
   /** etcd's longest time to live of a lease, about 285 years. */
   public static final long LEASE_TTL_SECONDS = 9_000_000_000L;
 
+  /** Active alarms, beyond which only members can raise more. */
+  public static final int ALARMS = 1024;
+
+  /** Heap for the peer URLs of all members. */
+  public static final int PEER_URL_BYTES = 256 << 10;
+
   /** Time in which a client must send a large request, once the server has room for it. */
   public static final int REQUEST_ARRIVAL_SECONDS = 60;
 

@@ -7,6 +7,7 @@ import io.mooring.api.etcdserverpb.AlarmRequest.AlarmAction;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.Command;
+import io.mooring.base.Limits;
 import io.mooring.base.LogThrottle;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
@@ -38,8 +39,6 @@ public final class TableLimits {
   /** Heap per lease: its table entry, and the leader's deadline and expiry guard state. */
   static final long LEASE_BYTES = 256;
 
-  private static final int ALARMS = 1024;
-  private static final int PEER_URL_BYTES = 256 << 10;
   private static final int URL_OVERHEAD_BYTES = 48;
 
   // The limits are in 1/96 of the heap, because members report the limit of a revision, which is
@@ -151,8 +150,8 @@ public final class TableLimits {
   private static @Nullable String checkAlarms(Command command, View view) {
     boolean grows =
         command.getAlarm().getAction() == AlarmAction.ACTIVATE && !command.getByMember();
-    return grows && view.alarms().size() >= ALARMS
-        ? "alarms: the limit is " + ALARMS + "; disarm some first"
+    return grows && view.alarms().size() >= Limits.ALARMS
+        ? "alarms: the limit is " + Limits.ALARMS + "; disarm some first"
         : null;
   }
 
@@ -161,9 +160,9 @@ public final class TableLimits {
     Member old = members.get(id);
     long addedBytes = urlBytes(urls) - (old == null ? 0 : urlBytes(old.getPeerURLsList()));
     long usedBytes = members.list().stream().mapToLong(m -> urlBytes(m.getPeerURLsList())).sum();
-    return addedBytes > 0 && usedBytes + addedBytes > PEER_URL_BYTES
+    return addedBytes > 0 && usedBytes + addedBytes > Limits.PEER_URL_BYTES
         ? "peer URLs: the limit is "
-            + (PEER_URL_BYTES >> 10)
+            + (Limits.PEER_URL_BYTES >> 10)
             + " KiB for all members; use fewer or shorter URLs"
         : null;
   }

@@ -73,7 +73,8 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void grantsStopAtTheLimitAndEverythingElseContinues() {
-    assertThat(fill(30_000, TableLimitsTest::grant, "leases: the limit is 24576")).isEqualTo(LEASE_LIMIT);
+    assertThat(fill(30_000, TableLimitsTest::grant, "leases: the limit is 24576"))
+        .isEqualTo(LEASE_LIMIT);
     capacity.measureHeap();
 
     assertAccepted(Commands.put("a", new byte[1], 1));
@@ -93,7 +94,8 @@ class TableLimitsTest extends AdmissionFixture {
   void theSmallestHeapSetsTheLimitEvenIfItsMemberIsDown() {
     capacity.reported(OTHER_MEMBER, reportOfHalfTheHeap().build());
     outliveReports();
-    assertThat(fill(30_000, TableLimitsTest::grant, "limited by member 2")).isEqualTo(LEASE_LIMIT / 2);
+    assertThat(fill(30_000, TableLimitsTest::grant, "limited by member 2"))
+        .isEqualTo(LEASE_LIMIT / 2);
   }
 
   @Test
@@ -208,7 +210,8 @@ class TableLimitsTest extends AdmissionFixture {
 
   @Test
   void clientsCannotRaiseAlarmsWithoutLimit() {
-    assertThat(fill(1_100, i -> operatorAlarm(100 + i, AlarmAction.ACTIVATE), "alarms")).isEqualTo(1024);
+    assertThat(fill(1_100, i -> operatorAlarm(100 + i, AlarmAction.ACTIVATE), "alarms"))
+        .isEqualTo(1024);
     assertAccepted(SpaceAlarms.command(MEMBER, AlarmAction.ACTIVATE));
     assertAccepted(operatorAlarm(101, AlarmAction.DEACTIVATE));
   }
