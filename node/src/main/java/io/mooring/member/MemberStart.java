@@ -50,29 +50,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The start of a member, from its open files to its clients. It blocks. The parts start in this
- * order, and close in the opposite one:
+ * Starts a member, and defines the order of its startup and shutdown. It blocks.
+ *
+ * <h2>Startup</h2>
  *
  * <ol>
- *   <li>{@link OpenedMember}: threads and files, after a {@link Repair} if the member is damaged;
- *   <li>{@link MemberCore}: Raft listens for the other members and replays the log;
- *   <li>{@link LeaseVerticle}: the log reports whether there is a leader;
- *   <li>{@link DnsServer}: it answers SERVFAIL for services until the catalogue has its keys;
- *   <li>the metrics URLs: a monitor sees a member that runs and is not healthy yet, as with etcd;
- *   <li>the member waits for the end of the replay, for which it may need a quorum;
- *   <li>the {@link Catalogue} begins to read its keys, in the background;
- *   <li>the member publishes its name and client URLs to the cluster;
- *   <li>a member that has joined by itself waits until it votes;
- *   <li>the lease clock and the other {@link BackgroundTasks} start;
- *   <li>the member answers requests of other members to the leader;
- *   <li>{@link PasswordSync} fetches the passwords that they have verified;
- *   <li>{@link ClientServer}: it listens for clients;
- *   <li>{@link RegistryVerticle}: it applies control keys, and runs health checks.
+ *   <li>{@link OpenedMember} opens threads and files, after a {@link Repair} if they are corrupt.
+ *   <li>{@link MemberCore} listens for the other members, and Raft begins to replay its log.
+ *   <li>{@link LeaseVerticle} starts logging whether there is a leader.
+ *   <li>{@link DnsServer} listens. It responds with SERVFAIL until the catalog is loaded.
+ *   <li>The metrics URLs listen, and report a member that is alive but not ready, as in etcd.
+ *   <li>The member waits for the replay to finish, which may need a quorum.
+ *   <li>The {@link Catalogue} begins to load in the background.
+ *   <li>The member publishes its name and client URLs. If it joined automatically, it waits until
+ *       it is a voter.
+ *   <li>The {@link BackgroundTasks} start, and the member accepts requests that others forward to
+ *       the leader.
+ *   <li>{@link PasswordSync} fetches the passwords that the others have verified.
+ *   <li>{@link Hooks#beforeClients} runs, which is where the server warms up.
+ *   <li>{@link ClientServer} opens the client ports, and the member tells the others.
+ *   <li>{@link RegistryVerticle} starts applying overrides and running health checks.
  * </ol>
  *
- * <p>A registry must serve its lists without a quorum, too (G5). So if a member with a listener for
- * DNS or a dialect restarts and finds no leader, it starts the catalogue and listens for clients
- * while it waits. It then answers like any member that has lost its leader.
+ * <p>A new leader starts the leases' TTLs only once some member has its client ports open. A slow
+ * startup therefore costs no lease any time, and a leader that is stuck before its own ports open
+ * still renews and expires leases for the other members' clients.
+ *
+ * <p>A registry must serve its lists without a quorum (G5). If a member with a DNS or compatibility
+ * listener restarts and finds no leader, it loads the catalog and opens its client ports before
+ * step 6, and responds like any member that has lost its leader.
+ *
+ * <h2>Shutdown</h2>
+ *
+ * <ol>
+ *   <li>A leader transfers leadership.
+ *   <li>Health checks stop.
+ *   <li>The member tells the others that its client ports are closing, which starts the grace
+ *       period for its Eureka and Consul clients (G2), and closes them.
+ *   <li>Every HTTP/2 connection gets a GOAWAY. No stream has ended yet, so a client that reopens
+ *       one cannot do so here, or authenticate with this process.
+ *   <li>Backups, hashes, defragmentations and blocking queries end immediately.
+ *   <li>Other requests get 7 s to finish. As soon as a loop has none left, its watches, keepalive
+ *       streams, locks and campaigns fail with a status that clients retry.
+ *   <li>The remaining parts close in the reverse of their startup order, Raft and the files last.
+ * </ol>
  */
 final class MemberStart {
 
@@ -163,6 +184,7 @@ final class MemberStart {
       opened.host.hooks().beforeClients(core.raft()::othersServe);
       clientPorts = listenForClients(api);
     }
+    background.ofReplica.leases().clientPortsOpened();
     damage.start();
     RegistryVerticle registry = api.registry().verticle();
     deploy(registry, "health checks");
@@ -196,11 +218,17 @@ final class MemberStart {
     Futures.awaitWithoutLimit(
         opened.fatal.or(opened.storage.directories().flush(loops.caller())),
         "saving the data directory IDs");
+    background.ofReplica.leases().startTtlsWhen(this::anyMemberServes);
     background.serve();
     core.network()
         .leaderRequests()
         .open(core.raft(), background.ofReplica.leases(), api.clusterService(), api.joinService());
     core.network().leaderRequests().openInquiries(api::inquire);
+  }
+
+  private boolean anyMemberServes() {
+    return loops.connections().listening()
+        || connectedMembers().stream().anyMatch(core.network()::servesClients);
   }
 
   /** Without these, the client ports stay closed until there is a quorum, as in etcd. */
@@ -225,6 +253,8 @@ final class MemberStart {
                 api::handlersOf),
             "listening for clients");
     closeLater("closing the client listeners", clients::stop);
+    core.network().setClientPortsOpen(true);
+    parts.add("announcing the shutdown", () -> core.network().setClientPortsOpen(false));
     loops.connections().guard(clients.ports()); // also those that the system has chosen
     return clients.ports().subList(0, clients.ports().size() - config.dialects().size());
   }

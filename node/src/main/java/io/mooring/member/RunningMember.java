@@ -118,8 +118,7 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Stops the member: it hands over leadership, stops listening, and gives the calls in progress 7
-   * s to end. A second call has no effect.
+   * Stops the member in the order that {@link MemberStart} describes. A second call has no effect.
    *
    * @throws RuntimeException the first failure, with the others as suppressed exceptions; all the
    *     rest is closed nevertheless

@@ -92,6 +92,7 @@ public final class PeerNetwork {
   private volatile LongPredicate isCut = memberId -> false;
   private volatile boolean closed;
   private volatile boolean repairing;
+  private volatile boolean clientPortsOpen;
 
   /**
    * Creates a network without any links.
@@ -341,6 +342,21 @@ public final class PeerNetwork {
     }
     long nowNs = loop.nowNs();
     return Math.max(0, Math.min(nowNs - sendingSinceNs, nowNs - receivingSinceNs));
+  }
+
+  /** Tells the other members whether this one's client ports are open. Any thread. */
+  public void setClientPortsOpen(boolean open) {
+    clientPortsOpen = open;
+    loop.execute(this::showDirectories);
+  }
+
+  boolean clientPortsOpen() {
+    return clientPortsOpen;
+  }
+
+  /** Returns whether another member is connected and has its client ports open. Any thread. */
+  public boolean servesClients(long memberId) {
+    return connectedForNs(memberId) >= 0 && sessions.servesClients(memberId);
   }
 
   /** Closes every link. Any thread. */

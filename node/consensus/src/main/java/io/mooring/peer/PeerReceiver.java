@@ -51,6 +51,9 @@ final class PeerReceiver implements FrameChannel.Listener {
   /** From the latest ping. Any thread reads it. */
   private volatile long passwordsVersion;
 
+  /** From the latest ping; the first follows the greeting immediately. Any thread reads it. */
+  private volatile boolean servesClients;
+
   /** Whether a ping has arrived in the current interval. */
   private boolean pinged;
 
@@ -149,6 +152,11 @@ final class PeerReceiver implements FrameChannel.Listener {
     return passwordsVersion;
   }
 
+  /** Returns whether the sender's client ports are open. Any thread. */
+  boolean servesClients() {
+    return servesClients;
+  }
+
   /** The peer URLs in the greeting of the sender. */
   List<URI> greetedUrls() {
     return greetedUrls;
@@ -190,6 +198,7 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void ping(PeerFrame frame) {
     pinged = true;
     passwordsVersion = frame.getPasswordsVersion();
+    servesClients = !frame.getClientPortsClosed();
     if (frame.hasDirectories() && greeted) {
       PeerWelcome refusal = network.meet(memberId, frame.getDirectories());
       if (refusal != null) {

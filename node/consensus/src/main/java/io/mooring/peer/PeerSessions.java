@@ -151,6 +151,12 @@ final class PeerSessions {
     return session == null ? 0 : session.newest().passwordsVersion();
   }
 
+  /** Returns whether a member's client ports were open at its latest ping. Any thread. */
+  boolean servesClients(long memberId) {
+    Session session = sessions.get(memberId);
+    return session != null && session.newest().servesClients();
+  }
+
   /** Returns whether a process is the one that sends as a member. */
   boolean isCurrent(long memberId, long process) {
     Session session = sessions.get(memberId);

@@ -193,6 +193,16 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   @Override
+  public boolean servesClients(long memberId) {
+    return network.servesClients(memberId);
+  }
+
+  /** See {@link PeerNetwork#setClientPortsOpen}. */
+  public void setClientPortsOpen(boolean open) {
+    network.setClientPortsOpen(open);
+  }
+
+  @Override
   public void send(long memberId, long term, SnapshotSource source) {
     snapshotRecipients.add(memberId);
     network.sendSnapshot(

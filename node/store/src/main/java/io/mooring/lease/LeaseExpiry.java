@@ -99,6 +99,7 @@ public final class LeaseExpiry implements LeaseSink {
   private volatile boolean leading;
 
   private volatile @Nullable Outages outages;
+  private volatile BooleanSupplier renewable = () -> true;
 
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
@@ -159,6 +160,26 @@ public final class LeaseExpiry implements LeaseSink {
   public int silentMembers() {
     Outages observed = outages;
     return observed == null ? 0 : observed.silentMembers();
+  }
+
+  /**
+   * Makes a new leader start the leases' TTLs only once clients can renew them. To be called before
+   * the first tick.
+   *
+   * @param anyMemberServes whether some member has its client ports open; must not block
+   */
+  public void startTtlsWhen(BooleanSupplier anyMemberServes) {
+    renewable = anyMemberServes;
+  }
+
+  /** Starts the TTLs without waiting for the next tick, if this member leads. After the start. */
+  public void clientPortsOpened() {
+    loop.execute(
+        () -> {
+          if (!stopped) {
+            tick();
+          }
+        });
   }
 
   /** Starts the ticks. */
@@ -428,7 +449,7 @@ public final class LeaseExpiry implements LeaseSink {
     if (lessor.term() != 0) {
       demote(EtcdError.LEADER_CHANGED);
     }
-    if (leadingTerm != 0) {
+    if (leadingTerm != 0 && renewable.getAsBoolean()) {
       deltasLost.set(false);
       leading = true;
       lessor.promote(leadingTerm);

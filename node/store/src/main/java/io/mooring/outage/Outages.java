@@ -17,8 +17,9 @@ import java.util.function.Supplier;
  * The recent times in which the cluster has left clients without answers, as this member saw them.
  * Each member keeps its own record, so a new leader knows what happened before its election.
  *
- * <p>An outage is a time without a link to another member, a time without a leader, or a pause of
- * this process. The {@link HoldPolicy} says when its clients are back.
+ * <p>An outage is a time in which another member is disconnected or has its client ports closed, a
+ * time without a leader, or a pause of this process. The {@link HoldPolicy} says when its clients
+ * are back.
  *
  * <p>One loop makes the observations; any thread may read them.
  */
@@ -112,8 +113,8 @@ public final class Outages {
     }
     hasKnownLeader |= leaderId != 0;
 
-    Set<Long> failing = unlinkedMembers();
-    silentMembers = failing.size();
+    Set<Long> failing = unavailableMembers();
+    silentMembers = (int) failing.stream().filter(id -> links.connectedNs(id) < 0).count();
     if (leaderId == 0) {
       failing.add(CLUSTER);
     }
@@ -128,15 +129,15 @@ public final class Outages {
   }
 
   /** A member that has never published its URLs has no clients. */
-  private Set<Long> unlinkedMembers() {
-    Set<Long> unlinked = new HashSet<>();
+  private Set<Long> unavailableMembers() {
+    Set<Long> unavailable = new HashSet<>();
     for (Member member : members.get()) {
       boolean hasClients = member.getID() != memberId && member.getClientURLsCount() > 0;
-      if (hasClients && links.connectedNs(member.getID()) < 0) {
-        unlinked.add(member.getID());
+      if (hasClients && !links.servesClients(member.getID())) {
+        unavailable.add(member.getID());
       }
     }
-    return unlinked;
+    return unavailable;
   }
 
   private void publish(long nowNs) {

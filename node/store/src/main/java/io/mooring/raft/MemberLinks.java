@@ -29,6 +29,11 @@ public interface MemberLinks {
   /** Time since the connection to a member was established; negative while it is down. */
   long connectedNs(long memberId);
 
+  /** Whether another member is connected and has its client ports open. */
+  default boolean servesClients(long memberId) {
+    return connectedNs(memberId) >= 0;
+  }
+
   /** Highest index that a member, possibly this one, is known to have on disk. */
   long matchIndex(long memberId);
 

@@ -71,6 +71,11 @@ final class RaftStatusPublisher implements MemberLinks {
   }
 
   @Override
+  public boolean servesClients(long other) {
+    return transport.servesClients(other);
+  }
+
+  @Override
   public long matchIndex(long other) {
     return matchIndexes.getOrDefault(other, UNKNOWN);
   }

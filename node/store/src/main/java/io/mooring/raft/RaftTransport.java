@@ -23,4 +23,9 @@ public interface RaftTransport {
   default long connectedNs(long memberId) {
     return Long.MAX_VALUE;
   }
+
+  /** See {@link MemberLinks#servesClients}. */
+  default boolean servesClients(long memberId) {
+    return connectedNs(memberId) >= 0;
+  }
 }

@@ -1,0 +1,145 @@
+package io.mooring.member;
+
+import static io.mooring.testing.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mooring.api.etcdserverpb.LeaseGrantRequest;
+import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.etcdserverpb.MoveLeaderRequest;
+import io.mooring.api.etcdserverpb.MoveLeaderResponse;
+import io.mooring.eventloop.Clock;
+import io.mooring.member.control.ControlledMember;
+import io.mooring.testing.RawClient;
+import io.mooring.testing.TestCluster;
+import io.mooring.testing.Tools;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Leases while a member takes part in Raft with its client ports closed. */
+@Tag("gate")
+class SlowStartupTest {
+
+  private static final long LEASE = 7;
+  private static final long TTL_SECONDS = 100;
+
+  @TempDir Path directory;
+
+  @Test
+  void aLeaseKeepsItsTtlUntilThePortsOpen() {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a");
+      grant(cluster, "a");
+      cluster.stop("a");
+
+      try (SlowMember slow = new SlowMember(cluster, "a")) {
+        slow.outliveTtl();
+        slow.openPorts();
+
+        try (RawClient client = new RawClient(slow.clientPort)) {
+          assertThat(client.keepAlive(LEASE).getTTL()).isEqualTo(TTL_SECONDS);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aLeaderWithClosedPortsRenewsAndExpiresLeasesForTheOthers() {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a", "b", "c");
+      cluster.lead("a");
+      ControlledMember a = cluster.leader();
+      long slowId = cluster.id("c");
+      grant(cluster, "a");
+      cluster.stop("c");
+
+      try (SlowMember slow = new SlowMember(cluster, "c")) {
+        cluster.call(
+            "a",
+            "Maintenance/MoveLeader",
+            MoveLeaderRequest.newBuilder().setTargetID(slowId).build(),
+            MoveLeaderResponse.getDefaultInstance());
+        assertThat(cluster.client("a").keepAlive(LEASE).getTTL()).isEqualTo(TTL_SECONDS);
+
+        slow.outliveTtl();
+
+        until(() -> !a.view().leases().contains(LEASE));
+      }
+    }
+  }
+
+  private static void grant(TestCluster cluster, String name) {
+    cluster.call(
+        name,
+        "Lease/LeaseGrant",
+        LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build(),
+        LeaseGrantResponse.getDefaultInstance());
+  }
+
+  /** Restarts a member, and holds it just before it opens its client ports. */
+  private final class SlowMember implements Hooks, EmbeddedMember.Listener, AutoCloseable {
+    private final int clientPort = Tools.freePort();
+    private final AtomicLong aheadNs = new AtomicLong();
+    private final CompletableFuture<Void> held = new CompletableFuture<>();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final EmbeddedMember member;
+    private final CompletableFuture<Void> serving;
+
+    SlowMember(TestCluster cluster, String name) {
+      Map<String, String> flags =
+          Map.of(
+              "name",
+              name,
+              "data-dir",
+              directory.resolve(name).toString(),
+              "listen-peer-urls",
+              cluster.peerUrl(name),
+              "listen-client-urls",
+              "http://127.0.0.1:" + clientPort,
+              "election-timeout",
+              TestCluster.STEADY_ELECTION_TIMEOUT_MS);
+      member = new EmbeddedMember(EmbeddedMember.settings(flags), TestCluster.SMALL, this, this);
+      serving = member.start();
+      CompletableFuture.anyOf(held, serving).orTimeout(1, TimeUnit.MINUTES).join();
+    }
+
+    void outliveTtl() {
+      aheadNs.addAndGet(TimeUnit.SECONDS.toNanos(2 * TTL_SECONDS));
+    }
+
+    void openPorts() {
+      released.complete(null);
+      serving.orTimeout(1, TimeUnit.MINUTES).join();
+    }
+
+    @Override
+    public Clock clock() {
+      return new Clock(System::nanoTime, aheadNs::get);
+    }
+
+    @Override
+    public void beforeClients(BooleanSupplier othersServe) {
+      held.complete(null);
+      released.join();
+    }
+
+    @Override
+    public void failed(EmbeddedMember.Fault fault) {}
+
+    @Override
+    public void removed() {}
+
+    @Override
+    public void close() {
+      released.complete(null);
+      member.close(false);
+      assertThat(member.fault()).isNull();
+    }
+  }
+}
