@@ -40,7 +40,7 @@ public final class Secrets {
   /** A text that contains no flag, assignment, credentials or key. */
   private static final Pattern SINGLE_VALUE =
       Pattern.compile(
-          "(?!-\\D|.*(?: -\\S|BEGIN |\\p{Alnum}{65}))(?:[A-Za-z]:[\\\\/])?[^:=\\p{C}]*+");
+          "(?!-\\D|.*(?: -\\S|---|BEGIN |\\p{Alnum}{65}))(?:[A-Za-z]:[\\\\/])?[^:=\\p{C}]*+");
 
   private static final Pattern ABSOLUTE = Pattern.compile("/|[A-Za-z]:[\\\\/]");
 

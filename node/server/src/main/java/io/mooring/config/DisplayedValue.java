@@ -22,6 +22,9 @@ final class DisplayedValue {
   private static final Pattern OTHER_SETTING =
       Pattern.compile("^-|\\s-\\S|\\s(?=[\\w.-]++:\\s)|(?<!,)\\s(?=[A-Za-z][\\w.-]*+[:=])");
 
+  /** Marks a pasted key, even if YAML has consumed the start of its header. */
+  private static final String PEM_DASHES = "---";
+
   private DisplayedValue() {}
 
   static String of(Flag flag, String value) {
@@ -34,7 +37,10 @@ final class DisplayedValue {
       case PLAIN_PART -> Secrets.plainPart(text);
       case SINGLE_VALUE -> Secrets.singleValue(text);
       case PUBLIC_OPTIONS -> publicOptions(text);
-      case ALL -> untilOtherSetting(Secrets.hide(text));
+      case ALL ->
+          text.contains(PEM_DASHES)
+              ? Secrets.plainPart(text)
+              : untilOtherSetting(Secrets.hide(text));
     };
   }
 

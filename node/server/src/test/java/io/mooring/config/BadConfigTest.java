@@ -223,6 +223,7 @@ class BadConfigTest {
         "http://ann:hunter2@a",
         "ann:1 hunter2@a",
         "-----BEGIN KEY-----hunter2",
+        "PRIVATE KEY----- hunter2",
         "\"-----BEGIN KEY----- hunter2",
       })
   void noFlagShowsASecretThatEndedUpInItsValue(String value) {
