@@ -1,6 +1,10 @@
 package io.mooring.client.internal;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.mooring.api.etcdserverpb.WatchCreateRequest;
+import io.mooring.api.etcdserverpb.WatchRequest;
+import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.health.HealthCheckRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -19,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A paused process or a vanished machine closes nothing, so the connection probes a member that
  * has been silent. The probe is a health check, since etcd disconnects clients that send pings
  * often. Silence is counted in ticks of a timer, so that a pause of this JVM is not taken for the
- * member's.
+ * member's. These probes also keep the connection alive through NAT while a stream is open. Without
+ * one, the periodic member list request of the {@link Transport} does both jobs.
  */
 final class Connection {
 
@@ -32,6 +37,15 @@ final class Connection {
 
   /** A client has 2^30 stream ids. */
   private static final int MAX_EXCHANGES = 1 << 29;
+
+  /** A watch that every member rejects, because its range is empty. */
+  private static final WatchRequest EMPTY_WATCH =
+      WatchRequest.newBuilder()
+          .setCreateRequest(
+              WatchCreateRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8("b"))
+                  .setRangeEnd(ByteString.copyFromUtf8("a")))
+          .build();
 
   final Endpoint endpoint;
   final Loop loop;
@@ -48,6 +62,7 @@ final class Connection {
   private final Promise<Void> closed = Promise.promise();
   private @Nullable Throwable lastError;
   private Runnable cancelTick;
+  private long clusterId;
   private int started;
   private int silentTicks;
   private int probeTicks = -1;
@@ -85,6 +100,38 @@ final class Connection {
   /** Why the connection has closed, as far as it is known. */
   Throwable closeCause() {
     return lastError == null ? new IOException("the connection was closed") : lastError;
+  }
+
+  /**
+   * Asks for the {@link #clusterId}. A rejected watch reveals it without credentials or a leader,
+   * so a different cluster receives neither a write nor the password.
+   */
+  Future<Void> identify() {
+    Promise<Void> identified = Promise.promise();
+    Exchange<WatchRequest, WatchResponse> exchange =
+        start(
+            Rpc.WATCH.as(Rpc.Kind.LOCAL),
+            null,
+            "",
+            new Exchange.Observer<>() {
+              @Override
+              public void onMessage(WatchResponse rejection) {
+                clusterId = rejection.getHeader().getClusterId();
+                identified.tryComplete();
+              }
+
+              @Override
+              public void onEnd(@Nullable Throwable failure, boolean sent) {
+                identified.tryFail(failure == null ? closeCause() : failure);
+              }
+            });
+    exchange.send(EMPTY_WATCH);
+    return identified.future().andThen(done -> exchange.cancel());
+  }
+
+  /** Returns 0 before {@link #identify} has succeeded, and behind etcd's gRPC proxy. */
+  long clusterId() {
+    return clusterId;
   }
 
   /**

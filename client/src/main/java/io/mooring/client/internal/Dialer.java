@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -50,11 +51,16 @@ final class Dialer {
 
   /** Connects. The future fails with the cause at the preferred address. */
   Future<Connection> dial(Endpoint endpoint) {
+    return dial(endpoint, opened -> Future.succeededFuture());
+  }
+
+  /** Connects to the first address whose connection passes a check, and closes those that fail. */
+  Future<Connection> dial(Endpoint endpoint, Function<Connection, Future<?>> check) {
     if (endpoint.secure() && tls == null) {
       return Future.failedFuture(new IOException("the client is not configured for TLS"));
     }
     return within(prepare(endpoint), "name resolution timed out")
-        .compose(addresses -> dial(endpoint, addresses));
+        .compose(addresses -> dial(endpoint, addresses, check));
   }
 
   /** Closes every connection. */
@@ -110,13 +116,17 @@ final class Dialer {
             .toList();
   }
 
-  private Future<Connection> dial(Endpoint endpoint, List<SocketAddress> addresses) {
-    Future<Connection> first = dial(endpoint, addresses.get(0));
+  private Future<Connection> dial(
+      Endpoint endpoint, List<SocketAddress> addresses, Function<Connection, Future<?>> check) {
+    Future<Connection> first =
+        dial(endpoint, addresses.get(0))
+            .compose(opened -> check.apply(opened).onFailure(opened::abort).map(opened));
     return addresses.size() == 1
         ? first
         : first.recover(
             cause ->
-                dial(endpoint, addresses.subList(1, addresses.size())).recover(later -> first));
+                dial(endpoint, addresses.subList(1, addresses.size()), check)
+                    .recover(later -> first));
   }
 
   private Future<Connection> dial(Endpoint endpoint, SocketAddress address) {

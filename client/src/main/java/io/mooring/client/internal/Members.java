@@ -1,12 +1,7 @@
 package io.mooring.client.internal;
 
-import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.MemberListResponse;
-import io.mooring.api.etcdserverpb.WatchCreateRequest;
-import io.mooring.api.etcdserverpb.WatchRequest;
-import io.mooring.api.etcdserverpb.WatchResponse;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -25,8 +20,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A member that fails waits for its backoff while the others are tried. One that is slow to
  * connect does not hold up the next. A connection that only seems bad serves until another is open.
  *
- * <p>The first endpoint in the shuffled order is this client's <i>preferred</i> member. Returning
- * to it after a failover spreads clients evenly again, and causes no reconnects otherwise.
+ * <p>The client never leaves a member that serves it, because no move is invisible: a watch may
+ * resume behind a compaction, and a serializable read may go backward. Instead, each failover tries
+ * the members in a new random order, so clients that fail over together spread out.
+ *
+ * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
+ * one by mistake, but also after a restore, which changes the cluster ID. The two differ only in
+ * whether the original cluster still exists. A configured endpoint of a different cluster is
+ * therefore accepted only when every known member is {@linkplain Member#isGone gone}.
  */
 final class Members {
 
@@ -35,14 +36,11 @@ final class Members {
   private static final int TICKS_TO_NEXT_DIAL = 10;
   private static final long MAX_RECONNECT_JITTER_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A watch that no member accepts, for the sake of the header of its refusal. */
-  private static final WatchRequest EMPTY_WATCH =
-      WatchRequest.newBuilder()
-          .setCreateRequest(
-              WatchCreateRequest.newBuilder()
-                  .setKey(ByteString.copyFromUtf8("b"))
-                  .setRangeEnd(ByteString.copyFromUtf8("a")))
-          .build();
+  /** The outage after which an unavailable cluster counts as gone, in failover timeouts. */
+  private static final int FAILOVERS_TO_GIVE_UP = 15;
+
+  /** Behind a load balancer, a few more connections may still reach the client's cluster. */
+  private static final int MISMATCHES_TO_GIVE_UP = 5;
 
   interface Listener {
     /** Whether anything waits for a connection. */
@@ -63,9 +61,20 @@ final class Members {
     boolean triedInRound;
     @Nullable Failure lastFailure;
 
+    /** Connections that have reached a different cluster during this failover. */
+    int mismatches;
+
+    /** Whether the client no longer waits for it to recover. */
+    boolean givenUp;
+
     Member(Endpoint endpoint, boolean given) {
       this.endpoint = endpoint;
       this.given = given;
+    }
+
+    /** Whether this endpoint is no longer expected to lead to the client's cluster. */
+    boolean isGone() {
+      return givenUp || mismatches >= MISMATCHES_TO_GIVE_UP;
     }
 
     void backOff() {
@@ -84,8 +93,13 @@ final class Members {
   private boolean suspected;
   private @Nullable Runnable cancelTimer;
 
-  /** 0 until a member list has been read. */
+  /** 0 while it is unknown. */
   private long clusterId;
+
+  /** True from the first dial until a member has served a call that needs a leader. */
+  private boolean failingOver;
+
+  private long failoverStartNs;
 
   private boolean closed;
 
@@ -132,31 +146,6 @@ final class Members {
     }
   }
 
-  /** Switches back to the preferred member, if that has a leader and does not lag. */
-  void rebalance() {
-    Member preferred = members.get(0);
-    Connection current = connection;
-    if (!settings.shuffleEndpoints
-        || current == null
-        || connected == preferred
-        || preferred.dialing) {
-      return;
-    }
-    preferred.dialing = true;
-    dialer
-        .dial(preferred.endpoint)
-        .compose(opened -> checkCluster(opened, Rpc.WATCH))
-        .onComplete(
-            done -> {
-              preferred.dialing = false;
-              if (done.succeeded()) {
-                use(preferred, done.result(), /* replaceHealthy= */ connection == current);
-              } else if (cancelTimer == null) {
-                dialNext(); // a failover may have skipped this member in the meantime
-              }
-            });
-  }
-
   /** Notes that a member has served a call that needs a leader. */
   void onServed(Connection serving, long nowNs) {
     serving.servedNs = nowNs;
@@ -165,6 +154,21 @@ final class Members {
       suspected = false;
       connected.failures = 0;
       connected.lastFailure = null;
+      if (failingOver) {
+        endFailover(nowNs);
+      }
+    }
+  }
+
+  private void endFailover(long nowNs) {
+    failingOver = false;
+    for (Member member : members) {
+      member.mismatches = 0;
+      member.givenUp = false;
+      if (settings.shuffleEndpoints) {
+        // Members are tried in the order of these times.
+        member.dueNs = nowNs - ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+      }
     }
   }
 
@@ -253,18 +257,22 @@ final class Members {
   private void dial(Member member) {
     member.dialing = true;
     member.triedInRound = true;
+    if (!failingOver) {
+      failingOver = true;
+      failoverStartNs = System.nanoTime();
+    }
+    long outageNs = System.nanoTime() - failoverStartNs;
     dialer
-        .dial(member.endpoint)
-        .compose(
-            opened ->
-                member.given
-                    ? Future.succeededFuture(opened)
-                    : checkCluster(opened, Rpc.WATCH.as(Rpc.Kind.LOCAL)))
+        .dial(member.endpoint, opened -> checkCluster(member, opened))
         .onComplete(
             done -> {
               member.dialing = false;
+              member.givenUp =
+                  failingOver
+                      && (outageNs / FAILOVERS_TO_GIVE_UP >= settings.failoverNs
+                          || (done.failed() && !member.given));
               if (done.succeeded()) {
-                use(member, done.result(), /* replaceHealthy= */ false);
+                use(member, done.result());
               } else {
                 onFailed(member, done.cause());
                 if (wantsConnection()) {
@@ -301,8 +309,8 @@ final class Members {
         : connected.endpoint + " is unresponsive or has no leader";
   }
 
-  private void use(Member member, Connection opened, boolean replaceHealthy) {
-    if (closed || (connection != null && !suspected && !replaceHealthy)) {
+  private void use(Member member, Connection opened) {
+    if (closed || (connection != null && !suspected)) {
       opened.retire(new IOException("connected to another member first"));
       return;
     }
@@ -313,6 +321,7 @@ final class Members {
     stopTimer();
     members.forEach(each -> each.triedInRound = false);
     LOG.log(System.Logger.Level.DEBUG, () -> "connected to " + member.endpoint);
+    adoptCluster(opened);
     if (previous != null) {
       previous.retire(new IOException("the client switched to another member"));
     }
@@ -338,40 +347,54 @@ final class Members {
     }
   }
 
-  /**
-   * A URL may lead to another cluster from here. A rejected watch reveals the cluster id without
-   * credentials, so the other cluster gets neither a write nor the password.
-   *
-   * @param watch decides whether the member must also have a leader
-   */
-  private Future<Connection> checkCluster(
-      Connection opened, Rpc<WatchRequest, WatchResponse> watch) {
-    Promise<Connection> checked = Promise.promise();
-    Exchange<WatchRequest, WatchResponse> exchange =
-        opened.start(
-            watch,
-            null,
-            "",
-            new Exchange.Observer<>() {
-              @Override
-              public void onMessage(WatchResponse refusal) {
-                if (clusterId == 0 || refusal.getHeader().getClusterId() == clusterId) {
-                  checked.tryComplete(opened);
-                } else {
-                  checked.tryFail(new IOException("the member belongs to a different cluster"));
-                }
-              }
-
-              @Override
-              public void onEnd(@Nullable Throwable failure, boolean sent) {
-                checked.tryFail(failure == null ? opened.closeCause() : failure);
-              }
-            });
-    exchange.send(EMPTY_WATCH);
+  /** Fails if a new connection has reached a cluster that the client must not use. */
+  private Future<?> checkCluster(Member member, Connection opened) {
+    if (clusterId == 0 && member.given) {
+      return Future.succeededFuture();
+    }
     return dialer
-        .within(checked.future(), "no response")
-        .onComplete(done -> exchange.cancel())
-        .onFailure(opened::abort);
+        .within(opened.identify(), "no response")
+        .transform(
+            identified -> {
+              if (identified.failed()) {
+                // A learner rejects all watches, but serves serializable reads.
+                return member.given && identified.cause() instanceof StatusException
+                    ? Future.succeededFuture()
+                    : Future.failedFuture(identified.cause());
+              }
+              if (!isDifferentCluster(opened)) {
+                return Future.succeededFuture();
+              }
+              // The backoff restarts, so that a restored cluster is accepted quickly.
+              member.failures = member.mismatches++;
+              if (member.mismatches == 1) {
+                member.lastFailure = null; // so that the new cause is logged
+              }
+              return member.given && members.stream().allMatch(Member::isGone)
+                  ? Future.succeededFuture()
+                  : Future.failedFuture(
+                      new IOException("the member belongs to a different cluster"));
+            });
+  }
+
+  private boolean isDifferentCluster(Connection opened) {
+    return clusterId != 0 && opened.clusterId() != 0 && opened.clusterId() != clusterId;
+  }
+
+  private void adoptCluster(Connection opened) {
+    if (isDifferentCluster(opened)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cluster %x is unavailable; switching to cluster %x at %s, which may be a restore of it"
+              .formatted(clusterId, opened.clusterId(), opened.endpoint));
+      clusterId = opened.clusterId();
+      endFailover(System.nanoTime());
+    } else if (clusterId == 0 && !settings.discoverMembers && !settings.failFast) {
+      // Calls don't wait for this. With discovery, the member list provides the ID.
+      opened
+          .identify()
+          .onSuccess(done -> clusterId = clusterId == 0 ? opened.clusterId() : clusterId);
+    }
   }
 
   /** Replaces the members that were discovered with those of a list. */

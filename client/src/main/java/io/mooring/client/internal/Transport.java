@@ -569,17 +569,13 @@ public final class Transport {
         Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no response" : why), members.firstCause());
   }
 
-  /** The interval is random, so that clients which failed over together return one by one. */
+  /** The interval is random, so that clients that connected together do not ask together. */
   private void scheduleSync() {
     cancelSync.run();
     long intervalNs = settings.memberSyncNs;
     cancelSync =
         loop.schedule(
-            intervalNs / 2 + ThreadLocalRandom.current().nextLong(intervalNs),
-            () -> {
-              syncMembers();
-              members.rebalance();
-            });
+            intervalNs / 2 + ThreadLocalRandom.current().nextLong(intervalNs), this::syncMembers);
   }
 
   /** The list is read linearizably, so it also finds a member that no longer applies entries. */

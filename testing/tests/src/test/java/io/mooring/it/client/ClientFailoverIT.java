@@ -164,6 +164,23 @@ class ClientFailoverIT {
     }
   }
 
+  /** As when a firewall has forgotten the connection. A write on it would have no known outcome. */
+  @Test
+  void anIdleClientReplacesADeadConnectionBeforeItsNextCall() {
+    ClusterMember only = cluster.followers().get(0);
+    ClientBuilder builder =
+        Clients.builder(only).discoverMembers(false).failoverTimeout(Duration.ofSeconds(1));
+    Internals.settings(builder).memberSyncNs = Duration.ofMillis(200).toNanos();
+    try (MooringClient client = builder.build()) {
+      await(client.get("/a"));
+      long connections = Internals.transport(client).stats.connections.sum();
+      only.dropResponses();
+
+      until(() -> Internals.transport(client).stats.connections.sum() > connections);
+      await(client.put("/a", ""));
+    }
+  }
+
   /** Their timeout is longer than the test waits. */
   @Test
   void locksAndRegistrationsDoNotWaitForAMemberThatHangs() {

@@ -12,6 +12,7 @@ import io.mooring.client.Put;
 import io.mooring.client.VertxClients;
 import io.mooring.client.WatchEvent;
 import io.mooring.client.internal.Internals;
+import io.mooring.client.internal.Stats;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testkit.ClusterMember;
 import io.mooring.testkit.MooringCluster;
@@ -26,12 +27,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Clients spread out again after a rolling restart, and lose nothing while they move. */
+/** Clients spread out when they fail over, lose nothing, and otherwise stay where they are. */
 @Tag("gate")
 class ClientRebalanceIT {
 
-  /** With so many, a random choice puts 45% on one member in fewer than 1 of 10,000 runs. */
-  private static final int CLIENTS = 300;
+  /** A random choice gives a member under 10% of these in fewer than 1 of 100,000 runs. */
+  private static final int CLIENTS = 100;
 
   private static final String PREFIX = "/events/";
 
@@ -47,7 +48,7 @@ class ClientRebalanceIT {
   }
 
   @Test
-  void clientsReturnToARestartedMember() {
+  void aRollingRestartSpreadsClientsAndThenNoneMoves() {
     List<MooringClient> clients = Stream.generate(this::newClient).limit(CLIENTS).toList();
     List<Recorder> watches = clients.stream().map(client -> Recorder.of(client, PREFIX)).toList();
     List<Hold> locks =
@@ -62,17 +63,21 @@ class ClientRebalanceIT {
     for (ClusterMember member : cluster.members()) {
       member.stop();
       get(writer.executeOnce(Put.of(PREFIX + member.name(), "")));
+      clients.stream().map(client -> client.get("/any")).toList().forEach(Waits::get);
       member.restart();
     }
 
-    eventually("an even spread")
-        .pollInterval(Duration.ofMillis(250))
-        .untilAsserted(
-            () -> {
-              get(writer.executeOnce(Put.of(PREFIX + "tick", "")));
-              assertThat(cluster.members().stream().map(ClientRebalanceIT::connections))
-                  .allMatch(count -> count >= CLIENTS * 0.2 && count <= CLIENTS * 0.45);
-            });
+    assertThat(cluster.members().subList(0, 2))
+        .allMatch(member -> connections(member) >= CLIENTS * 0.1);
+    List<Stats> stats = clients.stream().map(client -> Internals.transport(client).stats).toList();
+    long connections = stats.stream().mapToLong(each -> each.connections.sum()).sum();
+    long calls = stats.stream().mapToLong(each -> each.calls.sum()).sum();
+    eventually("several member lists for each client")
+        .until(
+            () -> stats.stream().mapToLong(each -> each.calls.sum()).sum() > calls + 3 * CLIENTS);
+    assertThat(stats.stream().mapToLong(each -> each.connections.sum()).sum())
+        .isEqualTo(connections);
+    get(writer.executeOnce(Put.of(PREFIX + "tick", "")));
     long end = Recorder.mark(writer, PREFIX);
     List<Long> expected = revisions(Recorder.of(writer, PREFIX), end);
     assertThat(expected).hasSizeGreaterThan(cluster.members().size());
@@ -93,7 +98,7 @@ class ClientRebalanceIT {
             .sessionTtl(Waits.LIMIT)
             .timeout(Waits.LIMIT)
             .failoverTimeout(Waits.LIMIT);
-    Internals.settings(builder).memberSyncNs = Duration.ofSeconds(2).toNanos();
+    Internals.settings(builder).memberSyncNs = Duration.ofSeconds(1).toNanos();
     return builder.build();
   }
 
