@@ -1,11 +1,16 @@
 package io.mooring.client;
 
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.RegistryFormat.Stored;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.Transport;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -14,18 +19,46 @@ import org.jspecify.annotations.Nullable;
 /**
  * The instances of one service that are up, kept current by a watch. While the cluster is away, or
  * refuses the watch, it keeps the last known instances and goes on trying.
+ *
+ * <p>Drained instances are left out, and weights are those that an operator has set. For instances
+ * that another framework registered, this requires permission to read {@code
+ * /mooring/registry/control/NAME/}. Without it, the discovery logs one warning and lists them as
+ * they are registered.
  */
 public final class Discovery implements AutoCloseable {
+
+  /** A role that may not read overrides is valid, so its requests must be rare. */
+  private static final long OVERRIDES_RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
   private final MooringClient client;
   private final String name;
   private final Consumer<List<ServiceInstance>> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Guards the replacement of the watcher. */
+  /** Completes when the listener has returned from the first list. */
+  private final CompletableFuture<Void> listed = new CompletableFuture<>();
+
+  /** Guards the replacement of the watchers. */
   private final Lock lock = new ReentrantLock();
 
   private volatile Watcher watcher;
+
+  /**
+   * Null until the service has another framework's instance. Members store overrides in the keys of
+   * all other instances, so most services need no second watch.
+   */
+  private volatile @Nullable Watcher overridesWatcher;
+
+  /** Serializes the updates of both watches, with their calls of the listener. */
+  private final Lock updates = new ReentrantLock();
+
+  // Guarded by updates. The maps are keyed by instance ID.
+  private final Map<String, Entry> entries = new TreeMap<>();
+  private final Map<String, ControlValue> overrides = new HashMap<>();
+  private boolean awaitingOverrides;
+  private boolean warnedOfOverrides;
+
+  private record Entry(Stored stored, ServiceInstance effective) {}
 
   /** Null before the first list. */
   private volatile @Nullable List<ServiceInstance> instances;
@@ -59,7 +92,23 @@ public final class Discovery implements AutoCloseable {
   public CompletableFuture<List<ServiceInstance>> ready() {
     return instances != null
         ? CompletableFuture.completedFuture(instances())
-        : watcher.ready().thenApply(listed -> instances());
+        : watcher.ready().thenCompose(started -> firstList()).thenApply(done -> instances());
+  }
+
+  /** Waits for the overrides, if the first list does. Their rejection does not prevent the list. */
+  private CompletableFuture<Void> firstList() {
+    Watcher second = overridesWatcher;
+    if (second == null || listed.isDone()) {
+      return client.transport().publish(listed);
+    }
+    return second
+        .ready()
+        .exceptionallyCompose(
+            error ->
+                Transport.unwrap(error) instanceof MooringException failure
+                        && failure.reason() == Reason.UNAVAILABLE
+                    ? CompletableFuture.failedFuture(error)
+                    : client.transport().publish(listed));
   }
 
   /**
@@ -76,7 +125,10 @@ public final class Discovery implements AutoCloseable {
    */
   public CompletableFuture<Void> closeAsync() {
     close();
-    return watcher.closeAsync();
+    Watcher second = overridesWatcher;
+    return second == null
+        ? watcher.closeAsync()
+        : CompletableFuture.allOf(watcher.closeAsync(), second.closeAsync());
   }
 
   /**
@@ -88,15 +140,20 @@ public final class Discovery implements AutoCloseable {
     lock.lock();
     try {
       ended.complete(null);
+      listed.completeExceptionally(new MooringException(Reason.CLOSED, "the discovery is closed"));
       watcher.close();
+      Watcher second = overridesWatcher;
+      if (second != null) {
+        second.close();
+      }
     } finally {
       lock.unlock();
     }
   }
 
   private Watcher watch(@Nullable Steps retries) {
-    String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
-    return client.watch(Watch.prefix(prefix).withListing(), new Follower(retries));
+    Follower follower = new Follower(retries);
+    return client.watch(Watch.prefix(follower.prefix).withListing(), follower);
   }
 
   private void watchAgain(Steps retries) {
@@ -110,8 +167,54 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
+  private void watchOverrides() {
+    lock.lock();
+    try {
+      if (!ended.isDone()) {
+        OverridesFollower follower = new OverridesFollower();
+        overridesWatcher = client.watch(Watch.prefix(follower.prefix).withListing(), follower);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Applies a change, and calls the listener if the list differs. */
+  private void update(Runnable change) {
+    updates.lock();
+    try {
+      change.run();
+      if (!awaitingOverrides && !ended.isDone()) {
+        publish();
+      }
+    } finally {
+      updates.unlock();
+    }
+  }
+
+  private void publish() {
+    List<ServiceInstance> now =
+        entries.values().stream()
+            .map(Entry::effective)
+            .filter(instance -> instance.status() == ServiceInstance.Status.UP)
+            .toList();
+    if (!now.equals(instances)) {
+      instances = now;
+      try {
+        listener.accept(now);
+      } finally {
+        listed.complete(null);
+      }
+    }
+  }
+
+  private Entry entry(Stored stored) {
+    return new Entry(stored, stored.under(overrides.get(stored.instance().id())));
+  }
+
   private final class Follower implements WatchListener {
-    private final Map<String, ServiceInstance> byKey = new TreeMap<>();
+    final String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
+    private boolean first = true;
 
     /** Paces the attempts while one watch after the other is refused. */
     private @Nullable Steps retries;
@@ -123,18 +226,29 @@ public final class Discovery implements AutoCloseable {
     @Override
     public void onUpdate(WatchUpdate update) {
       retries = null;
-      for (WatchEvent event : update.events()) {
-        String key = event.key().toString();
-        byKey.remove(key);
+      update(() -> apply(update.events()));
+    }
+
+    private void apply(List<WatchEvent> events) {
+      if (first) {
+        first = false;
+        entries.clear();
+      }
+      for (WatchEvent event : events) {
+        String id = event.key().toString().substring(prefix.length());
+        entries.remove(id);
         if (event.type() == WatchEvent.Type.PUT) {
           RegistryFormat.read(client.namespace().serving(), event.keyValue())
-              .ifPresent(instance -> byKey.put(key, instance));
+              .ifPresent(stored -> add(id, stored));
         }
       }
-      List<ServiceInstance> now = List.copyOf(byKey.values());
-      if (!now.equals(instances)) {
-        instances = now;
-        listener.accept(now);
+    }
+
+    private void add(String id, Stored stored) {
+      entries.put(id, entry(stored));
+      if (stored.foreign() != null && overridesWatcher == null) {
+        awaitingOverrides = true; // a drained instance must not be listed even briefly
+        watchOverrides();
       }
     }
 
@@ -142,6 +256,7 @@ public final class Discovery implements AutoCloseable {
     public void onError(MooringException error) {
       if (error.reason() == Reason.CLOSED) {
         ended.completeExceptionally(error);
+        listed.completeExceptionally(error);
         return;
       }
       if (retries == null) {
@@ -149,6 +264,60 @@ public final class Discovery implements AutoCloseable {
       }
       Steps pace = retries != null ? retries : new Steps(client.transport());
       pace.retry(() -> watchAgain(pace));
+    }
+  }
+
+  private final class OverridesFollower implements WatchListener {
+    final String prefix = NamespaceKeys.prefix(client.namespace().control(), name);
+    private boolean first = true;
+
+    @Override
+    public void onUpdate(WatchUpdate update) {
+      update(() -> apply(update.events()));
+    }
+
+    private void apply(List<WatchEvent> events) {
+      if (first) {
+        first = false;
+        reset();
+      }
+      for (WatchEvent event : events) {
+        String id = event.key().toString().substring(prefix.length());
+        if (event.type() == WatchEvent.Type.PUT) {
+          overrides.put(id, ControlValue.parseOrNone(event.keyValue().value().toString()));
+        } else {
+          overrides.remove(id);
+        }
+        entries.computeIfPresent(id, (same, known) -> entry(known.stored()));
+      }
+    }
+
+    private void reset() {
+      awaitingOverrides = false;
+      overrides.clear();
+      entries.replaceAll((id, known) -> entry(known.stored()));
+    }
+
+    @Override
+    public void onError(MooringException error) {
+      if (error.reason() != Reason.CLOSED) {
+        client.transport().schedule(OVERRIDES_RETRY_NS, Discovery.this::watchOverrides);
+        update(() -> continueWithout(error));
+      }
+    }
+
+    private void continueWithout(MooringException error) {
+      awaitingOverrides = false;
+      if (error.reason() == Reason.PERMISSION_DENIED) {
+        reset(); // the end of a drain could no longer be seen
+      }
+      if (!warnedOfOverrides) {
+        warnedOfOverrides = true;
+        Steps.warn(
+            "drains and weights will not apply to other frameworks' instances of %s: cannot read %s"
+                .formatted(name, prefix),
+            error);
+      }
     }
   }
 }

@@ -1,9 +1,15 @@
 package io.mooring.client;
 
+import io.mooring.client.MooringException.Reason;
+import io.mooring.client.RegistryFormat.Stored;
+import io.mooring.client.internal.ControlValue;
 import io.mooring.client.internal.NamespaceKeys;
+import io.mooring.client.internal.Transport;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -17,7 +23,8 @@ import java.util.function.Consumer;
  * and etcd's Go resolver read and write. That resolver must be of etcd 3.5.27, 3.6.8 or later:
  * earlier ones panic on the metadata. To register, a user must be allowed to read and write {@code
  * /services/NAME/} and {@code /mooring/registry/standby/NAME/}, and to read {@code
- * /mooring/registry/control/NAME/}. To discover, reading the first is enough.
+ * /mooring/registry/control/NAME/}. To discover, reading the first is enough, but the drains and
+ * weights of other frameworks' instances apply only if the user may also read the last.
  *
  * <p>A method that takes the name of a service throws {@link IllegalArgumentException} if it is
  * empty, or contains {@code /} or a control character.
@@ -91,15 +98,51 @@ public final class Registry {
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
     Get serving = Get.prefix(NamespaceKeys.prefix(keys.serving(), checkName(name)));
     Get standby = Get.prefix(NamespaceKeys.prefix(keys.standby(), name));
-    return client.executeAndDecode(
-        Txn.of(serving, standby),
-        done -> {
-          List<ServiceInstance> instances = new ArrayList<>();
-          addInstances(keys.serving(), done.result(serving), instances);
-          addInstances(keys.standby(), done.result(standby), instances);
-          instances.sort(Comparator.comparing(ServiceInstance::id));
-          return List.copyOf(instances);
-        });
+    Transport transport = client.transport();
+    return transport.start(
+        caller ->
+            transport
+                .callOnLoop(Txn.of(serving, standby).call().onBehalfOf(caller))
+                .thenComposeAsync(
+                    done -> {
+                      List<Stored> found = new ArrayList<>();
+                      addInstances(keys.serving(), done.result(serving), found);
+                      addInstances(keys.standby(), done.result(standby), found);
+                      return withOverrides(name, found, caller);
+                    },
+                    transport.newMailbox()));
+  }
+
+  /** The overrides are a separate read, because the user may not be allowed to read them. */
+  private CompletableFuture<List<ServiceInstance>> withOverrides(
+      String name, List<Stored> found, CompletableFuture<?> caller) {
+    if (found.stream().allMatch(stored -> stored.foreign() == null)) {
+      return CompletableFuture.completedFuture(apply("", List.of(), found));
+    }
+    String prefix = NamespaceKeys.prefix(keys.control(), name);
+    return client
+        .transport()
+        .call(Get.prefix(prefix).call().onBehalfOf(caller))
+        .thenApply(GetResult::keyValues)
+        .exceptionallyCompose(
+            error ->
+                Transport.unwrap(error) instanceof MooringException failure
+                        && failure.reason() == Reason.PERMISSION_DENIED
+                    ? CompletableFuture.completedFuture(List.of())
+                    : CompletableFuture.failedFuture(error))
+        .thenApply(overrides -> apply(prefix, overrides, found));
+  }
+
+  private static List<ServiceInstance> apply(
+      String prefix, List<KeyValue> overrides, List<Stored> found) {
+    Map<String, ControlValue> byKey = new HashMap<>();
+    for (KeyValue override : overrides) {
+      byKey.put(override.key().toString(), ControlValue.parseOrNone(override.value().toString()));
+    }
+    return found.stream()
+        .map(stored -> stored.under(byKey.get(prefix + stored.instance().id())))
+        .sorted(Comparator.comparing(ServiceInstance::id))
+        .toList();
   }
 
   private static void addNames(String directory, GetResult keys, Set<String> names) {
@@ -108,7 +151,7 @@ public final class Registry {
     }
   }
 
-  private static void addInstances(String directory, GetResult keys, List<ServiceInstance> into) {
+  private static void addInstances(String directory, GetResult keys, List<Stored> into) {
     for (KeyValue found : keys.keyValues()) {
       RegistryFormat.read(directory, found).ifPresent(into::add);
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts between a {@link ServiceInstance} and its {@link InstanceRecord}. {@link NamespaceKeys}
@@ -73,8 +74,23 @@ final class RegistryFormat {
         : Optional.empty();
   }
 
+  /**
+   * An instance as it is stored.
+   *
+   * @param foreign its record if that is another framework's, which contains no overrides
+   */
+  record Stored(ServiceInstance instance, @Nullable InstanceRecord foreign) {
+
+    /** Returns the instance as callers must see it under a control key. */
+    ServiceInstance under(@Nullable ControlValue control) {
+      return foreign == null || control == null
+          ? instance
+          : toInstance(instance.name(), instance.id(), foreign.withControl(control));
+    }
+  }
+
   /** Returns the instance in a key, or logs why there is none: one bad key must hide no other. */
-  static Optional<ServiceInstance> read(String directory, KeyValue found) {
+  static Optional<Stored> read(String directory, KeyValue found) {
     try {
       return Optional.of(decode(directory, found.key().toString(), found.value().toString()));
     } catch (IllegalArgumentException e) {
@@ -89,14 +105,17 @@ final class RegistryFormat {
    *
    * @throws IllegalArgumentException if the key or the value is not that of an instance
    */
-  static ServiceInstance decode(String directory, String key, String value) {
+  static Stored decode(String directory, String key, String value) {
     int slash = key.indexOf('/', directory.length());
     if (slash < 0) {
       throw new IllegalArgumentException("the key has no instance ID");
     }
     String name = key.substring(directory.length(), slash);
     boolean serving = directory.endsWith(NamespaceKeys.DEFAULT.serving());
-    return toInstance(name, key.substring(slash + 1), InstanceRecord.parse(value, serving));
+    InstanceRecord record = InstanceRecord.parse(value, serving);
+    return new Stored(
+        toInstance(name, key.substring(slash + 1), record),
+        record.hasClientLayout() ? null : record);
   }
 
   /**

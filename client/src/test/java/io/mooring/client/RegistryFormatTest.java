@@ -41,7 +41,9 @@ class RegistryFormatTest {
           PAY.toBuilder().id("ä \"x\"").metadata("a\"\\", "\n\0€😀").status(status).build();
       String directory = status == Status.UP ? SERVING : STANDBY;
       String key = RegistryFormat.key(directory, odd);
-      assertThat(RegistryFormat.decode(directory, key, RegistryFormat.toRecord(odd, 7).encode()))
+      assertThat(
+              RegistryFormat.decode(directory, key, RegistryFormat.toRecord(odd, 7).encode())
+                  .instance())
           .isEqualTo(odd);
     }
   }
@@ -56,7 +58,7 @@ class RegistryFormatTest {
   @Test
   void foreignMetadataBecomesTextAndABadWeightTheDefault() {
     String value = "{\"Op\":0,\"Addr\":\"h:1\",\"Metadata\":{\"cores\":4,\"weight\":\"heavy\"}}";
-    ServiceInstance instance = RegistryFormat.decode(SERVING, "/services/pay/a", value);
+    ServiceInstance instance = RegistryFormat.decode(SERVING, "/services/pay/a", value).instance();
     assertThat(instance.metadata()).containsEntry("cores", "4");
     assertThat(instance.weight()).isEqualTo(100);
     assertThat(instance.endpoint("GRPC")).get().hasToString("grpc://h:1");

@@ -161,7 +161,16 @@ public final class InstanceRecord {
     return field(json, ADDRESS) instanceof String;
   }
 
-  /** Returns that field; empty if it has none. */
+  /**
+   * Returns whether it is in the Java client's layout, which alone has both of these fields.
+   * Members store overrides only in such records. For any other, the reader applies them with
+   * {@link #withControl}.
+   */
+  public boolean hasClientLayout() {
+    return hasEndpoints() && hasAddress();
+  }
+
+  /** Returns the field of etcd's endpoint manager; empty if it has none. */
   public String address() {
     return JsonFields.text(json, ADDRESS);
   }
@@ -322,6 +331,15 @@ public final class InstanceRecord {
     stored.applyChecks();
     stored.applyControl(control);
     return stored;
+  }
+
+  /** Returns a copy under a control key, for a reader of another framework's record. */
+  public InstanceRecord withControl(ControlValue control) {
+    InstanceRecord copy = new InstanceRecord(json.copy(), serving);
+    // Another framework may spell the field differently, and a weight must not hide its entries.
+    copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
+    copy.applyControl(control);
+    return copy;
   }
 
   /** Returns the own form of this stored form, whichever control key it was stored under. */

@@ -61,7 +61,7 @@ final class Decoders {
   private static Registration underServices(JsonObject json, boolean standby)
       throws MalformedException {
     InstanceRecord record = InstanceRecord.of(json, !standby);
-    if (hasClientLayout(record)) {
+    if (record.hasClientLayout()) {
       return kratos(Layout.MOORING, record).withOwnFields(record);
     }
     if (record.hasEndpoints()) {
@@ -74,11 +74,6 @@ final class Decoders {
       return DubboDecoder.application(json);
     }
     throw new MalformedException("the value has neither \"endpoints\" nor \"Addr\"");
-  }
-
-  /** Returns whether a record is in the Java client's layout, which alone has both fields. */
-  static boolean hasClientLayout(InstanceRecord record) {
-    return record.hasEndpoints() && record.hasAddress();
   }
 
   private static Registration kratos(Layout layout, InstanceRecord record)

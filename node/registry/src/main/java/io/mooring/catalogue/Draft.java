@@ -84,7 +84,7 @@ public final class Draft {
   public static Draft read(InstanceName name, JsonObject value, boolean serving, long leaseId) {
     InstanceRecord stored = InstanceRecord.of(value, serving);
     boolean hasHost = stored.urls().stream().anyMatch(url -> Endpoint.parse(url) != null);
-    if (Decoders.hasClientLayout(stored) && hasHost) {
+    if (stored.hasClientLayout() && hasHost) {
       return new Draft(name, stored.own(), true, leaseId);
     }
     return new Draft(name, InstanceRecord.of(new JsonObject(), serving), false, leaseId);

@@ -5,16 +5,21 @@ import static io.mooring.it.client.Waits.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.client.Discovery;
+import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
+import io.mooring.client.Permission;
 import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
+import io.mooring.client.internal.Internals;
 import io.mooring.it.cluster.ClientProxies;
 import io.mooring.testkit.MooringCluster;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,11 +27,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
-/** The members apply control keys to instances whose own process does not. */
+/** Members and callers apply control keys to instances whose own process does not. */
 @Tag("gate")
 class DrainIT {
 
   private static final String DRAIN = "{\"drain\":true}";
+
+  private static final String KRATOS = "{\"endpoints\":[\"grpc://10.0.0.3:90\"]}";
 
   /** As a client without the field {@code since} writes it. */
   private static final String PLAIN =
@@ -110,12 +117,79 @@ class DrainIT {
 
   @Test
   void theKeysOfOtherFrameworksStay() {
-    get(client.put(servingKey("kratos"), "{\"endpoints\":[\"grpc://10.0.0.3:90\"]}"));
+    get(client.put(servingKey("kratos"), KRATOS));
     get(client.put(controlKey("kratos"), DRAIN));
     get(client.put(servingKey("a"), PLAIN));
     get(client.put(controlKey("a"), DRAIN));
     eventually("the later drain").until(() -> serving().isEmpty());
     assertThat(get(client.get(servingKey("kratos"))).orElseThrow().version()).isOne();
+  }
+
+  @Test
+  void discoveryAppliesOverridesToOtherFrameworksInstances() {
+    get(client.put(servingKey("grpc"), "{\"Addr\":\"10.0.0.2:90\",\"Metadata\":{\"k\":\"v\"}}"));
+    get(client.put(servingKey("kratos"), KRATOS));
+    get(client.put(controlKey("kratos"), DRAIN));
+    ServiceInstance.Builder grpc =
+        ServiceInstance.builder(name, "grpc://10.0.0.2:90").id("grpc").metadata("k", "v");
+    ServiceInstance unweighted = grpc.build();
+    List<List<ServiceInstance>> lists = new CopyOnWriteArrayList<>();
+    try (Discovery callers = client.registry().discover(name, lists::add)) {
+      assertThat(get(callers.ready())).containsExactly(unweighted);
+
+      get(client.put(controlKey("grpc"), "{\"weight\":5}"));
+      awaitDiscovered(callers, grpc.weight(5).build());
+      assertThat(get(client.registry().instances(name)))
+          .containsExactly(grpc.build(), kratos().status(Status.DRAINED).build());
+      assertThat(lists).allMatch(list -> list.size() == 1);
+
+      get(client.delete(controlKey("grpc")));
+      get(client.delete(controlKey("kratos")));
+      awaitDiscovered(callers, unweighted, kratos().build());
+    }
+  }
+
+  @Test
+  void overridesAreWatchedOnlyOnceAnotherFrameworkRegisters() {
+    get(client.put(controlKey("kratos"), DRAIN));
+    get(client.put(servingKey("a"), PLAIN));
+    List<List<ServiceInstance>> lists = new CopyOnWriteArrayList<>();
+    try (MooringClient caller = connect(cluster);
+        Discovery callers = caller.registry().discover(name, lists::add)) {
+      get(callers.ready());
+      assertThat(Internals.transport(caller).stats.watches.get()).isOne();
+
+      get(client.put(servingKey("kratos"), KRATOS));
+      get(client.delete(servingKey("a")));
+      eventually("the removal").until(() -> lists.size() > 1);
+      assertThat(lists).containsExactly(List.of(instance().build()), List.of());
+    }
+  }
+
+  @Test
+  void aCallerThatMayNotReadOverridesStillDiscovers() {
+    try (MooringCluster secured =
+            MooringCluster.builder()
+                .user("root", "secret")
+                .user("caller", "secret", "/services/")
+                .start();
+        MooringClient root = new Target.Kit(secured).client().user("root", "secret").build();
+        MooringClient caller = new Target.Kit(secured).client().user("caller", "secret").build()) {
+      get(root.put(servingKey("kratos"), KRATOS));
+      get(root.put(controlKey("kratos"), DRAIN));
+      Discovery callers = caller.registry().discover(name);
+      assertThat(get(callers.ready())).containsExactly(kratos().build());
+
+      get(root.put(servingKey("a"), PLAIN));
+      awaitDiscovered(callers, instance().build(), kratos().build());
+      get(root.put(controlKey("a"), DRAIN));
+      awaitDiscovered(callers, kratos().build());
+      assertThat(Internals.transport(caller).stats.failures.sum()).isOne();
+
+      KeyRange standby = KeyRange.prefix("/mooring/registry/standby/");
+      get(root.auth().grantPermission("caller", Permission.of(Permission.Access.READ, standby)));
+      assertThat(get(caller.registry().instances(name))).contains(kratos().build());
+    }
   }
 
   @Test
@@ -177,6 +251,10 @@ class DrainIT {
 
   private ServiceInstance.Builder instance() {
     return ServiceInstance.builder(name, "http://10.0.0.7:8080").id("a");
+  }
+
+  private ServiceInstance.Builder kratos() {
+    return ServiceInstance.builder(name, "grpc://10.0.0.3:90").id("kratos");
   }
 
   private String servingKey(String id) {
