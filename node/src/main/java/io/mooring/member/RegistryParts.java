@@ -243,7 +243,13 @@ final class RegistryParts {
         dialect,
         loop,
         new RegistryAccess.Shared(
-            core.raft(), core.replica().outages(), catalogue, policy, undrainers, readers),
+            opened.clock,
+            core.raft(),
+            core.replica().outages(),
+            catalogue,
+            policy,
+            undrainers,
+            readers),
         catalogueService(hub, own),
         registrar(loop),
         new StoreAccess(

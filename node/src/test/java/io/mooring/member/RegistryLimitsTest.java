@@ -140,6 +140,20 @@ class RegistryLimitsTest {
   }
 
   @Test
+  void aMarkFromAMemberWithASlowClockDoesNotShortenTheWeek() throws Exception {
+    start(Map.of("preset", "registry"));
+    cluster.advance(Duration.ofHours(2));
+    String key = "/mooring/registry/control/s/gone";
+    api.put(key, "{'drain':true,'orphanedSince':'2001-01-01T00:00:00Z'}", 0);
+    cluster.advance(Duration.ofHours(2));
+
+    cluster.advance(Duration.ofDays(6));
+    assertThat(exists(key)).isTrue();
+    cluster.advance(Duration.ofDays(1));
+    assertThat(exists(key)).isFalse();
+  }
+
+  @Test
   @Covers("G10")
   void withoutThePresetEndlessHistoryIsReportedAndAControlKeyIsNeverTouched() throws Exception {
     start(Map.of("health-check-networks", "127.0.0.1"));

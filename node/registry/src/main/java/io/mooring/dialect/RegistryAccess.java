@@ -21,6 +21,7 @@ import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.health.ProbePolicy;
 import io.mooring.outage.Outages;
@@ -44,6 +45,7 @@ public final class RegistryAccess {
 
   /** The parts of the member that all loops share. */
   public record Shared(
+      Clock clock,
       Consensus consensus,
       Outages outages,
       Catalogue catalogue,
@@ -190,6 +192,11 @@ public final class RegistryAccess {
 
   public StoreAccess store() {
     return store;
+  }
+
+  /** Returns the member's monotonic time, which the test kit can advance. Any thread. */
+  public long nowNs() {
+    return member.clock.nowNs();
   }
 
   /** Returns the time on the clock of the catalogue's changes. Any thread. */

@@ -101,7 +101,7 @@ public final class RegistryVerticle extends VerticleBase {
         new Started(
             loop,
             new Reconciler(loop, registrar, parts.catalogue.reconcileQueue()),
-            new OrphanedControls(loop, parts.catalogue, registrar),
+            new OrphanedControls(loop, parts.clock, parts.catalogue, registrar),
             new HealthChecker(loop, parts, registrar, prober, silent),
             prober,
             new MemberSurvey(loop, parts.cluster, parts.settings, settingsDiffer));

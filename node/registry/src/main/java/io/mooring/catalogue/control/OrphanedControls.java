@@ -5,6 +5,7 @@ import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.Retention;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.catalogue.store.Consistency;
@@ -14,6 +15,7 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transaction;
 import io.mooring.client.internal.ControlValue;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -37,9 +39,10 @@ import org.slf4j.LoggerFactory;
  *              the {@link Reconciler} sees the instance, however briefly
  * </pre>
  *
- * <p>The mark is a time in the key's value, so it outlasts restarts. Every member with a retention
- * time sweeps. The writes are conditional, so it does not matter which of them is first, or leads.
- * A key that is malformed or has a lease is left alone.
+ * <p>The mark is a time in the key's value, so it outlasts restarts, and {@link Retention} decides
+ * when it is old. Every member with a retention time sweeps. The writes are conditional, so it does
+ * not matter which of them is first, or leads. A key that is malformed or has a lease is left
+ * alone.
  *
  * <p>One for each member, confined to one loop.
  */
@@ -58,22 +61,28 @@ public final class OrphanedControls {
   private static final int PAGE_KEYS = 256;
 
   private final Loop loop;
+  private final Clock clock;
   private final Catalogue catalogue;
   private final InstanceRegistrar registrar;
   private final long retentionMs;
   private final long intervalMs;
+  private final Retention retention;
 
   private Future<Void> lastSweep = Future.succeededFuture();
-  private long sweptAtMs;
+  private long nextSweepNs;
   private Loop.@Nullable Timer timer;
 
   /** Prepares the sweeps with the catalogue's retention time; for 0 there are none. */
-  public OrphanedControls(Loop loop, Catalogue catalogue, InstanceRegistrar registrar) {
+  public OrphanedControls(
+      Loop loop, Clock clock, Catalogue catalogue, InstanceRegistrar registrar) {
     this.loop = loop;
+    this.clock = clock;
     this.catalogue = catalogue;
     this.registrar = registrar;
     this.retentionMs = TimeUnit.NANOSECONDS.toMillis(catalogue.orphanRetentionNs());
     this.intervalMs = Math.max(MIN_INTERVAL_MS, retentionMs / SWEEPS_PER_RETENTION);
+    this.retention = new Retention(catalogue.orphanRetentionNs(), clock::nowNs, clock::unixMs);
+    this.nextSweepNs = clock.nowNs();
   }
 
   public void start() {
@@ -96,29 +105,34 @@ public final class OrphanedControls {
     start();
   }
 
-  /** Sweeps if the catalogue's clock says so, after a sweep that is under way. It never fails. */
+  /** Sweeps if that is due, after a sweep that is under way. It never fails. */
   public Future<Void> sweepIfDue() {
     lastSweep = lastSweep.compose(done -> isDue() ? sweep() : Future.succeededFuture());
     return lastSweep;
   }
 
   private boolean isDue() {
-    return retentionMs > 0
-        && catalogue.view().loaded()
-        && Math.abs(catalogue.unixMs() - sweptAtMs) >= intervalMs;
+    return retentionMs > 0 && catalogue.view().loaded() && clock.nowNs() - nextSweepNs >= 0;
   }
 
   private Future<Void> sweep() {
-    long startMs = catalogue.unixMs();
+    long startNs = clock.nowNs();
+    Retention.Cutoff cutoff = retention.observe(catalogue.view().revision());
     Deque<Page> pages = new ArrayDeque<>();
     for (Namespace namespace : catalogue.view().namespacesWithControls()) {
       pages.add(new Page(namespace, Keys.prefix(namespace.keys().control())));
     }
     Promise<Void> swept = loop.promise();
-    sweep(pages, swept);
+    sweep(pages, cutoff, swept);
     return swept
         .future()
-        .onSuccess(done -> sweptAtMs = startMs)
+        .compose(done -> catalogue.current(loop))
+        .onSuccess(
+            view -> {
+              retention.observe(view.revision());
+              nextSweepNs = startNs + TimeUnit.MILLISECONDS.toNanos(intervalMs);
+            })
+        .<Void>mapEmpty()
         .onFailure(cause -> LOG.debug("failed to delete orphaned overrides; will retry", cause))
         .otherwiseEmpty();
   }
@@ -126,7 +140,7 @@ public final class OrphanedControls {
   /** The control keys of a namespace that are not swept yet. */
   private record Page(Namespace namespace, Keys keys) {}
 
-  private void sweep(Deque<Page> pages, Promise<Void> swept) {
+  private void sweep(Deque<Page> pages, Retention.Cutoff cutoff, Promise<Void> swept) {
     Page page = pages.poll();
     if (page == null) {
       swept.complete();
@@ -142,15 +156,18 @@ public final class OrphanedControls {
               if (found.hasMore(read)) {
                 pages.push(new Page(page.namespace, page.keys.after(keys.get(keys.size() - 1))));
               }
-              return catalogue.current(loop).compose(view -> sweep(view, page.namespace, keys));
+              return catalogue
+                  .current(loop)
+                  .compose(view -> sweep(view, page.namespace, keys, cutoff));
             })
-        .onComplete(done -> loop.execute(() -> sweep(pages, swept)), swept::fail);
+        .onComplete(done -> loop.execute(() -> sweep(pages, cutoff, swept)), swept::fail);
   }
 
-  private Future<?> sweep(CatalogueView view, Namespace namespace, List<StoredKey> keys) {
+  private Future<?> sweep(
+      CatalogueView view, Namespace namespace, List<StoredKey> keys, Retention.Cutoff cutoff) {
     List<Future<?>> writes = new ArrayList<>();
     for (StoredKey key : keys) {
-      Transaction write = writeFor(view, namespace, key);
+      Transaction write = writeFor(view, namespace, key, cutoff);
       if (write != null) {
         // A full store refuses a mark; that must not keep the keys of later pages.
         writes.add(registrar.transactions().commit(member(), write).otherwiseEmpty());
@@ -159,7 +176,8 @@ public final class OrphanedControls {
     return Future.all(writes);
   }
 
-  private @Nullable Transaction writeFor(CatalogueView view, Namespace namespace, StoredKey key) {
+  private @Nullable Transaction writeFor(
+      CatalogueView view, Namespace namespace, StoredKey key, Retention.Cutoff cutoff) {
     InstanceName name = instanceOf(namespace, key);
     if (name == null
         || key.leaseId() != 0
@@ -172,12 +190,12 @@ public final class OrphanedControls {
             .ifUnchanged(key)
             .ifAbsent(Keys.key(name.servingKey()))
             .ifAbsent(Keys.key(name.standbyKey()));
-    Instant now = Instant.ofEpochMilli(catalogue.unixMs());
+    Instant now = Instant.ofEpochMilli(clock.unixMs());
     Instant since = ControlValue.orphanedSince(key.text());
     if (since == null) {
       return write.put(key.key(), ControlValue.orphaned(key.text(), now));
     }
-    return since.isAfter(now.minusMillis(retentionMs)) ? null : write.delete(key.key());
+    return cutoff.covers(key.modRevision(), since) ? write.delete(key.key()) : null;
   }
 
   /** Returns the instance that a control key names; null for a key of another form. */

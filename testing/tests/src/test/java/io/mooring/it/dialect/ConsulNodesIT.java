@@ -424,6 +424,30 @@ class ConsulNodesIT {
   }
 
   @Test
+  void aMarkFromAMemberWithASlowClockDoesNotRemoveANode() {
+    leaveIdle("early");
+    String key = NODES + "up/early";
+    String value = stored(key).value().toString();
+    client.blocking().put(key, value.replaceFirst("(\"idleSince\":)\\d+", "$11"));
+
+    leaveIdle("second");
+    leaveIdle("third"); // the scan that marked the second node has ended
+
+    assertThat(stored(key).value().toString()).containsPattern("\"idleSince\":1\\b");
+  }
+
+  private void leaveIdle(String node) {
+    consul.put(
+        CATALOG, "{'Node':'%s','Address':'10.0.0.3','Service':{'Service':'db'}}".formatted(node));
+    consul.put("catalog/deregister", "{'Node':'%s','ServiceID':'db'}".formatted(node));
+    eventually(
+        () -> {
+          cluster.advance(Duration.ofHours(1));
+          assertThat(stored(NODES + "up/" + node).value().toString()).contains("idleSince");
+        });
+  }
+
+  @Test
   void aSessionNeedsItsChecksToPass() {
     consul.put(CHECK, "{'Name':'beat','TTL':'300s'}");
 

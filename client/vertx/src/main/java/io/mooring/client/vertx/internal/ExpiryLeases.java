@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The leases that delete expired entries of maps. Entries that expire at about the same time share
@@ -19,15 +20,19 @@ public final class ExpiryLeases {
   private final MooringClient client;
   private final NavigableMap<Long, CompletableFuture<Long>> byEndMs = new TreeMap<>();
 
+  /** After a step of the wall clock, an entry could get a lease that ends too early. */
+  private final long originNs = System.nanoTime();
+
   public ExpiryLeases(MooringClient client) {
     this.client = client;
   }
 
-  /** A lease that lasts at least {@code ttlMs} from {@code nowMs}; 0 for none. */
-  synchronized CompletableFuture<Long> covering(long nowMs, long ttlMs) {
+  /** A lease that lasts at least {@code ttlMs} from now; 0 for none. */
+  synchronized CompletableFuture<Long> covering(long ttlMs) {
     if (ttlMs > MAX_TTL_MS) {
       return CompletableFuture.completedFuture(0L);
     }
+    long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - originNs);
     byEndMs.headMap(nowMs).clear();
     long stepMs = Math.max(1024, Long.highestOneBit(ttlMs / 16));
     long endMs = ((nowMs + ttlMs) / stepMs + 1) * stepMs;

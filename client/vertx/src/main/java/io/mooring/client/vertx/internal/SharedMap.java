@@ -152,7 +152,7 @@ public final class SharedMap<K, V> {
     Buffer stored = Buffer.buffer().appendLong(deadlineMs).appendBuffer(serializer.encode(value));
     Put put = Put.of(key, Bytes.of(stored.getBytes()));
     Supplier<CompletableFuture<Put>> leased =
-        () -> leases.covering(nowMs, ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
+        () -> leases.covering(ttlMs).thenApply(id -> id == 0 ? put : put.withLease(id));
     return new Updater.PutSource() {
       @Override
       public <R extends @Nullable Object> CompletableFuture<R> use(

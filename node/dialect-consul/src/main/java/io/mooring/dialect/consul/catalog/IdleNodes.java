@@ -4,6 +4,7 @@ import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Retention;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Requester;
@@ -17,6 +18,7 @@ import io.mooring.dialect.consul.agent.NodeRecord;
 import io.mooring.dialect.consul.http.ConsulApi;
 import io.mooring.registry.leader.LeaderTask;
 import io.vertx.core.Future;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -26,49 +28,66 @@ import org.jspecify.annotations.Nullable;
  * Removes the nodes of hosts that have gone, since no agent leaves the cluster for them (G8). A
  * node is idle while it has no service, and no TTL check or probe that succeeds. It is removed
  * after a week of that, unless it is {@linkplain NodeRecord#isPermanent permanent}. The time is in
- * its record, so a new leader continues it. Confined to its loop.
+ * its record, so a new leader continues it as {@link Retention} describes. Confined to its loop.
  */
 public final class IdleNodes implements LeaderTask.Duty {
 
-  private static final long RETENTION_MS = TimeUnit.DAYS.toMillis(7);
-  private static final long SCAN_INTERVAL_MS = TimeUnit.HOURS.toMillis(1);
+  private static final long RETENTION_NS = TimeUnit.DAYS.toNanos(7);
+  private static final long SCAN_INTERVAL_NS = TimeUnit.HOURS.toNanos(1);
   private static final int WRITES_PER_TICK = 64;
 
   private final RegistryAccess registry;
   private final DialectLoop loop;
   private final AgentIndex index;
-  private long scannedUnixMs;
+  private final Retention retention;
+  private long scannedNs;
+
+  /**
+   * A node to update.
+   *
+   * @param expiredMarkMs its mark if that has expired; otherwise 0
+   */
+  private record Due(Agent agent, long expiredMarkMs) {}
 
   public IdleNodes(RegistryAccess registry, DialectLoop loop, AgentIndex index) {
     this.registry = registry;
     this.loop = loop;
     this.index = index;
-    this.scannedUnixMs = registry.unixMs();
+    this.retention = new Retention(RETENTION_NS, registry::nowNs, registry::unixMs);
+    this.scannedNs = registry.nowNs();
   }
 
   @Override
   public Future<?> tick() {
-    long nowMs = registry.unixMs();
-    if (Math.abs(nowMs - scannedUnixMs) < SCAN_INTERVAL_MS
-        || registry.view().nodes().services().size() == 0) {
+    long nowNs = registry.nowNs();
+    if (nowNs - scannedNs < SCAN_INTERVAL_NS || registry.view().nodes().services().size() == 0) {
       return Future.succeededFuture();
     }
-    return index
-        .read(root(), Consistency.LINEARIZABLE)
-        .compose(reading -> loop.offLoop(() -> due(reading.view(), nowMs)))
+    return currentView()
+        .compose(
+            view -> {
+              Retention.Cutoff cutoff = retention.observe(view.revision());
+              return loop.offLoop(() -> due(view, cutoff));
+            })
         .compose(
             due -> {
               if (due.size() < WRITES_PER_TICK) {
-                scannedUnixMs = nowMs;
+                scannedNs = nowNs;
               }
-              return Future.join(due.stream().map(agent -> update(agent, nowMs)).toList());
+              return Future.join(due.stream().map(this::update).toList());
             })
-        .onFailure(cause -> scannedUnixMs = nowMs); // a full store takes no marks
+        .compose(updated -> currentView())
+        .onSuccess(view -> retention.observe(view.revision()))
+        .onFailure(cause -> scannedNs = nowNs); // a full store takes no marks
+  }
+
+  private Future<CatalogueView> currentView() {
+    return index.read(root(), Consistency.LINEARIZABLE).map(reading -> reading.view());
   }
 
   /** Returns the first nodes that get a mark, lose it, or are removed. */
-  private List<Agent> due(CatalogueView view, long nowMs) {
-    List<Agent> due = new ArrayList<>();
+  private List<Due> due(CatalogueView view, Retention.Cutoff cutoff) {
+    List<Due> due = new ArrayList<>();
     for (Service nodes : view.nodes().all()) {
       if (view.isIncomplete(nodes.fullName().namespace())) {
         continue; // the services of a node may be left out
@@ -77,12 +96,11 @@ public final class IdleNodes implements LeaderTask.Duty {
         Agent agent = new Agent(nodes.fullName().namespace(), NodeRecord.nameOf(node));
         NodeRecord record = NodeRecord.of(node);
         long sinceMs = record.idleSinceUnixMs();
+        boolean expired = cutoff.covers(node.modRevision(), Instant.ofEpochMilli(sinceMs));
         boolean changes =
-            isIdle(agent, record, node.checks())
-                ? sinceMs == 0 || nowMs - sinceMs >= RETENTION_MS
-                : sinceMs != 0;
+            isIdle(agent, record, node.checks()) ? sinceMs == 0 || expired : sinceMs != 0;
         if (changes && ConsulDetails.isConsuls(node) && due.size() < WRITES_PER_TICK) {
-          due.add(agent);
+          due.add(new Due(agent, expired ? sinceMs : 0));
         }
       }
     }
@@ -95,19 +113,19 @@ public final class IdleNodes implements LeaderTask.Duty {
         && checks.stream().noneMatch(CheckDefinition::showsLife);
   }
 
-  private Future<?> update(Agent agent, long nowMs) {
+  private Future<?> update(Due due) {
     return registry
         .instances()
-        .update(root(), NodeRecord.keyOf(agent), node -> next(agent, node, nowMs));
+        .update(root(), NodeRecord.keyOf(due.agent), node -> next(due, node));
   }
 
-  private @Nullable Draft next(Agent agent, Draft node, long nowMs) {
+  private @Nullable Draft next(Due due, Draft node) {
     NodeRecord record = NodeRecord.of(node);
-    if (!isIdle(agent, record, node.checks())) {
+    if (!isIdle(due.agent, record, node.checks())) {
       record.setIdleSince(0);
     } else if (record.idleSinceUnixMs() == 0) {
-      record.setIdleSince(nowMs);
-    } else if (nowMs - record.idleSinceUnixMs() >= RETENTION_MS) {
+      record.setIdleSince(registry.unixMs());
+    } else if (record.idleSinceUnixMs() == due.expiredMarkMs) {
       return null;
     }
     return node;

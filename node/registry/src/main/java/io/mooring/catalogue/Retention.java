@@ -1,0 +1,83 @@
+package io.mooring.catalogue;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a key that was marked as unused has outlived a retention period.
+ *
+ * <p>A mark contains a wall-clock time, but the clock of the member that wrote it, or of this one,
+ * may have been wrong. This member therefore measures a mark's age with its monotonic clock, from
+ * when it first observed the mark's revision.
+ *
+ * <p>The stored time matters only for marks that predate the first observation, so that a restart
+ * does not begin the period again. It is compared with a clock that ignores later forward steps. In
+ * case it is wrong nevertheless, such marks last for at least a seventh of the period.
+ *
+ * <p>Not thread-safe.
+ */
+public final class Retention {
+
+  private static final int GRACE_PERIODS_PER_RETENTION = 7;
+
+  /**
+   * The marks that had expired at one moment. Immutable.
+   *
+   * @param revision all marks up to this revision have expired
+   * @param inheritedRevision marks up to this revision have expired if their time is old enough
+   * @param time the latest time that is old enough
+   */
+  public record Cutoff(long revision, long inheritedRevision, Instant time) {
+
+    /** Returns whether the mark in a key has expired. */
+    public boolean covers(long modRevision, Instant mark) {
+      return modRevision <= revision || (modRevision <= inheritedRevision && !mark.isAfter(time));
+    }
+  }
+
+  private record Observation(long revision, long timeNs, long unixMs) {}
+
+  private final long periodNs;
+  private final LongSupplier nowNs;
+  private final LongSupplier unixMs;
+
+  /** The observations of the last period, oldest first. */
+  private final Deque<Observation> recent = new ArrayDeque<>();
+
+  private @Nullable Observation first;
+  private long expiredRevision;
+
+  /** Creates a retention period that is measured with a monotonic clock and a wall clock. */
+  public Retention(long periodNs, LongSupplier nowNs, LongSupplier unixMs) {
+    this.periodNs = periodNs;
+    this.nowNs = nowNs;
+    this.unixMs = unixMs;
+  }
+
+  /**
+   * Records that the store has reached a revision, and returns what has expired. Call it before
+   * each sweep, and after one that has written marks. Each call uses a few bytes for one period.
+   */
+  public Cutoff observe(long revision) {
+    Observation now = new Observation(revision, nowNs.getAsLong(), unixMs.getAsLong());
+    if (first == null) {
+      first = now;
+    }
+    if (recent.isEmpty() || recent.getLast().revision < revision) {
+      recent.add(now);
+    }
+    while (!recent.isEmpty() && now.timeNs - recent.getFirst().timeNs >= periodNs) {
+      expiredRevision = recent.removeFirst().revision;
+    }
+    long elapsedNs = now.timeNs - first.timeNs;
+    long steadyMs = Math.min(now.unixMs, first.unixMs + TimeUnit.NANOSECONDS.toMillis(elapsedNs));
+    return new Cutoff(
+        expiredRevision,
+        elapsedNs >= periodNs / GRACE_PERIODS_PER_RETENTION ? first.revision : 0,
+        Instant.ofEpochMilli(steadyMs).minusNanos(periodNs));
+  }
+}
