@@ -15,6 +15,7 @@ import io.mooring.client.internal.Internals;
 import io.mooring.it.ServerProcess;
 import io.mooring.testing.TestNode;
 import io.mooring.testing.Tools;
+import io.mooring.testkit.MooringCluster;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,8 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("gate")
 class ClientClusterIdIT {
 
-  private final int port = Tools.freePort();
-  private final String url = ServerProcess.url(port);
+  private final String url = ServerProcess.url(Tools.freePort());
   private final String otherUrl = ServerProcess.url(Tools.freePort());
   private final List<TestNode> running = new ArrayList<>();
 
@@ -86,17 +86,19 @@ class ClientClusterIdIT {
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several addresses on loopback")
   void aNameWithAnAddressOfADifferentClusterLeadsToTheNextAddress() {
-    ClientBuilder builder = builder("http://members.test:" + port);
-    Internals.settings(builder).resolver =
-        name -> List.of(InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1"));
-    serve("own", url);
-    try (MooringClient client = builder.build()) {
-      get(client.lock("/lock").acquire());
-      stopAll();
-      serve("own", url);
-      serve("other", "http://127.0.0.2:" + port);
+    try (MooringCluster own = MooringCluster.start()) {
+      int port = own.member(0).clientUrl().getPort();
+      ClientBuilder builder = builder("http://members.test:" + port);
+      Internals.settings(builder).resolver =
+          name -> List.of(InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1"));
+      try (MooringClient client = builder.build()) {
+        get(client.lock("/lock").acquire());
+        serve("other", "http://127.0.0.2:" + port);
+        own.dropConnections();
+        until(() -> Internals.transport(client).stats.connections.sum() > 1);
 
-      assertThat(get(client.execute(Get.prefix("/lock/"))).count()).isOne();
+        assertThat(get(client.execute(Get.prefix("/lock/"))).count()).isOne();
+      }
     }
   }
 

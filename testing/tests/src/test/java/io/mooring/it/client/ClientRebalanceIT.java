@@ -20,6 +20,8 @@ import io.mooring.testkit.MooringExtension;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -60,23 +62,21 @@ class ClientRebalanceIT {
             .toList();
     MooringClient writer = clients.get(0);
 
+    long connections = 0;
     for (ClusterMember member : cluster.members()) {
       member.stop();
       get(writer.executeOnce(Put.of(PREFIX + member.name(), "")));
       clients.stream().map(client -> client.get("/any")).toList().forEach(Waits::get);
+      connections = total(clients, stats -> stats.connections);
       member.restart();
     }
 
     assertThat(cluster.members().subList(0, 2))
         .allMatch(member -> connections(member) >= CLIENTS * 0.1);
-    List<Stats> stats = clients.stream().map(client -> Internals.transport(client).stats).toList();
-    long connections = stats.stream().mapToLong(each -> each.connections.sum()).sum();
-    long calls = stats.stream().mapToLong(each -> each.calls.sum()).sum();
+    long calls = total(clients, stats -> stats.calls);
     eventually("several member lists for each client")
-        .until(
-            () -> stats.stream().mapToLong(each -> each.calls.sum()).sum() > calls + 3 * CLIENTS);
-    assertThat(stats.stream().mapToLong(each -> each.connections.sum()).sum())
-        .isEqualTo(connections);
+        .until(() -> total(clients, stats -> stats.calls) > calls + 3 * CLIENTS);
+    assertThat(total(clients, stats -> stats.connections)).isEqualTo(connections);
     get(writer.executeOnce(Put.of(PREFIX + "tick", "")));
     long end = Recorder.mark(writer, PREFIX);
     List<Long> expected = revisions(Recorder.of(writer, PREFIX), end);
@@ -84,6 +84,12 @@ class ClientRebalanceIT {
     watches.forEach(watch -> assertThat(revisions(watch, end)).isEqualTo(expected));
     assertThat(locks).noneMatch(lock -> lock.ended().isDone());
     assertThat(get(writer.execute(Get.prefix("/locks/").countOnly())).count()).isEqualTo(CLIENTS);
+  }
+
+  private static long total(List<MooringClient> clients, Function<Stats, LongAdder> counter) {
+    return clients.stream()
+        .mapToLong(it -> counter.apply(Internals.transport(it).stats).sum())
+        .sum();
   }
 
   private static List<Long> revisions(Recorder watch, long endRevision) {

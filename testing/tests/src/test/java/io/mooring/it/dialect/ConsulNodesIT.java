@@ -440,11 +440,9 @@ class ConsulNodesIT {
     consul.put(
         CATALOG, "{'Node':'%s','Address':'10.0.0.3','Service':{'Service':'db'}}".formatted(node));
     consul.put("catalog/deregister", "{'Node':'%s','ServiceID':'db'}".formatted(node));
+    cluster.advance(Duration.ofHours(1));
     eventually(
-        () -> {
-          cluster.advance(Duration.ofHours(1));
-          assertThat(stored(NODES + "up/" + node).value().toString()).contains("idleSince");
-        });
+        () -> assertThat(stored(NODES + "up/" + node).value().toString()).contains("idleSince"));
   }
 
   @Test
