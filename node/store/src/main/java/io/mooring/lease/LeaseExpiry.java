@@ -62,6 +62,8 @@ public final class LeaseExpiry implements LeaseSink {
 
   private static final long SETTLE_POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
+  private static final long MAX_STARTUP_EXTENSION_NS = TimeUnit.SECONDS.toNanos(30);
+
   private enum Kind {
     /** Renew leases; the results are those of {@link Lessor#renew}. */
     RENEW,
@@ -100,6 +102,10 @@ public final class LeaseExpiry implements LeaseSink {
 
   private volatile @Nullable Outages outages;
   private volatile BooleanSupplier renewable = () -> true;
+
+  // The last term in which this member led while no client port was open, and since when.
+  private long deferredTerm;
+  private long deferredSinceNs;
 
   private final ReplyBatch replies = new ReplyBatch();
   private final LeaseMeter meter = new LeaseMeter();
@@ -449,10 +455,17 @@ public final class LeaseExpiry implements LeaseSink {
     if (lessor.term() != 0) {
       demote(EtcdError.LEADER_CHANGED);
     }
-    if (leadingTerm != 0 && renewable.getAsBoolean()) {
+    if (leadingTerm != 0 && !renewable.getAsBoolean()) {
+      if (deferredTerm != leadingTerm) {
+        deferredTerm = leadingTerm;
+        deferredSinceNs = loop.nowNs();
+      }
+    } else if (leadingTerm != 0) {
+      // A host that was slow to open its ports is also slow to serve its first requests.
+      long startupNs = deferredTerm == leadingTerm ? loop.nowNs() - deferredSinceNs : 0;
       deltasLost.set(false);
       leading = true;
-      lessor.promote(leadingTerm);
+      lessor.promote(leadingTerm, Math.min(startupNs, MAX_STARTUP_EXTENSION_NS));
       proveIfRequestsWait();
     }
   }

@@ -161,8 +161,10 @@ final class Lessor {
   /**
    * Begins a term as leader. Each lease gets its replicated remaining TTL, or else its whole TTL,
    * and an election timeout on top, because it could not be renewed during the election (L4).
+   *
+   * @param startupNs replaces that election timeout if it is longer
    */
-  void promote(long newTerm) {
+  void promote(long newTerm, long startupNs) {
     Check.that(term == 0 && newTerm != 0, "promoted twice", term, newTerm);
     term = newTerm;
     revocationsInFlight = 0;
@@ -171,7 +173,7 @@ final class Lessor {
     awaitsProof = false;
     lineNs = clock.nowNs();
     batchSize.begin();
-    load(timing.electionTimeoutNs());
+    load(Math.max(timing.electionTimeoutNs(), startupNs));
   }
 
   /** Ends the term. All deadlines are forgotten: only a leader may end leases. */
