@@ -60,10 +60,6 @@ final class CatalogueBench extends Workload {
       Metric.rate("Puts with catalogue", "to keys outside the catalog's prefixes");
   private final Metric putsOff =
       Metric.rate("Puts without catalogue", "alternating with the puts that have a catalog");
-  private final Metric putsKept =
-      new Metric(
-          "Puts with it, in %",
-          "as a percentage of the puts without a catalog in the same round", Unit.COUNT, true);
 
   CatalogueBench(Setup setup) {
     super(setup, Scope.OWN_MEMBERS);
@@ -108,6 +104,11 @@ final class CatalogueBench extends Workload {
             clients.describe(),
             store.data().describe(),
             ChangeProbe.PER_SECOND);
+    Metric putsKept =
+        new Metric(
+                "Puts with it, in %",
+                "as a percentage of the puts without a catalog", Unit.COUNT, true)
+            .addQuotients(100, putsOn, putsOff);
     List<Metric> metrics =
         List.of(addresses, services, gets, toDns, toStream, heap, putsOn, putsOff, putsKept);
     return section(description, metrics).withLatencies(latenciesToDns);
@@ -141,8 +142,6 @@ final class CatalogueBench extends Workload {
         Subject.awaitRest(both);
         (subject.equals(on) ? putsOn : putsOff).add(target, perSecond(subject, "put"));
       }
-      double without = Math.max(1, putsOff.values(target).get(round));
-      putsKept.add(target, 100 * putsOn.values(target).get(round) / without);
     }
   }
 

@@ -35,7 +35,6 @@ final class CatchUpBench extends RoundsWorkload {
 
   private final Metric disturbed = Metric.rate("Puts beside the watcher", "");
   private final Metric alone = Metric.rate("Puts alone", "");
-  private final Metric kept = new Metric("Share that writers keep", "", Unit.COUNT, true);
   private final Metric events = Metric.rate("Events to the watcher", "");
 
   CatchUpBench(Setup setup) {
@@ -64,13 +63,10 @@ final class CatchUpBench extends RoundsWorkload {
   void turn(Subject subject, List<Subject> all) throws IOException {
     String target = subject.name();
     Subject.awaitRest(all);
-    double without = putRate(subject);
-    alone.add(target, without);
+    alone.add(target, putRate(subject));
     Subject.awaitRest(all); // or the second phase would pay for the first one's writes
     try (KeyWatchers watch = watch(subject)) {
-      double with = putRate(subject);
-      disturbed.add(target, with);
-      kept.add(target, with / Math.max(1, without));
+      disturbed.add(target, putRate(subject));
       events.add(target, (double) watch.events() / seconds);
     }
   }
@@ -81,6 +77,9 @@ final class CatchUpBench extends RoundsWorkload {
         Text.format(
             "%s write to %s while a watcher starts %,d revisions behind.%s",
             clients.describe(), store.data().describe(), behind, cluster.describe());
+    Metric kept =
+        new Metric("Share that writers keep", "", Unit.COUNT, true)
+            .addQuotients(1, disturbed, alone);
     return section(description, List.of(disturbed, alone, kept, events))
         .withCurves(warmUp.curves());
   }

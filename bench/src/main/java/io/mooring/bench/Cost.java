@@ -77,7 +77,6 @@ final class Cost {
               false)
           .unranked();
   private final Metric busiestTime;
-  private final Metric ceiling;
   private final Metric written;
   final Metric compilerMsPerSecond = Metric.count("Compilers", "under full load");
   private final List<Double> otherWork = new ArrayList<>();
@@ -92,10 +91,6 @@ final class Cost {
     this.run = run;
     this.cpu = Metric.time("CPU time for each " + unit, "all cores, under full load");
     this.busiestTime = Metric.time("Its time for each " + unit, "CPU time of the busiest thread");
-    this.ceiling =
-        Metric.rate(
-            "Ceiling, estimated",
-            "given enough cores: the rate at which the busiest thread saturates one core");
     this.written = Metric.bytes("Written to disk", "whole machine, per " + unit);
   }
 
@@ -138,7 +133,6 @@ final class Cost {
     if (thread != null) {
       busiestThread.add(target, 100 * used.share(thread));
       busiestTime.add(target, 1e3 * thread.workMs() / count).note(target, thread.name());
-      ceiling.add(target, 1e3 * count / thread.workMs());
     }
   }
 
@@ -167,6 +161,13 @@ final class Cost {
   }
 
   List<Metric> metrics() {
+    Metric ceiling =
+        Metric.rate(
+            "Ceiling, estimated",
+            "given enough cores: the rate at which the busiest thread saturates one core");
+    busiestTime.targets().stream()
+        .filter(target -> busiestTime.figure(target) > 0)
+        .forEach(target -> ceiling.add(target, 1e6 / busiestTime.figure(target)));
     return List.of(cpu, memory, ownMemory, written, busiestThread, busiestTime, ceiling);
   }
 

@@ -23,6 +23,8 @@ import picocli.CommandLine.Option;
             + " with a small quota, and once with a large quota and a short retention period.")
 final class HistoryBench extends RoundsWorkload {
 
+  private static final String BY_SPACE = "by space";
+  private static final String BY_AGE = "by age";
   private static final int RETENTION_SECONDS = 10;
 
   @Option(
@@ -36,10 +38,6 @@ final class HistoryBench extends RoundsWorkload {
   private int seconds = 60;
 
   private final Metric replaced = Metric.rate("Instances replaced", "delete, lease grant and put");
-  private final Metric kept =
-      Metric.percent(
-          "By space, in %",
-          "as a percentage of the rate with age-based compaction in the same round");
 
   private int round;
 
@@ -56,28 +54,23 @@ final class HistoryBench extends RoundsWorkload {
         List.of(
             "--auto-compaction-by-space=false",
             "--auto-compaction-retention=" + RETENTION_SECONDS + "s");
-    double bySpace;
-    double byAge;
     if (round++ % 2 == 0) {
-      bySpace = measure(subject, "by space", forSpace);
-      byAge = measure(subject, "by age", forAge);
+      measure(subject, BY_SPACE, forSpace);
+      measure(subject, BY_AGE, forAge);
     } else {
-      byAge = measure(subject, "by age", forAge);
-      bySpace = measure(subject, "by space", forSpace);
+      measure(subject, BY_AGE, forAge);
+      measure(subject, BY_SPACE, forSpace);
     }
-    kept.add("by space", 100 * bySpace / byAge);
   }
 
-  private double measure(Subject subject, String name, List<String> flags) throws IOException {
+  private void measure(Subject subject, String name, List<String> flags) throws IOException {
     progress.now(name);
     try (ProductionRegistry registry =
         new ProductionRegistry(subject, setup, EACH_ENGINE, flags, shape())) {
       peers.add(registry.facts(name));
-      double rate = registry.bestRate(seconds);
-      replaced.add(name, rate);
+      replaced.add(name, registry.bestRate(seconds));
       warnings.addAll(registry.outcome().warnings(name));
       warnings.addAll(await(registry.clients.calls(), PATIENCE_SECONDS).warnings(name));
-      return rate;
     }
   }
 
@@ -94,6 +87,11 @@ final class HistoryBench extends RoundsWorkload {
                     + " s, after a warm-up of the same length. \"By space\" compacts to stay within"
                     + " a quota of %s; \"by age\" retains %d s of history.",
                 seconds, Unit.BYTES.format((double) shape().smallQuotaBytes()), RETENTION_SECONDS);
+    Metric kept =
+        Metric.percent("By space, in %", "as a percentage of the rate with age-based compaction");
+    if (replaced.targets().containsAll(List.of(BY_SPACE, BY_AGE)) && replaced.figure(BY_AGE) > 0) {
+      kept.add(BY_SPACE, 100 * replaced.figure(BY_SPACE) / replaced.figure(BY_AGE));
+    }
     return section(description, List.of(replaced, kept));
   }
 }

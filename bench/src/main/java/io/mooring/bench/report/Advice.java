@@ -39,7 +39,7 @@ public record Advice(Candidate choice, boolean decided, String text) {
     List<String> subjects =
         answers.stream()
             .filter(it -> !doubts.spare(it))
-            .map(it -> Verdict.withLoad(it.need().name().toLowerCase(Locale.ROOT), it, answers))
+            .map(it -> it.withLoad(it.need().name().toLowerCase(Locale.ROOT)))
             .toList();
     if (subjects.isEmpty()) {
       return this;
@@ -118,7 +118,7 @@ public record Advice(Candidate choice, boolean decided, String text) {
     for (Answer answer : answers) {
       if (answer.prefers(answer.best(), baseline.name)) {
         String lead = answer.leadOver(baseline.name).text();
-        String wish = Verdict.withLoad(answer.need().wish, answer, answers);
+        String wish = answer.withLoad(answer.need().wish);
         reasons.add("%s (%s, %s)".formatted(wish, answer.best(), lead));
       }
     }

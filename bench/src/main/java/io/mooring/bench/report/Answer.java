@@ -1,5 +1,6 @@
 package io.mooring.bench.report;
 
+import io.mooring.bench.support.Text;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -7,9 +8,10 @@ import java.util.List;
 /**
  * Which engine meets a need best under one load.
  *
- * @param ranking the engines, from the best geometric mean of their rounds to the worst
+ * @param namesLoad whether other loads report the same metric, so that texts must name this one
+ * @param ranking the engines, from the best median to the worst
  */
-record Answer(Need need, String load, Metric metric, List<String> ranking) {
+record Answer(Need need, String load, boolean namesLoad, Metric metric, List<String> ranking) {
 
   static final String NO_DIFFERENCE = "no significant difference";
 
@@ -24,11 +26,12 @@ record Answer(Need need, String load, Metric metric, List<String> ranking) {
         Need need = metric.need;
         if (need != null && metric.targets().containsAll(engines)) {
           answers.removeIf(earlier -> need.isSize() && earlier.need == need);
-          Comparator<String> bestFirst =
-              Comparator.comparing(it -> Ratio.between(metric, engines.get(0), it).value());
-          answers.add(
-              new Answer(
-                  need, section.name(), metric, engines.stream().sorted(bestFirst).toList()));
+          long loads =
+              sections.stream()
+                  .filter(other -> other.metrics().stream().anyMatch(it -> it.need == need))
+                  .count();
+          List<String> ranking = metric.ranking().stream().filter(engines::contains).toList();
+          answers.add(new Answer(need, section.name(), loads > 1, metric, ranking));
         }
       }
     }
@@ -38,6 +41,23 @@ record Answer(Need need, String load, Metric metric, List<String> ranking) {
 
   String best() {
     return ranking.get(0);
+  }
+
+  /** Returns the targets that beat the best engine but are not candidates, such as etcd. */
+  List<String> behind() {
+    return metric.ranking().stream()
+        .filter(target -> Ratio.between(metric, target, best()).value() > 1)
+        .toList();
+  }
+
+  /** Names the best engine, and any target with a better bar. */
+  String winner() {
+    return behind().isEmpty() ? best() : best() + " (behind " + Text.join(behind(), "and") + ")";
+  }
+
+  /** Adds the load to a text, if it would otherwise be ambiguous. */
+  String withLoad(String text) {
+    return namesLoad ? text + " under " + load : text;
   }
 
   /** Returns how many times as good the best engine is as another. */

@@ -67,16 +67,23 @@ public final class JsonReport {
     JsonObject leads = new JsonObject();
     for (String other : answer.ranking().subList(1, answer.ranking().size())) {
       Ratio lead = answer.leadOver(other);
-      Double high = Double.isInfinite(lead.high()) ? null : lead.high();
-      leads.put(other, JsonObject.of("ratio", lead.value(), "low", lead.low(), "high", high));
+      leads.put(
+          other,
+          JsonObject.of(
+              "ratio", finite(lead.value()), "low", lead.low(), "high", finite(lead.high())));
     }
     return new JsonObject()
         .put("need", word(answer.need()))
         .put("load", answer.load())
         .put("best", answer.best())
+        .put("behind", answer.behind())
         .put("shown", answer.hasWinner())
         .put("reliable", doubts.spare(answer))
         .put("leads", leads);
+  }
+
+  private static @Nullable Double finite(double value) {
+    return Double.isInfinite(value) ? null : value;
   }
 
   /** Only programs that read this field get it: nothing in the verdict follows from it. */

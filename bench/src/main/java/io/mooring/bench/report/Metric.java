@@ -110,10 +110,10 @@ public final class Metric {
   public Metric comparedWith(String baseline) {
     Metric copy = withTitle(title);
     copy.attempted = attempted;
-    if (!values(baseline).isEmpty() && median(baseline) > 0) {
+    if (!values(baseline).isEmpty() && figure(baseline) > 0) {
       for (String target : targets()) {
         if (!target.equals(baseline)) {
-          copy.note(target, Text.format("%.2f× %s", median(target) / median(baseline), baseline));
+          copy.note(target, Text.format("%.2f× %s", figure(target) / figure(baseline), baseline));
         }
       }
     }
@@ -147,12 +147,37 @@ public final class Metric {
 
   /** Returns the median of the rounds. The target must have values. */
   public double median(String target) {
-    List<Double> sorted = new ArrayList<>(values(target));
+    return median(values(target));
+  }
+
+  static double median(List<Double> values) {
+    List<Double> sorted = new ArrayList<>(values);
     Collections.sort(sorted);
     int middle = sorted.size() / 2;
     return sorted.size() % 2 == 1
         ? sorted.get(middle)
         : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+  }
+
+  /**
+   * Returns the median as reports print it. Every ratio divides these, so that a reader can
+   * reproduce it. The target must have values.
+   */
+  public double figure(String target) {
+    return unit.round(median(target));
+  }
+
+  /**
+   * Adds one value for each target of a divisor, unless the divisor is 0 or the dividend is
+   * missing: the quotient of their figures, multiplied by a factor.
+   */
+  public Metric addQuotients(double factor, Metric dividend, Metric divisor) {
+    for (String target : divisor.targets()) {
+      if (!dividend.values(target).isEmpty() && divisor.figure(target) > 0) {
+        add(target, factor * dividend.figure(target) / divisor.figure(target));
+      }
+    }
+    return this;
   }
 
   double lowest(String target) {

@@ -7,11 +7,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The geometric mean of the ratios of paired rounds, with its confidence interval. What slows the
- * machine for a whole round cancels out in that round's ratio.
+ * The ratio of two medians, with its confidence interval.
  *
- * <p>The interval is that of Student's t for the logarithms at 95 %, widened by the margin of a
- * {@link Need}. Only two of the four needs are noisy, so all intervals hold in nine runs of ten.
+ * <p>The interval is Student's t at 95% for the logarithms of the per-round ratios, in which
+ * anything that slows the machine for a whole round cancels out. It is widened by the margin of a
+ * {@link Need}, and always extends at least that margin to both sides of the value. Only two of the
+ * four needs are noisy, so all intervals hold in nine runs of ten.
  */
 public record Ratio(double value, double low, double high) {
 
@@ -20,13 +21,28 @@ public record Ratio(double value, double low, double high) {
 
   /** Returns how many times as good one target is as another. */
   static Ratio between(Metric metric, String one, String other) {
-    return metric.moreIsBetter
-        ? of(metric.values(one), metric.values(other), metric.need)
-        : of(metric.values(other), metric.values(one), metric.need);
+    String dividend = metric.moreIsBetter ? one : other;
+    String divisor = metric.moreIsBetter ? other : one;
+    return withInterval(
+        quotient(metric.figure(dividend), metric.figure(divisor)),
+        metric.values(dividend),
+        metric.values(divisor),
+        metric.need);
   }
 
-  /** Compares the rounds that both have, at least one. */
+  /** Compares two series that no report prints. Each has at least one round. */
   public static Ratio of(List<Double> dividends, List<Double> divisors, @Nullable Need need) {
+    double value = quotient(Metric.median(dividends), Metric.median(divisors));
+    return withInterval(value, dividends, divisors, need);
+  }
+
+  /** Two zeros are a tie. */
+  private static double quotient(double dividend, double divisor) {
+    return dividend == 0 && divisor == 0 ? 1 : dividend / divisor;
+  }
+
+  private static Ratio withInterval(
+      double value, List<Double> dividends, List<Double> divisors, @Nullable Need need) {
     int rounds = Math.min(dividends.size(), divisors.size());
     double[] logs =
         IntStream.range(0, rounds)
@@ -38,8 +54,12 @@ public record Ratio(double value, double low, double high) {
       double variance = Arrays.stream(logs).map(it -> Math.pow(it - mean, 2)).sum() / (rounds - 1);
       noise = quantile(rounds - 1) * Math.sqrt(variance / rounds);
     }
-    double width = Math.hypot(noise, need == null ? 0 : Math.log(need.margin));
-    return new Ratio(Math.exp(mean), Math.exp(mean - width), Math.exp(mean + width));
+    double margin = need == null ? 1 : need.margin;
+    double width = Math.hypot(noise, Math.log(margin));
+    return new Ratio(
+        value,
+        Math.min(value / margin, Math.exp(mean - width)),
+        Math.max(value * margin, Math.exp(mean + width)));
   }
 
   /** A round in which nothing succeeded counts as very slow, and not as infinitely slow. */
@@ -60,11 +80,17 @@ public record Ratio(double value, double low, double high) {
   }
 
   String text() {
-    return Text.format("%.2f×", value);
+    return number(value) + "×";
   }
 
   String interval() {
     String above = isShown() && low < 1.005 ? ">" : ""; // a rounded 1.00 would deny the winner
-    return Double.isInfinite(high) ? "unknown" : Text.format("%s%.2f to %.2f", above, low, high);
+    return low == 0 && Double.isInfinite(high)
+        ? "unknown"
+        : above + number(low) + " to " + number(high);
+  }
+
+  private static String number(double ratio) {
+    return Double.isInfinite(ratio) ? "∞" : Text.format("%.2f", ratio);
   }
 }

@@ -115,7 +115,7 @@ public record Section(
   private static String compared(Metric lead, String best, String other) {
     Ratio ratio = Ratio.between(lead, best, other);
     String text =
-        lead.moreIsBetter && lead.median(other) > 0
+        lead.moreIsBetter && lead.figure(other) > 0
             ? Text.format("%.1f× %s", ratio.value(), other)
             : other + " at " + lead.text(other);
     boolean unclear = lead.values(other).size() > 1 && ratio.low() <= 1 && ratio.high() >= 1;

@@ -15,27 +15,37 @@ public enum Unit {
   /** A plain number. */
   COUNT;
 
+  /** The multiple of a unit in which a value is printed. */
+  private record Scale(double factor, String suffix) {}
+
   /** Writes a value with its unit, with about three digits: {@code 1.25 ms}, {@code 61,200/s}. */
   public String format(double value) {
+    Scale scale = scale(value);
+    return number(value / scale.factor) + scale.suffix;
+  }
+
+  /** Returns the value that a reader of {@link #format} sees. */
+  double round(double value) {
+    double factor = scale(value).factor;
+    return Double.parseDouble(number(value / factor).replace(",", "")) * factor;
+  }
+
+  private Scale scale(double value) {
     return switch (this) {
-      case PER_SECOND -> number(value) + "/s";
-      case PERCENT -> number(value) + "%";
-      case COUNT -> number(value);
-      case MICROSECONDS ->
-          value < 1_000
-              ? number(value) + " µs"
-              : value < 1_000_000
-                  ? number(value / 1_000) + " ms"
-                  : number(value / 1_000_000) + " s";
-      case BYTES ->
-          value < 1_024
-              ? number(value) + " B"
-              : value < 1 << 20
-                  ? number(value / 1_024) + " KiB"
-                  : value < 1 << 30
-                      ? number(value / (1 << 20)) + " MiB"
-                      : number(value / (1 << 30)) + " GiB";
+      case PER_SECOND -> new Scale(1, "/s");
+      case PERCENT -> new Scale(1, "%");
+      case COUNT -> new Scale(1, "");
+      case MICROSECONDS -> largestScale(value, 1_000, " µs", " ms", " s");
+      case BYTES -> largestScale(value, 1_024, " B", " KiB", " MiB", " GiB");
     };
+  }
+
+  private static Scale largestScale(double value, int base, String... suffixes) {
+    int power = 0;
+    while (power < suffixes.length - 1 && value >= Math.pow(base, power + 1)) {
+      power++;
+    }
+    return new Scale(Math.pow(base, power), suffixes[power]);
   }
 
   private static String number(double value) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
 
   static final String METHOD =
-      "The lead is the ratio between the best engine and the runner-up over paired rounds, shown"
-          + " with its 95% confidence interval.";
+      "The lead is the ratio between the medians of the best engine and the runner-up, shown with"
+          + " its 95% confidence interval.";
 
   /**
    * Compares the candidates. Returns null if no need has a figure for all that are left.
@@ -45,7 +45,7 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
     List<String> winners =
         answers.stream()
             .filter(it -> it.hasWinner() && doubts.spare(it))
-            .map(it -> withLoad(it.need().title, it, answers) + ": " + it.best() + ".")
+            .map(it -> it.withLoad(it.need().title) + ": " + it.winner() + ".")
             .toList();
     if ((winners.isEmpty() && !doubts.against(answers).isEmpty())
         || answers.get(0).ranking().size() == 1) {
@@ -68,18 +68,11 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
       Ratio lead = answer.leadOver(next);
       rows.add(
           List.of(
-              withLoad(answer.need().title, answer, answers)
-                  + (doubts.spare(answer) ? "" : " (unreliable)"),
-              lead.isShown() ? answer.best() : Answer.NO_DIFFERENCE,
+              answer.withLoad(answer.need().title) + (doubts.spare(answer) ? "" : " (unreliable)"),
+              lead.isShown() ? answer.winner() : Answer.NO_DIFFERENCE,
               "%s, %s over %s".formatted(lead.text(), answer.best(), next),
               lead.interval()));
     }
     return rows;
-  }
-
-  /** Adds the load to a text, if several loads answer the same need. */
-  static String withLoad(String text, Answer answer, List<Answer> all) {
-    boolean several = all.stream().filter(it -> it.need() == answer.need()).count() > 1;
-    return several ? text + " under " + answer.load() : text;
   }
 }

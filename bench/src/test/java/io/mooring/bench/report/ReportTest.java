@@ -69,7 +69,7 @@ class ReportTest {
   @Test
   void aHeadlineHasTheFirstMetricAlone() {
     assertThat(section(RATE, MEMORY).headline())
-        .isEqualTo("Throughput: lmdb at 61,200/s, 2.1× rocksdb.");
+        .isEqualTo("Throughput: lmdb at 61,200/s, 2.0× rocksdb.");
   }
 
   @Test
@@ -155,8 +155,8 @@ class ReportTest {
           .containsSubsequence(
               "the machine was busy",
               "Highest throughput",
-              "2.06×, lmdb over rocksdb",
-              "Keep rocksdb, unless you need higher throughput (lmdb, 2.06×).",
+              "2.04×, lmdb over rocksdb",
+              "Keep rocksdb, unless you need higher throughput (lmdb, 2.04×).",
               "storage-engine: rocksdb",
               "Throughput")
           .doesNotContain("To switch", "Memory");

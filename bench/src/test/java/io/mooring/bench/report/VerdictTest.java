@@ -169,11 +169,23 @@ class VerdictTest {
   @Test
   void onlyEnginesAndOnlyFiguresThatAllHaveCount() {
     assertThat(verdict(put(speed(100, 150, 90).add("etcd", 900))).headline())
-        .isEqualTo("Highest throughput: memory.");
+        .isEqualTo("Highest throughput: memory (behind etcd).");
     assertThat(
             Verdict.of(
                 List.of(put(speed(1, 2))), ENGINES, Set.of(), new Doubts(Set.of(), Set.of()), 0))
         .isNull();
+  }
+
+  @Test
+  void aSizeNamesItsLoadIfOthersReportItToo() {
+    Section get = Section.of("get", "", List.of(size(Need.DISK, 100, 900, 900)));
+    assertThat(verdict(usual(0), get).headline()).endsWith("Least disk under get: lmdb.");
+  }
+
+  @Test
+  void aLeadOverZeroIsInfinite() {
+    assertThat(verdict(put(speed(500, 0, 0))).table().get(1))
+        .containsExactly("Highest throughput", "lmdb", "∞×, lmdb over memory", "476.19 to ∞");
   }
 
   @Test
