@@ -40,7 +40,7 @@ final class CatalogueBench extends Workload {
   private int instanceCount = 100_000;
 
   @Option(names = "--seconds", description = "Duration of each phase of a round [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   private final Latencies latenciesToDns = new Latencies("Change propagation to DNS");
 
@@ -176,7 +176,7 @@ final class CatalogueBench extends Workload {
     Mix mix = Mix.parse(operation, subject.space);
     Recorder phase = subject.run(mix, 0, seconds, Load.Progress.NONE);
     warnings.addAll(subject.failures(phase));
-    return (double) phase.succeededCalls() / seconds;
+    return phase.succeededCalls() / seconds;
   }
 
   private double perSecond(String target, DnsLoad dns, DnsLoad.Type type) throws IOException {

@@ -31,7 +31,7 @@ final class CatchUpBench extends RoundsWorkload {
   private int behind = 500_000;
 
   @Option(names = "--seconds", description = "Duration of each of the two phases of a round [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   private final Metric disturbed = Metric.rate("Puts beside the watcher", "");
   private final Metric alone = Metric.rate("Puts alone", "");
@@ -67,7 +67,7 @@ final class CatchUpBench extends RoundsWorkload {
     Subject.awaitRest(all); // or the second phase would pay for the first one's writes
     try (KeyWatchers watch = watch(subject)) {
       disturbed.add(target, putRate(subject));
-      events.add(target, (double) watch.events() / seconds);
+      events.add(target, watch.events() / seconds);
     }
   }
 
@@ -92,11 +92,11 @@ final class CatchUpBench extends RoundsWorkload {
   private double putRate(Subject subject) throws IOException {
     Recorder puts = put(subject, seconds, new Timeline(progress));
     warnings.addAll(subject.failures(puts));
-    return (double) puts.succeededCalls() / seconds;
+    return puts.succeededCalls() / seconds;
   }
 
   /** Without compaction, since the watcher needs the history. */
-  private static Recorder put(Subject subject, int seconds, Load.Progress watcher)
+  private static Recorder put(Subject subject, double seconds, Load.Progress watcher)
       throws IOException {
     return subject.load().run(Mix.parse("put", subject.space), 0, seconds, watcher);
   }

@@ -36,7 +36,7 @@ final class ChecksBench extends Workload {
   @Option(
       names = "--warm-up",
       description = "Time to run health checks before the first round [15s]")
-  private int warmUpSeconds = 15;
+  private double warmUpSeconds = 15;
 
   private final Metric probes = Metric.rate("Probes", "as counted by the instances");
   private final Metric cpu = Metric.count("CPU time, in % of a core", "all members combined");
@@ -66,7 +66,7 @@ final class ChecksBench extends Workload {
       throws IOException {
     progress.step("checks: registering instances, " + target);
     instances.register(instanceCount);
-    Waits.pause(1_000L * warmUpSeconds);
+    Waits.pause((long) (1_000 * warmUpSeconds));
     for (int round = 0; round < turns.rounds(); round++) {
       turns.announce("checks:", round, target);
       double cpuMs = ProcessUsage.of(members).cpuMs();

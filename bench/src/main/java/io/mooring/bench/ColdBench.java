@@ -27,7 +27,7 @@ final class ColdBench extends RoundsWorkload {
   private static final int ROUND_SECONDS = FIRST_SECONDS + 2;
 
   @Option(names = "--seconds", description = "Time spent warming up the load generator [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   private final Metric first = Metric.rate("First ten seconds", "puts");
   private final Metric start = Metric.rate("First two seconds", "puts");

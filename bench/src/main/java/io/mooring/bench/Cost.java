@@ -98,7 +98,7 @@ final class Cost {
    * Measures one target while the others rest, lets it settle, and returns its throughput. The time
    * in which all cores would do the work that it has left behind counts as part of the load.
    */
-  double rate(Subject subject, List<Subject> all, int seconds, boolean writes, FullLoad load)
+  double rate(Subject subject, List<Subject> all, double seconds, boolean writes, FullLoad load)
       throws IOException {
     String target = subject.name();
     Reading start = new Reading(subject, all);

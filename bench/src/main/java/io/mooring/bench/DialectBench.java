@@ -56,7 +56,7 @@ abstract sealed class DialectBench extends Workload permits EurekaBench, ConsulB
   int instances = 1_000;
 
   @Option(names = "--seconds", description = "Duration of each job in a round [3s]")
-  int seconds = 3;
+  double seconds = 3;
 
   @Option(
       names = "--jobs",

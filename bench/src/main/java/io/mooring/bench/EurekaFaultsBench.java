@@ -39,7 +39,7 @@ final class EurekaFaultsBench extends Workload {
   @Option(
       names = "--seconds",
       description = "Time to keep running after the kill; should exceed the lease TTL [120s]")
-  private int seconds = 120;
+  private double seconds = 120;
 
   private final Metric registration = Metric.time("Registration", "all instances");
   private final Metric refused = Metric.count("Heartbeats answered with 404", "");
@@ -93,7 +93,7 @@ final class EurekaFaultsBench extends Workload {
     progress.step(name() + ": killing the leader");
     int leader = cluster.leader();
     cluster.servers().kill(leader);
-    Waits.pause(1_000L * seconds);
+    Waits.pause((long) (1_000 * seconds));
     ended = true;
     HttpCalls.await(renewals);
     double privateKib = cluster.target.usage().privateKib();

@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.client.Endpoint;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.LocalServers;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class FailoverBench extends RoundsWorkload {
   private static final int AFTER_SECONDS = 2;
 
   @Option(names = "--warm-up", description = "Time to send puts before each kill [15s]")
-  private int warmUpSeconds = 15;
+  private double warmUpSeconds = 15;
 
   private final Metric outage =
       Metric.time("Without writes", "from SIGKILL to the first successful put");
@@ -48,7 +49,10 @@ final class FailoverBench extends RoundsWorkload {
         ("The leader is killed after %s s of puts from %s, on %s.%s The new leader shares the"
                 + " machine with one fewer follower.")
             .formatted(
-                warmUpSeconds, clients.describe(), store.data().describe(), cluster.describe());
+                Text.decimal(warmUpSeconds),
+                clients.describe(),
+                store.data().describe(),
+                cluster.describe());
     return section(description, List.of(outage, before, after));
   }
 
@@ -71,9 +75,9 @@ final class FailoverBench extends RoundsWorkload {
     subject.awaitWrite(servers.endpoints().get(leader)); // it has caught up
   }
 
-  private double rateInLastSecond(Subject subject, int seconds) throws IOException {
+  private double rateInLastSecond(Subject subject, double seconds) throws IOException {
     Timeline puts = new Timeline(progress);
     warnings.addAll(subject.failures(subject.put(seconds, puts)));
-    return puts.rate(seconds - 1, seconds);
+    return puts.rate(Math.max(0, seconds - 1), seconds);
   }
 }

@@ -46,7 +46,7 @@ final class FleetBench extends RoundsWorkload {
   @Option(
       names = "--seconds",
       description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
-  private int seconds;
+  private double seconds;
 
   private final NormalLoad normal = new NormalLoad(this);
   private boolean rehearsed;
@@ -101,7 +101,7 @@ final class FleetBench extends RoundsWorkload {
       normal.rehearse(subject, startNewMembers(subject, all), shape);
       rehearsed = true;
     }
-    normal.measure(subject, startNewMembers(subject, all), shape, seconds);
+    normal.measure(subject, startNewMembers(subject, all), shape, (int) Math.ceil(seconds));
   }
 
   /** Returns the connector for their clients. */
@@ -159,7 +159,7 @@ final class FleetBench extends RoundsWorkload {
    */
   private void warmUp(Subject subject, Collection<Work> jobs) throws IOException {
     List<Long> members = subject.target.processes();
-    long restingMs = WarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
+    double restingMs = WarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();
     for (int pass = 0; pass < MOST_WARM_UP_PASSES; pass++) {
       long compilerMs = ProcessUsage.compilerMs(members);
       for (Work job : jobs) {
@@ -184,7 +184,7 @@ final class FleetBench extends RoundsWorkload {
   Section report() {
     RegistryShape shape = RegistryShape.fleet(instances);
     if (normal.isEnabled()) {
-      return normal.report(shape, seconds);
+      return normal.report(shape, (int) Math.ceil(seconds));
     }
     String description =
         Text.format(

@@ -35,7 +35,7 @@ final class HistoryBench extends RoundsWorkload {
   @Option(
       names = "--seconds",
       description = "Duration of the warm-up, and of the measurement [60s]")
-  private int seconds = 60;
+  private double seconds = 60;
 
   private final Metric replaced = Metric.rate("Instances replaced", "delete, lease grant and put");
 
@@ -83,10 +83,12 @@ final class HistoryBench extends RoundsWorkload {
     String description =
         ProductionRegistry.describe(shape())
             + Text.format(
-                " Each member uses a different engine. Instances are replaced at full speed for %d"
+                " Each member uses a different engine. Instances are replaced at full speed for %s"
                     + " s, after a warm-up of the same length. \"By space\" compacts to stay within"
                     + " a quota of %s; \"by age\" retains %d s of history.",
-                seconds, Unit.BYTES.format((double) shape().smallQuotaBytes()), RETENTION_SECONDS);
+                Text.decimal(seconds),
+                Unit.BYTES.format((double) shape().smallQuotaBytes()),
+                RETENTION_SECONDS);
     Metric kept =
         Metric.percent("By space, in %", "as a percentage of the rate with age-based compaction");
     if (replaced.targets().containsAll(List.of(BY_SPACE, BY_AGE)) && replaced.figure(BY_AGE) > 0) {

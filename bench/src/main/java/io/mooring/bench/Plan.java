@@ -46,6 +46,17 @@ final class Plan {
   private static final Map<String, String> PRODUCTION_DEFAULTS =
       Map.of("--members", "3", "--keys", "100000");
 
+  private static final Map<String, String> QUICK_DEFAULTS =
+      Map.of("--warm-up", "3s", "--seconds", "0.5s", "--rounds", "3");
+
+  /** Replaces the large default stores. It has just enough records to compare disk usage. */
+  private static final Map<String, String> QUICK_STORE = Map.of("--keys", "80000");
+
+  private static final String QUICK_LIMITS =
+      "A quick run shows only large differences. It can't tell steady-state throughput, tail"
+          + " latency or RAM usage, or how a large store behaves, because it ends before the JIT"
+          + " compiler has warmed up.%s Run without --quick before you decide.";
+
   private final Program program;
   private final List<String> loads;
 
@@ -79,6 +90,10 @@ final class Plan {
           "This build does not know its commit, so the report cannot name it. To publish results,"
               + " build Mooring from a Git checkout with git on the PATH.");
     }
+    if (run.isQuick()) {
+      String bias = run.etcd() == null ? "" : " That favors etcd, which has no JIT compiler.";
+      warnings.add(QUICK_LIMITS.formatted(bias));
+    }
     boolean logsIn = !run.endpoints().isEmpty();
     credentials = logsIn || run.like() != null ? login.credentials(logsIn) : Credentials.NONE;
     loads = new ArrayList<>(named);
@@ -88,8 +103,11 @@ final class Plan {
     }
     // A running server gets no large store unless it is asked for.
     boolean isRegistry = named.isEmpty() && run.endpoints().isEmpty();
+    boolean hasLargeStore = isRegistry || run.isProduction();
     Arguments complete =
         arguments
+            .withDefaults(run.isQuick() ? QUICK_DEFAULTS : Map.of())
+            .withDefaults(run.isQuick() && hasLargeStore ? QUICK_STORE : Map.of())
             .withDefaults(run.isProduction() ? PRODUCTION_DEFAULTS : Map.of())
             .withDefaults(isRegistry ? REGISTRY_DEFAULTS : Map.of());
     Map<Path, Dataset> backups = new HashMap<>();
@@ -144,6 +162,12 @@ final class Plan {
   private void checkScope(Workload load, Setup setup) {
     if (run.isProduction() && !load.suitsProduction) {
       throw new IllegalArgumentException(load.name() + " does not support --production");
+    }
+    if (run.isQuick() && !load.suitsQuick) {
+      throw new IllegalArgumentException(
+          ("--quick supports only request mixes, watch and size; for the options that shorten %s,"
+                  + " see `mooring help bench %s`")
+              .formatted(load.name(), load.name()));
     }
     boolean hasRunningServer = !run.endpoints().isEmpty();
     if (load.scope.startsOwnMembers()

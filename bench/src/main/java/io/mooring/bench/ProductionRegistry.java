@@ -90,7 +90,7 @@ final class ProductionRegistry implements AutoCloseable {
   }
 
   /** Returns how many instances are replaced in a second, after a warm-up of the same length. */
-  double bestRate(int seconds) throws IOException {
+  double bestRate(double seconds) throws IOException {
     await(clients.reregisterAtOnce(during(seconds)), seconds + PATIENCE_SECONDS);
     long beganNs = System.nanoTime();
     long replaced = await(clients.reregisterAtOnce(during(seconds)), seconds + PATIENCE_SECONDS);

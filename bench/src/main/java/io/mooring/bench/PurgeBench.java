@@ -14,7 +14,6 @@ import io.mooring.bench.support.Text;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,10 +38,10 @@ final class PurgeBench extends RoundsWorkload {
   @Option(
       names = "--seconds",
       description = "Duration of the baseline, and of the measurement after each operation [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   @Option(names = "--warm-up", description = "Time to send puts before the first round [15s]")
-  private int warmUpSeconds = 15;
+  private double warmUpSeconds = 15;
 
   private final Latencies latencies = new Latencies("Puts during the delete and the compaction");
   private final Metric alone = Metric.time("Slowest put alone", "");
@@ -123,7 +122,7 @@ final class PurgeBench extends RoundsWorkload {
     }
   }
 
-  private Recorder put(Subject subject, int seconds, Load.Progress watcher) throws IOException {
+  private Recorder put(Subject subject, double seconds, Load.Progress watcher) throws IOException {
     Recorder puts =
         subject.load().run(Mix.parse("put", subject.space), putsPerSecond(), seconds, watcher);
     warnings.addAll(subject.failures(puts));
@@ -154,7 +153,7 @@ final class PurgeBench extends RoundsWorkload {
                       succeeded = failure == null;
                     });
       }
-      long afterNs = TimeUnit.SECONDS.toNanos(seconds);
+      long afterNs = (long) (seconds * 1e9);
       return answeredNs != 0 && System.nanoTime() - answeredNs > afterNs;
     }
   }

@@ -94,7 +94,7 @@ sealed class QuietBench extends RoundsWorkload {
   private int rate;
 
   @Option(names = "--idle", description = "Time the members idle before clients connect [60s]")
-  private int idleSeconds = 60;
+  private double idleSeconds = 60;
 
   @Option(names = "--seconds", description = "Duration of the renewals and restarts [180s]")
   private int seconds = 180;
@@ -182,11 +182,11 @@ sealed class QuietBench extends RoundsWorkload {
     RegistryShape shape = shape();
     Schedule schedule = Schedule.of(seconds);
     return Text.format(
-        "New members idle for %d s. Then %,d clients that imitate %s register %,d instances of %,d"
+        "New members idle for %s s. Then %,d clients that imitate %s register %,d instances of %,d"
             + " services with a lease TTL of %d s, and start %,d watchers of one service each. For"
             + " %d s they renew their leases while %,d instances per second restart.%s \"Early\" is"
             + " %d to %d s into that period, and \"late\" is its last %d s.",
-        idleSeconds,
+        Text.decimal(idleSeconds),
         shape.clients(),
         shape.style() == RegistryShape.Style.GO
             ? "etcd's Go client, with connections to all members,"
@@ -248,10 +248,11 @@ sealed class QuietBench extends RoundsWorkload {
   /** Returns the use in the first and in the last seconds without clients. */
   private List<UsageMeter.Reading> idle(LocalServers servers) throws IOException {
     progress.now("idle");
-    long windowMs = Math.min(IDLE_WINDOW_SECONDS * 1_000L, idleSeconds * 500L);
+    long idleMs = (long) (1_000 * idleSeconds);
+    long windowMs = Math.min(IDLE_WINDOW_SECONDS * 1_000L, idleMs / 2);
     UsageMeter meter = new UsageMeter(servers.processes());
     List<UsageMeter.Reading> readings = new ArrayList<>();
-    for (long ms : List.of(windowMs, idleSeconds * 1_000L - 2 * windowMs, windowMs)) {
+    for (long ms : List.of(windowMs, idleMs - 2 * windowMs, windowMs)) {
       Waits.pause(ms);
       readings.add(meter.read(servers.processes()));
     }

@@ -34,7 +34,7 @@ final class RegisterBench extends RoundsWorkload {
   private int watchers = 200;
 
   @Option(names = "--seconds", description = "Duration of the updates after registration [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   private final Latencies latencies = new Latencies("Event delivery to the last watcher");
   private final Metric register =

@@ -3,6 +3,7 @@ package io.mooring.bench;
 import io.mooring.bench.load.Load;
 import io.mooring.bench.report.Metric;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.support.Waits;
 import io.mooring.bench.target.LocalServers;
 import java.io.IOException;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Option;
 final class RestartBench extends RoundsWorkload {
 
   @Option(names = "--seconds", description = "Time to send puts before the kill [3s]")
-  private int seconds = 3;
+  private double seconds = 3;
 
   private final Metric killed =
       Metric.time(
@@ -50,7 +51,11 @@ final class RestartBench extends RoundsWorkload {
   Section report() {
     String description =
         "All members were killed right after %s s of puts from %s. The store holds %s.%s"
-            .formatted(seconds, clients.describe(), store.data().describe(), cluster.describe());
+            .formatted(
+                Text.decimal(seconds),
+                clients.describe(),
+                store.data().describe(),
+                cluster.describe());
     return section(description, List.of(killed, rested));
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.bench;
 
+import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.transfer.HeapLimit;
 import io.mooring.bench.Plan.Step;
 import io.mooring.bench.load.Dataset;
@@ -10,6 +11,7 @@ import io.mooring.bench.report.Doubts;
 import io.mooring.bench.report.Growth;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.report.Section;
+import io.mooring.bench.report.Unit;
 import io.mooring.bench.report.Verdict;
 import io.mooring.bench.target.Machine;
 import java.nio.file.Path;
@@ -31,6 +33,12 @@ final class Results {
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm 'UTC'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /**
+   * An idle engine leaves small writes unflushed, and merging its write backlog leaves unused space
+   * in its files. With less data than one backlog, those decide the comparison of database sizes.
+   */
+  private static final long MIN_COMPARABLE_BYTES = EngineConfig.DEFAULT_MAX_BACKLOG_BYTES;
 
   /** A load on the servers of a step. */
   private record Measurement(Step step, Workload load) {}
@@ -71,6 +79,12 @@ final class Results {
           ("The data directory (%s) is on a RAM disk, where fsync is free. Use"
                   + " --data-dir to choose a real disk.")
               .formatted(directory));
+    }
+    if (plan.steps.get(0).setup().store().totalBytes() < MIN_COMPARABLE_BYTES) {
+      doubts.add(Doubt.SMALL_STORE);
+    }
+    if (plan.run.isQuick()) {
+      doubts.add(Doubt.QUICK_RUN);
     }
     String current = observed == null ? EngineChoice.DEFAULT_ENGINE : observed.engine();
     for (EngineChoice choice : plan.engines) {
@@ -141,6 +155,14 @@ final class Results {
     }
     @Nullable String growing = plan.arguments.growing();
     List<Section> plain = growing == null ? List.copyOf(sections.values()) : List.of();
+    @Nullable Verdict verdict =
+        Verdict.of(plain, engines, lostTargets, new Doubts(allDoubts, rising), heapMib());
+    if (verdict != null && verdict.isAffectedBy(Doubt.SMALL_STORE)) {
+      allWarnings.add(
+          ("With less than %s of data, database sizes mostly reflect fixed overhead and"
+                  + " unflushed writes. Load more keys to compare disk usage.")
+              .formatted(Unit.BYTES.format((double) MIN_COMPARABLE_BYTES)));
+    }
     return new Report(
         TIME.format(Instant.now()),
         complete,
@@ -151,7 +173,7 @@ final class Results {
         List.copyOf(targets.values()),
         plain,
         growing == null ? List.of() : growth(growing, sections),
-        Verdict.of(plain, engines, lostTargets, new Doubts(allDoubts, rising), heapMib()),
+        verdict,
         allWarnings);
   }
 

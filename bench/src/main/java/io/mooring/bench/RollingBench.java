@@ -30,7 +30,7 @@ final class RollingBench extends RoundsWorkload {
   @Option(
       names = "--warm-up",
       description = "Time under full load; its second half determines peak throughput [16s]")
-  private int fullSeconds = 16;
+  private double fullSeconds = 16;
 
   private final Metric slowest = Metric.rate("Slowest second", "requests");
   private final Metric offered = Metric.rate("Offered", "half of peak throughput");

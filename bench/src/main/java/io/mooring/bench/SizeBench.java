@@ -42,6 +42,7 @@ final class SizeBench extends Workload {
   SizeBench(Setup setup) {
     super(setup, Scope.STARTED_SERVERS);
     uses(store, clients, members);
+    suitsQuick = true;
     unusedOptions.add("--distribution");
   }
 

@@ -37,7 +37,7 @@ final class SizingBench extends RoundsWorkload {
   @Option(
       names = "--seconds",
       description = "Duration of the warm-up, and of the measurement [30s]")
-  private int seconds = 30;
+  private double seconds = 30;
 
   private final Metric heap =
       Metric.bytes("Live heap", "with all clients connected, before there is any history");
@@ -116,9 +116,9 @@ final class SizingBench extends RoundsWorkload {
     String description =
         ProductionRegistry.describe(shape())
             + Text.format(
-                " Instances are then replaced at full speed for %d s, after a warm-up of the same"
+                " Instances are then replaced at full speed for %s s, after a warm-up of the same"
                     + " length. Sizes are for the largest member.",
-                seconds);
+                Text.decimal(seconds));
     return section(description, List.of(heap, catalogue, memory, diskAtRest, disk, replaced))
         .withDetails(List.of(data));
   }

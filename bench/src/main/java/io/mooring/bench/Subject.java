@@ -39,6 +39,7 @@ final class Subject implements AutoCloseable {
   private static final int POLL_MS = 50;
   private static final int REST_STEP_MS = 200;
   private static final int MOST_REST_MS = 3_000;
+  private static final int MAX_FLUSH_WAITS = 5;
 
   /** After so long without a write, an engine writes out all that it has held back. */
   private static final int IDLE_MS = 1_000;
@@ -136,10 +137,25 @@ final class Subject implements AutoCloseable {
     long tookNs = System.nanoTime() - startNs;
 
     if (loadedFiles == null && target instanceof LocalServers servers) {
-      awaitRest(List.of(this));
-      loadedFiles = servers.diskUse(setup.store().totalBytes());
+      loadedFiles = settledFiles(servers);
     }
     return tookNs;
+  }
+
+  /** Measures the files once they stop changing. An engine flushes only after an idle period. */
+  private DiskUse settledFiles(LocalServers servers) throws IOException {
+    long dataBytes = setup.store().totalBytes();
+    DiskUse files = servers.diskUse(dataBytes);
+    for (int i = 0; i < MAX_FLUSH_WAITS; i++) {
+      double before = files.engineBytes();
+      Waits.pause(IDLE_MS);
+      awaitRest(List.of(this));
+      files = servers.diskUse(dataBytes);
+      if (Double.compare(files.engineBytes(), before) == 0) {
+        break;
+      }
+    }
+    return files;
   }
 
   /** Ends the target's part in the benchmark, and returns the reason for the user. */
@@ -172,7 +188,7 @@ final class Subject implements AutoCloseable {
   }
 
   /** Puts random keys as fast as the target answers. */
-  Recorder put(int seconds, Load.Progress watcher) throws IOException {
+  Recorder put(double seconds, Load.Progress watcher) throws IOException {
     return run(Mix.parse("put", space), 0, seconds, watcher);
   }
 

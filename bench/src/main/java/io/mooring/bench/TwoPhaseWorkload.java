@@ -31,7 +31,7 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   @Option(
       names = "--seconds",
       description = "Duration of each of the two phases of a round [1s or less]")
-  int seconds = 1;
+  double seconds = 1;
 
   @Option(
       names = "--rounds",
@@ -55,6 +55,7 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
     this.throughput = throughput.answering(Need.SPEED);
     this.cost = new Cost(unit, setup.run());
     uses(store, cluster, compaction, warmUp);
+    suitsQuick = true;
     warmUp.prefer(WARM_UP_SECONDS);
     warmUp.judgeAlsoBy(throughput, cost.compilerMsPerSecond);
   }
@@ -82,7 +83,8 @@ abstract class TwoPhaseWorkload extends RoundsWorkload {
   final void measure(List<Subject> subjects) throws IOException {
     Turns.once(subjects, Subject::compactAll); // the history of the warm-up is no turn's work
     Subject.awaitRest(subjects);
-    int rehearsals = Math.min(MOST_REHEARSALS, warmUp.mostSeconds() / (4 * seconds));
+    double turnBudget = 4 * Math.max(1, seconds); // settling takes as long after a shorter phase
+    int rehearsals = Math.min(MOST_REHEARSALS, (int) (warmUp.mostSeconds() / turnBudget));
     double leftSeconds = SECONDS_WITH_START - (double) progress.elapsedSeconds() / subjects.size();
     leftSeconds = Math.max(LEAST_SECONDS, Math.min(USUAL_SECONDS, leftSeconds));
     boolean compiling = true;

@@ -38,7 +38,8 @@ public final class Usage {
       Benchmark the storage engines, or any server with the etcd v3 API, on this machine and \
       write an HTML report. The default workload is the request mix of a service registry.
 
-      Compare the storage engines (about five minutes):
+      Compare the storage engines roughly (about a minute) or thoroughly (about five):
+        mooring bench --quick
         mooring bench
       Compare with etcd, on one member or with production settings under normal load:
         mooring bench --against etcd

@@ -6,6 +6,7 @@ import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Ratio;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.report.Unit;
+import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
 import io.mooring.bench.target.Target;
 import java.io.IOException;
@@ -52,7 +53,7 @@ final class WarmUp {
       names = "--warm-up",
       description =
           "Maximum warm-up time; ends early once throughput stops rising [${DEFAULT-VALUE}s]")
-  private int mostSeconds = 24;
+  private Number mostSeconds = 24; // a double would appear in the help as 24.0
 
   private final Progress progress;
   private final Map<String, List<Double>> curves = new LinkedHashMap<>();
@@ -70,8 +71,8 @@ final class WarmUp {
     mostSeconds = usualSeconds;
   }
 
-  int mostSeconds() {
-    return mostSeconds;
+  double mostSeconds() {
+    return mostSeconds.doubleValue();
   }
 
   /** Warms up one target. */
@@ -190,7 +191,8 @@ final class WarmUp {
             + " speed.";
     return stillRising().isEmpty()
         ? List.of()
-        : List.of(warning.formatted(String.join(", ", stillRising()), mostSeconds * 4));
+        : List.of(
+            warning.formatted(String.join(", ", stillRising()), Text.decimal(mostSeconds() * 4)));
   }
 
   /** Decides whether the rate still rises, from the mean of the last seconds and those before. */
@@ -214,10 +216,10 @@ final class WarmUp {
 
     @Override
     public boolean mayStop(double elapsedSeconds, long succeeded) {
-      if (ended || elapsedSeconds > mostSeconds) {
+      meanRate = succeeded / Math.min(elapsedSeconds, mostSeconds());
+      if (ended || elapsedSeconds > mostSeconds()) {
         return false;
       }
-      meanRate = succeeded / elapsedSeconds;
       if (elapsedSeconds * 1_000 >= (curve.size() + 1) * STEP_MS) {
         curve.add((succeeded - stepCount) / (elapsedSeconds - stepStart));
         stepStart = elapsedSeconds;

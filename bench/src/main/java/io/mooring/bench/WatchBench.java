@@ -108,7 +108,7 @@ final class WatchBench extends TwoPhaseWorkload {
   }
 
   private FanOut.Outcome run(
-      Subject subject, FanOut fanOut, double perSecond, int length, Load.Progress watcher)
+      Subject subject, FanOut fanOut, double perSecond, double length, Load.Progress watcher)
       throws IOException {
     String target = subject.name();
     FanOut.Outcome outcome = fanOut.run(perSecond, length, subject.compacting(length, watcher));

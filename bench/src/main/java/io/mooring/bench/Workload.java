@@ -77,6 +77,9 @@ abstract class Workload {
   /** Whether its clients use TLS, and log in again after a member has restarted. */
   boolean suitsProduction;
 
+  /** Whether the options that {@code --quick} sets make it short. */
+  boolean suitsQuick;
+
   final Scope scope;
   private final List<Object> groups = new ArrayList<>();
 

@@ -13,6 +13,8 @@ import io.mooring.bench.load.Mix;
 import io.mooring.bench.options.EngineChoice;
 import io.mooring.bench.options.Program;
 import io.mooring.bench.report.JsonReport;
+import io.mooring.bench.report.Metric;
+import io.mooring.bench.report.Need;
 import io.mooring.bench.report.Section;
 import io.mooring.bench.target.Recipients;
 import io.vertx.core.json.JsonArray;
@@ -160,13 +162,24 @@ class PlanTest {
     "--keys 50, 50, records, 10000, true, 1, 4",
     "--production, 100000, records, 10000, true, 3, 4",
     "--production put, 100000, random, 200, false, 3, 4",
+    "--quick, 80000, records, 10000, true, 1, 4",
+    "--quick --keys 50, 50, records, 10000, true, 1, 4",
+    "--quick --production, 80000, records, 10000, true, 3, 4",
+    "--quick put, 10000, random, 200, false, 1, 4",
+    "put --compaction 0.5s, 10000, random, 200, false, 1, 0.5",
     "put, 10000, random, 200, false, 1, 4",
     "put --versions 2, 10000, random, 200, false, 1, 0",
     "--endpoints a, 10000, random, 200, false, 1, 0",
     "--endpoints a --engines lmdb, 10000, random, 200, false, 1, 0"
   })
   void theDefaultsFollowTheKindOfRun(
-      String line, int keys, String values, int leases, boolean leased, int members, int period) {
+      String line,
+      int keys,
+      String values,
+      int leases,
+      boolean leased,
+      int members,
+      double period) {
     Setup setup = setup(line);
     assertThat(setup.space().count()).isEqualTo(keys);
     assertThat(setup.space().data().describe()).contains(values);
@@ -256,6 +269,64 @@ class PlanTest {
   @CsvSource({"'', 14", "watch, 14", "put --rounds 5, 5", "put --seconds 20, 3", "restart, 3"})
   void theRoundsFitTheTimeUnlessTheyAreGiven(String line, int rounds) {
     assertThat(parse(line).steps.get(0).workloads().get(0).turns.rounds()).isEqualTo(rounds);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--quick, 3, 0.5, 3",
+    "watch --quick --rounds 5, 3, 0.5, 5",
+    "--quick --seconds 0.25 --warm-up 1.5s, 1.5, 0.25, 3"
+  })
+  void explicitOptionsOverrideAQuickRun(String line, double warmUp, double seconds, int rounds) {
+    Plan plan = parse(line);
+    TwoPhaseWorkload load = (TwoPhaseWorkload) plan.steps.get(0).workloads().get(0);
+    assertThat(load.warmUp.mostSeconds()).isEqualTo(warmUp);
+    assertThat(load.seconds).isEqualTo(seconds);
+    assertThat(load.turns.rounds()).isEqualTo(rounds);
+    assertThat(plan.ignored).isEmpty();
+    assertThat(plan.warnings).singleElement().asString().contains("can't tell");
+  }
+
+  @Test
+  void everyWorkloadAcceptsFractionalDurations() {
+    for (Workload load : Workloads.all(setup(""))) {
+      String members = load.scope.startsOwnMembers() ? "" : " --members 3";
+      Plan plan = parse(load.name() + members + " --seconds 0.5s --warm-up 0.5s --idle 0.5s");
+      assertThat(sections(plan).get(0).description()).doesNotContain(" 0 s", ".0 s");
+      assertThat(load.report().description()).doesNotContain(".0 s");
+    }
+    assertThat(sections(parse("restart overload --seconds 1.5s")))
+        .extracting(Section::description)
+        .satisfiesExactly(
+            restart -> assertThat(restart).contains("after 1.5 s"),
+            overload -> assertThat(overload).contains("for 2 s"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"--keys 2000, small_store", "--quick, quick_run", "'', ''"})
+  void sizesAreUnreliableForASmallStoreOrAQuickRun(String line, String doubts) {
+    Plan plan = parse(line);
+    Results results = new Results(plan, "", "");
+    Plan.Step step = plan.steps.get(0);
+    results.begin(
+        step,
+        new Workload(step.setup(), Workload.Scope.ANY_SERVER) {
+          @Override
+          Section report() {
+            List<Metric> sizes =
+                Stream.of(Need.MEMORY, Need.DISK)
+                    .map(need -> Metric.bytes("", "").answering(need))
+                    .toList();
+            ENGINES.forEach(engine -> sizes.forEach(size -> size.add(engine, 1)));
+            return Section.of("size", "", sizes);
+          }
+        });
+    results.finish();
+    JsonObject json = new JsonObject(JsonReport.of(results.report()));
+    assertThat(json.getJsonObject("verdict").getJsonArray("doubts").encode())
+        .isEqualTo(doubts.isEmpty() ? "[]" : "[\"" + doubts + "\"]");
+    assertThat(json.getJsonArray("warnings").encode().contains("unflushed"))
+        .isEqualTo(doubts.equals("small_store"));
   }
 
   @Test
@@ -353,7 +424,8 @@ class PlanTest {
         "restart --production   | restart does not support --production",
         "checks --members 3     | checks starts its own Mooring members",
         "--engines rocksdb:zstd | --engines: settings must have the form NAME=VALUE",
-        "--seconds 1.5s         | --seconds: must be a whole number of seconds",
+        "--seconds 0.01s        | --seconds: must be a duration from 0.1s to 1h",
+        "--quick soak           | --quick supports only request mixes, watch and size",
         "--value-size 2MiB      | --value-size: must be from 10 to 1MiB",
         "--values text          | --values: must be random or records",
         "range-21 --from pom.xml | at least that many: the backup has 20",

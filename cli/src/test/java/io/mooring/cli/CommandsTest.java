@@ -55,7 +55,7 @@ class CommandsTest {
           bench --speed 3               | 1 | unknown flag --speed
           bench --keys                  | 1 | flag --keys needs a value
           bench -keys=many              | 1 | --keys: must be an integer
-          bench --seconds 500ms         | 1 | --seconds: must be a whole number of seconds
+          bench --seconds 50ms          | 1 | --seconds: must be a duration from 0.1s to 1h
           bench --from pom.xml          | 1 | pom.xml: not a backup: it is a text file
           bench --from /none            | 1 | --from: /none: no such file
           sim 5                         | 2 | unexpected argument "5"

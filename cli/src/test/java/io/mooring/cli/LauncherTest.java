@@ -109,6 +109,8 @@ class LauncherTest {
     for (String line : List.of("--version", "get a", "cluster status", "bench --help")) {
       run("", line.split(" ", -1));
     }
+    run("", "bench", "--quick");
+    run("", "bench", "put", "--quick", "--keys=100");
     run("off", "bench");
     assertThat(trainings()).isEmpty();
     assertThat(run("", "bench")).contains(USES_ARCHIVE);

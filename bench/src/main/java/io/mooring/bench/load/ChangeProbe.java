@@ -77,7 +77,7 @@ public final class ChangeProbe implements AutoCloseable {
   }
 
   /** Makes the changes of some seconds. */
-  public Latencies run(int seconds) throws IOException {
+  public Latencies run(double seconds) throws IOException {
     Latencies latencies = new Latencies(new Histogram(3), new Histogram(3));
     for (int i = 0; i < seconds * PER_SECOND; i++) {
       int instance = random.nextInt(instances.count());

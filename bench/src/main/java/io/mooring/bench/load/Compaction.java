@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Compaction {
   private final Connector admin;
-  private final int wantedSeconds;
+  private final double wantedSeconds;
   private final Set<String> problems = ConcurrentHashMap.newKeySet();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
@@ -28,7 +28,7 @@ public final class Compaction {
   private long compactedRevision;
 
   /** Creates the compaction of one store, with a period of about so many seconds; 0 for none. */
-  public Compaction(Connector admin, int wantedSeconds) {
+  public Compaction(Connector admin, double wantedSeconds) {
     this.admin = admin;
     this.wantedSeconds = wantedSeconds;
   }

@@ -208,7 +208,7 @@ public final class Registry implements AutoCloseable {
   }
 
   /** Changes instances at a fixed rate for some time; the future completes at its end. */
-  public CompletableFuture<Void> change(int perSecond, int seconds) {
+  public CompletableFuture<Void> change(int perSecond, double seconds) {
     return atRate(
         perSecond,
         seconds,
@@ -478,8 +478,8 @@ public final class Registry implements AutoCloseable {
   }
 
   /** Runs an action at even intervals, each at its own time, which it is given. */
-  private CompletableFuture<Void> atRate(int perSecond, int seconds, LongConsumer action) {
-    return atRate(perSecond, count -> count == (long) perSecond * seconds, action);
+  private CompletableFuture<Void> atRate(int perSecond, double seconds, LongConsumer action) {
+    return atRate(perSecond, count -> count >= Math.round(perSecond * seconds), action);
   }
 
   private CompletableFuture<Void> atRate(int perSecond, LongPredicate isLast, LongConsumer action) {

@@ -1,17 +1,18 @@
 package io.mooring.bench.options;
 
+import io.mooring.bench.support.Text;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** How often the benchmark compacts the servers that it has started. */
 public final class CompactionOptions {
-  private static final int USUAL_SECONDS = 4;
+  private static final double USUAL_SECONDS = 4;
 
   @Option(
       names = "--compaction",
       description = "Approximate compaction interval, or off [4s; off with --versions]")
-  private @Nullable Integer seconds;
+  private @Nullable Double seconds;
 
   private final RunOptions run;
   private final StoreOptions store;
@@ -22,7 +23,7 @@ public final class CompactionOptions {
   }
 
   /** Returns the period; 0 for no compaction. */
-  public int seconds() {
+  public double seconds() {
     if (!run.endpoints().isEmpty()) {
       return 0; // its history belongs to its users, and the targets beside it get the same load
     }
@@ -34,6 +35,6 @@ public final class CompactionOptions {
     return seconds() == 0
         ? " Compaction is off."
         : " Compaction runs about every %s s, and at least once during or after each phase."
-            .formatted(seconds());
+            .formatted(Text.decimal(seconds()));
   }
 }

@@ -22,6 +22,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class Converters {
 
+  private static final Duration SHORTEST = Duration.ofMillis(100);
   private static final Duration LONGEST = Duration.ofHours(1);
   private static final Duration LONGEST_DELAY = Duration.ofMillis(100);
   private static final EngineOption<Long> SIZE = EngineOption.bytes("size", "", 10, 1 << 20);
@@ -67,7 +68,10 @@ final class Converters {
       case "--members" -> number(1, 7);
       case "--rounds" -> number(1, 100);
       case "--threads" -> number(1, 64);
-      case "--seconds", "--warm-up", "--idle" -> new Type("TIME", this::seconds);
+      case "--seconds", "--warm-up", "--idle" ->
+          declared == int.class
+              ? new Type("TIME", text -> (int) Math.ceil(seconds(text)))
+              : new Type("TIME", this::seconds);
       case "--peer-delay" -> new Type("TIME", this::delayNs);
       case "--compaction" -> new Type("TIME", text -> text.equals("off") ? 0 : seconds(text));
       case "--value-size" -> new Type("SIZE", text -> SIZE.parse(text).intValue());
@@ -115,17 +119,16 @@ final class Converters {
         "must be %s or %s".formatted(String.join(", ", words), last));
   }
 
-  /** A time of whole seconds, written as a duration or as their number. */
-  private int seconds(String text) {
-    @Nullable Duration time = program.duration(text.matches("[0-9]+") ? text + "s" : text);
-    if (time == null
-        || time.toSeconds() < 1
-        || time.compareTo(LONGEST) > 0
-        || time.toNanosPart() > 0) {
-      throw new IllegalArgumentException(
-          "must be a whole number of seconds from 1s to 1h, such as 5s or 2m");
+  /**
+   * Parses a duration or a number of seconds. A workload that samples once per second declares its
+   * option as an {@code int}, and gets the next whole second.
+   */
+  private double seconds(String text) {
+    @Nullable Duration time = program.duration(text.matches("[0-9.]+") ? text + "s" : text);
+    if (time == null || time.compareTo(SHORTEST) < 0 || time.compareTo(LONGEST) > 0) {
+      throw new IllegalArgumentException("must be a duration from 0.1s to 1h, such as 0.5s or 2m");
     }
-    return (int) time.toSeconds();
+    return time.toNanos() / 1e9;
   }
 
   private long delayNs(String text) {

@@ -31,6 +31,13 @@ public final class RunOptions {
   private @Nullable Path etcd;
 
   @Option(
+      names = "--quick",
+      description =
+          "Get a rough comparison in about a minute, with 80000 keys, a 3s warm-up and three rounds"
+              + " of 0.5s phases. Other options override these values")
+  private boolean quick;
+
+  @Option(
       names = "--production",
       description =
           "Use three members with TLS, authentication, the registry preset and 100000 keys")
@@ -79,6 +86,10 @@ public final class RunOptions {
   /** Returns the engines that were named; empty if none was. */
   public List<EngineChoice> engines() {
     return engines;
+  }
+
+  public boolean isQuick() {
+    return quick;
   }
 
   public boolean isProduction() {

@@ -8,6 +8,8 @@ public enum Doubt {
   ONE_ROUND("only one round was run"),
   WARMING_UP("engines were still warming up"),
   BUSY_MACHINE("the machine was busy"),
+  SMALL_STORE("the store was too small"),
+  QUICK_RUN("this was a quick run"),
   LOST_CANDIDATE("an engine could not be measured"),
   INTERRUPTED("the run was interrupted");
 

@@ -30,6 +30,8 @@ public record Doubts(Set<Doubt> all, Set<String> rising) {
     return switch (doubt) {
       case LOST_CANDIDATE, INTERRUPTED -> true;
       case ONE_ROUND, BUSY_MACHINE -> timed;
+      case SMALL_STORE -> answer.need() == Need.DISK;
+      case QUICK_RUN -> answer.need() == Need.MEMORY;
       case WARMING_UP -> timed && couldBeOvertaken(answer);
     };
   }

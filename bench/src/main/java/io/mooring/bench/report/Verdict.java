@@ -40,6 +40,11 @@ public record Verdict(List<Answer> answers, Doubts doubts, Advice advice) {
     return new Verdict(answers, doubts, advice);
   }
 
+  /** Whether a doubt makes any answer unreliable. */
+  public boolean isAffectedBy(Doubt doubt) {
+    return doubts.against(answers).contains(doubt);
+  }
+
   /** Names the winners, or says why the run is bad. */
   String headline() {
     List<String> winners =

@@ -1,5 +1,6 @@
 package io.mooring.bench.support;
 
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 
@@ -11,6 +12,11 @@ public final class Text {
   @SuppressWarnings("AnnotateFormatMethod") // the annotation is no dependency of this module
   public static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
+  }
+
+  /** Formats a number without trailing zeros, as in "3" or "0.5". */
+  public static String decimal(double value) {
+    return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
   }
 
   /** Joins words as in "a, b and c". */

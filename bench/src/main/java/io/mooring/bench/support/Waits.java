@@ -23,13 +23,13 @@ public final class Waits {
   private Waits() {}
 
   /** Returns a result, or throws with the message of its failure. */
-  public static <T> T await(Future<T> future, int seconds) throws IOException {
+  public static <T> T await(Future<T> future, double seconds) throws IOException {
     try {
-      return future.get(seconds, TimeUnit.SECONDS);
+      return future.get((long) (seconds * 1e9), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     } catch (TimeoutException e) {
-      throw new IOException("the server did not respond within " + seconds + " s", e);
+      throw new IOException("the server did not respond within " + Text.decimal(seconds) + " s", e);
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);
     }
@@ -52,8 +52,8 @@ public final class Waits {
   }
 
   /** Returns a condition for further jobs, which holds for some seconds from now. */
-  public static IntPredicate during(int seconds) {
-    long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+  public static IntPredicate during(double seconds) {
+    long endNs = System.nanoTime() + (long) (seconds * 1e9);
     return job -> System.nanoTime() - endNs < 0;
   }
 

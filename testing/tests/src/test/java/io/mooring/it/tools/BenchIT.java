@@ -108,8 +108,8 @@ class BenchIT {
               "--like=" + url,
               "--clients=4",
               "--rounds=1",
-              "--seconds=1",
-              "--warm-up=1",
+              "--seconds=0.5s",
+              "--warm-up=0.5s",
               "--markdown=" + pages.resolve("a.md"))) {
         bench.awaitOutput("round 1 of 1");
         bench.awaitOutput("Report: ");
@@ -117,7 +117,7 @@ class BenchIT {
         assertThat(bench.output())
             .containsPattern("    mooring bench get=[0-9]+,put=[0-9]+\n")
             .contains("Metrics don't show", "No recommendation on speed", "storage-engine: rocksdb")
-            .containsPattern("Least RAM .*\n +Least disk ")
+            .containsPattern("Least RAM .*\n +Least disk \\(unreliable\\) ")
             .containsPattern("Database size +[1-9].* [1-9]")
             .doesNotContain("failed", "secret", "To switch", "Busiest thread")
             .doesNotContainPattern("(?m)^ +RSS ");
