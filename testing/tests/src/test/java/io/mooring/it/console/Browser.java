@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -22,6 +23,7 @@ import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 
@@ -46,6 +48,25 @@ final class Browser implements AutoCloseable {
       // To preload style sheets, axe would copy them into the page, against the CSP.
       const {violations} = await axe.run({runOnly, preload: false});
       return violations.flatMap(v => v.nodes.map(n => `${v.id}: ${n.html} ${n.failureSummary}`));
+      """;
+
+  private static final String INTERCEPT =
+      """
+      const [path, lose] = arguments;
+      const real = fetch;
+      const released = new Promise(done => window.release = () => { window.fetch = real; done(); });
+      window.held = 0;
+      window.fetch = async (url, options) => {
+        const response = await real(url, options);
+        if (!url.pathname.endsWith(path)) return response;
+        if (lose) {
+          release();
+          throw new TypeError('Failed to fetch');
+        }
+        window.held++;
+        await released;
+        return response;
+      };
       """;
 
   /** A name for loopback. The browser treats it as any site without TLS, unlike localhost. */
@@ -74,6 +95,7 @@ final class Browser implements AutoCloseable {
     if ("root".equals(System.getProperty("user.name"))) {
       options.addArguments("--no-sandbox"); // Chromium's sandbox does not start as root
     }
+    options.setAcceptInsecureCerts(true);
     options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "ALL"));
     driver =
         new ChromeDriver(
@@ -117,12 +139,31 @@ final class Browser implements AutoCloseable {
 
   /** Clicks the button or link with this text or label; in the dialog, if one is open. */
   void press(String name) {
+    withButton(name, WebElement::click);
+  }
+
+  /** Sends only the second click of a double-click, to a button that the first one revealed. */
+  void secondClickOn(String name) {
+    withButton(
+        name,
+        button ->
+            script(
+                "arguments[0].dispatchEvent(new MouseEvent('click',"
+                    + " {detail: 2, bubbles: true, cancelable: true}))",
+                button));
+  }
+
+  void doubleClick(String name) {
+    withButton(name, button -> new Actions(driver).doubleClick(button).perform());
+  }
+
+  private void withButton(String name, Consumer<WebElement> action) {
     await(name)
         .untilAsserted(
             () -> {
               Object button = script(FIND_BUTTON, name);
               assertThat(button).as("the button %s in: %s", name, text("body")).isNotNull();
-              ((WebElement) button).click();
+              action.accept((WebElement) button);
             });
   }
 
@@ -158,6 +199,29 @@ final class Browser implements AutoCloseable {
 
   void awaitGone(String css) {
     await(css + " is gone").until(() -> driver.findElements(By.cssSelector(css)).isEmpty());
+  }
+
+  long count(String css) {
+    return driver.findElements(By.cssSelector(css)).size();
+  }
+
+  /** Lets requests to a path reach the member, but delays their responses until released. */
+  void holdResponses(String path) {
+    script(INTERCEPT, path, false);
+  }
+
+  void awaitHeldResponse() {
+    await("a held response").until(() -> script("return held > 0").equals(true));
+  }
+
+  /** Delivers the held responses, and returns their number. */
+  long releaseResponses() {
+    return (Long) script("release(); return held");
+  }
+
+  /** Lets the next request to a path reach the member, and then fails it as a lost connection. */
+  void loseResponse(String path) {
+    script(INTERCEPT, path, true);
   }
 
   /** Runs the body of a function in the page, and waits for the promise if it returns one. */
@@ -205,7 +269,7 @@ final class Browser implements AutoCloseable {
    * Leaves the page, and fails if the browser has logged an error such as a violation of the CSP.
    */
   void endTest() {
-    script("if (location.protocol === 'http:') { sessionStorage.clear(); localStorage.clear(); }");
+    script("if (location.host) { sessionStorage.clear(); localStorage.clear(); }");
     driver.get("about:blank");
     List<String> errors =
         driver.manage().logs().get(LogType.BROWSER).getAll().stream()

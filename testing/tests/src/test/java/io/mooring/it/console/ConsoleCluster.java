@@ -7,6 +7,7 @@ import io.mooring.it.ServerProcess;
 import io.mooring.it.cluster.Program;
 import io.mooring.it.cluster.ServerCluster;
 import io.mooring.testing.JsonClient;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Real members for a browser, on lmdb, rocksdb and memory in turn. They are numbered from 0. */
 final class ConsoleCluster implements AutoCloseable {
@@ -84,6 +86,23 @@ final class ConsoleCluster implements AutoCloseable {
     rpc(
         "kv/put",
         JsonObject.of("key", base64(key), "value", Base64.getEncoder().encodeToString(value)));
+  }
+
+  /** Returns the value of a key as text, or null if it does not exist. */
+  @Nullable String get(String key) {
+    JsonArray found = rpc("kv/range", JsonClient.key(key)).getJsonArray("kvs");
+    return found == null ? null : JsonClient.text(found.getJsonObject(0).getString("value", ""));
+  }
+
+  /** Puts the keys {@code prefix + i}, in as few revisions as possible. */
+  void putMany(String prefix, int count) {
+    for (int from = 0; from < count; from += 100) {
+      JsonArray puts = new JsonArray();
+      for (int i = from; i < Math.min(count, from + 100); i++) {
+        puts.add(JsonObject.of("request_put", JsonClient.key(prefix + i)));
+      }
+      rpc("kv/txn", JsonObject.of("success", puts));
+    }
   }
 
   /** Returns the id of a new lease. */

@@ -112,7 +112,7 @@ class KeysIT {
     browser.type("textarea", "mine");
     long theirs = put(cluster, "conflict", "theirs");
     browser.press("Save");
-    browser.awaitText(".editor", "was modified by another client", "theirs");
+    browser.awaitText(".editor", "Not saved: this key was modified", "theirs");
     assertThat(value(cluster, "conflict")).isEqualTo("theirs");
     browser.checkAccessibility();
 

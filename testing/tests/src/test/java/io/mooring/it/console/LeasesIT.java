@@ -63,6 +63,21 @@ class LeasesIT {
     }
   }
 
+  @Test
+  void aFilterThatEndsInANumberShowsThatLock(Browser browser, ConsoleCluster cluster) {
+    long seven = cluster.grant(600);
+    long eight = cluster.grant(600);
+    cluster.put("/locks/order/7/" + Long.toHexString(seven), "", seven);
+    cluster.put("/locks/order/8/" + Long.toHexString(eight), "", eight);
+    browser.open(cluster.url(0), "leases?prefix=/locks/order/8");
+    browser.awaitText(".queue li:first-child", "Holder", Long.toHexString(eight));
+    assertThat(browser.text(".queues")).doesNotContain("Waiting");
+
+    browser.allowFailedRequests();
+    browser.script("location.hash = '#/leases?lease=-1a'");
+    browser.awaitText("main", "Lease not found");
+  }
+
   private static String follower(ConsoleCluster cluster) {
     return cluster.url((cluster.leader() + 1) % 3);
   }

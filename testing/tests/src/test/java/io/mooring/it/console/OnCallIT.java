@@ -111,7 +111,7 @@ class OnCallIT {
     browser.press("History");
     browser.click(".history li:nth-child(2) button");
     browser.press("Restore");
-    browser.awaitText("body", "Not restored: a key with a lease");
+    browser.awaitText("body", "Not restored. A key with a lease");
     browser.awaitText(".history .present", "by hand");
   }
 
@@ -146,8 +146,14 @@ class OnCallIT {
       browser.checkAccessibility();
 
       browser.press("Remove 10.0.0.7:5432");
+      browser.awaitText("dialog", "(weight 25) is kept");
       browser.press("Remove");
       browser.awaitText(".problems", "db", "was removed");
+
+      browser.press("Add instance");
+      browser.type("[name=endpoint]", "postgres://10.0.0.7:5432");
+      browser.type("[name=ttl]", "10 min" + Keys.ENTER);
+      browser.awaitText(".toast", "An earlier override still applies: weight 25");
     }
   }
 

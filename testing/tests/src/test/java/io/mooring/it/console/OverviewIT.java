@@ -119,6 +119,22 @@ class OverviewIT {
   }
 
   @Test
+  void anAlarmOfSeveralMembersIsOneFinding(Browser browser, ConsoleCluster cluster) {
+    browser.open(cluster.url(0), "overview");
+    Object titles =
+        browser.script(
+            """
+            const {findings} = await import('./pages/overview/health.js');
+            const ids = ['a', 'b'];
+            return findings({alarms: ids.map(member => ({member, type: 'NOSPACE'})),
+                tolerance: {voters: 2, up: 2, quorum: 2},
+                members: ids.map(id => ({id, reachable: true, leader: id === 'a'}))})
+                .map(finding => finding.title);
+            """);
+    assertThat(titles).isEqualTo(List.of("Alarm NOSPACE: a and b are out of space"));
+  }
+
+  @Test
   void itReportsAnAlarmAKilledLeaderAndTheLossOfItsOwnMember(Browser browser) {
     browser.allowFailedRequests();
     try (ConsoleCluster cluster = ConsoleCluster.start(3)) {
@@ -159,7 +175,7 @@ class OverviewIT {
       assertThat(browser.text("main")).doesNotContain("member remove");
 
       browser.press("Cluster");
-      browser.awaitText("main", "has no leader", "Storage engines");
+      browser.awaitText("main", "Quorum lost", "1 of 3 voting members", "Storage engines");
       assertThat(browser.script(BANNERS)).isEqualTo(1L);
     }
   }

@@ -2,13 +2,20 @@ package io.mooring.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.cli.Terminal;
 import io.mooring.testing.JsonClient;
+import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.PemKeyCertOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The console behind a reverse proxy works, or names what the proxy does wrong. */
@@ -27,6 +34,59 @@ class ProxyIT {
       browser.visit("about:blank");
     } finally {
       cluster.rpc("kv/deleterange", JsonObject.of("key", JsonClient.base64("/proxied")));
+    }
+  }
+
+  @Test
+  void writesAndStreamsWorkThroughAProxyThatTerminatesTls(
+      Browser browser, ConsoleCluster cluster, @TempDir Path certs) {
+    new Terminal().output("cert", List.of("member", "proxy=" + Browser.SITE, "--dir=" + certs));
+    PemKeyCertOptions identity =
+        new PemKeyCertOptions()
+            .setCertPath(certs.resolve("proxy/server.crt").toString())
+            .setKeyPath(certs.resolve("proxy/server.key").toString());
+    HttpServerOptions tls = new HttpServerOptions().setSsl(true).setKeyCertOptions(identity);
+    try (ReverseProxy proxy = new ReverseProxy(cluster.url(0), tls, request -> true)) {
+      browser.open("https://" + proxy.address(), "services?namespace=tls&service=db");
+      browser.press("Add instance");
+      browser.type("[name=endpoint]", "tcp://10.0.0.7:5432" + Keys.ENTER);
+      browser.awaitText(".timeline", "10.0.0.7:5432 registered");
+      browser.click(".instances .address");
+      browser.press("Delete");
+      browser.click("dialog .primary");
+      browser.awaitText(".keys-main", "This key does not exist");
+      browser.visit("about:blank");
+    }
+  }
+
+  @Test
+  void servicesThatCannotBeReadAreNotCalledHealthy(Browser browser, ConsoleCluster cluster) {
+    browser.allowFailedRequests();
+    cluster.put("/namespaces/blind/services/cart/c", "{\"Addr\":\"h:1\"}");
+    AtomicInteger status = new AtomicInteger();
+    Predicate<HttpServerRequest> filter =
+        request -> status.get() == 0 || refusing("/catalogue/", status.get()).test(request);
+    try (ReverseProxy proxy = new ReverseProxy(cluster.url(0), filter)) {
+      open(browser, proxy, "overview?namespace=blind");
+      browser.awaitText(".verdict", "Healthy");
+      status.set(404);
+      browser.awaitText(".verdict", "Unknown", "the catalog could not be read");
+      browser.awaitText(".stale", "Out of date", "404");
+      browser.checkAccessibility();
+
+      status.set(0);
+      browser.awaitText(".verdict", "Healthy");
+      browser.press("Services");
+      browser.awaitText(".instances", "h:1");
+      status.set(502);
+      browser.awaitText(".stale", "Out of date");
+      status.set(0);
+      browser.awaitGone(".stale");
+
+      for (String mistyped : List.of("blnd", "Blind")) {
+        open(browser, proxy, "overview?namespace=" + mistyped);
+        browser.awaitText(".verdict", "Unknown");
+      }
     }
   }
 

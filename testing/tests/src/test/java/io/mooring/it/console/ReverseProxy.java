@@ -23,10 +23,15 @@ final class ReverseProxy implements AutoCloseable {
    * @param filter may change a request; returns false if it has answered it
    */
   ReverseProxy(String memberUrl, Predicate<HttpServerRequest> filter) {
+    this(memberUrl, new HttpServerOptions(), filter);
+  }
+
+  /** Starts a proxy with other listener options, such as TLS. */
+  ReverseProxy(String memberUrl, HttpServerOptions options, Predicate<HttpServerRequest> filter) {
     member = URI.create(memberUrl);
     port =
         vertx
-            .createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
+            .createHttpServer(options.setHttp2ClearTextEnabled(false))
             .requestHandler(
                 request -> {
                   if (filter.test(request)) {

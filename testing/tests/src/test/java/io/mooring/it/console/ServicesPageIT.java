@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,7 +91,7 @@ class ServicesPageIT {
     assertThat(controls(cluster, service)).isZero();
     browser.press("Drain 10.0.1.1:80");
     browser.type("dialog input", MARKUP);
-    browser.press("Drain");
+    browser.click("dialog .primary");
     browser.awaitText(ROWS, "Drained", MARKUP + ", by console");
     browser.awaitText(".timeline", "is drained");
     assertThat(controls(cluster, service)).isOne();
@@ -130,8 +131,14 @@ class ServicesPageIT {
       browser.click(".service-list li:nth-child(2) a");
       browser.awaitText(".dns-line", "pay.service.mooring");
       browser.press("Drain 10.0.2.1:80");
-      browser.press("Drain");
-      browser.awaitText(".toast", "Could not drain the instance. Permission denied.");
+      browser.click("dialog .primary");
+      browser.awaitText("dialog", "Could not drain the instance. Permission denied.");
+      browser.press("Cancel");
+      browser.press("Add instance");
+      browser.type("[name=service]", "secret");
+      browser.type("[name=endpoint]", "grpc://10.9.9.9:80" + Keys.ENTER);
+      browser.awaitText("dialog", "Could not add the instance. Permission denied.");
+      browser.press("Cancel");
 
       // The guard holds only leases that were renewed for half their time, by the real clock.
       for (int lease = 4; lease <= 6; lease++) {
@@ -181,6 +188,39 @@ class ServicesPageIT {
       browser.awaitText(ROWS, "10.0.0.3:80");
       browser.awaitNoText(ROWS, "10.0.0.2:80");
       browser.awaitNoText(".timeline", "10.0.0.2:80");
+    }
+  }
+
+  @Test
+  void consulDrainsAreShownAndTheirWarningsPassedOn(Browser browser) {
+    try (MooringCluster cluster = MooringCluster.builder().consul().start()) {
+      JsonClient consul = new JsonClient(cluster.member(0).consulUrl());
+      for (String id : List.of("a", "b")) {
+        JsonObject check = JsonObject.of("TTL", "1h", "Status", "passing");
+        JsonObject web = JsonObject.of("Name", "web", "ID", id, "Address", id, "Port", 80);
+        consul.send("PUT /v1/agent/service/register", web.put("Check", check).encode());
+      }
+      consul.send("PUT /v1/agent/service/maintenance/b?enable=true", "");
+      consul.send("PUT /v1/agent/check/fail/service:b?note=broken", "");
+      browser.open(cluster.endpoints(), "services?service=web");
+      browser.awaitText(ROWS + " tr:last-child", "b:80", "Consul maintenance mode", "Undrain");
+      browser.awaitText(ROWS + " tr:last-child", "Check critical: broken");
+      assertThat(browser.count(ROWS + " .remove")).isZero();
+      browser.press("Undrain b:80");
+      browser.press("Undrain");
+      browser.awaitNoText(ROWS, "Drained");
+
+      browser.press("Drain a:80");
+      browser.click("dialog .primary");
+      browser.awaitText(ROWS + " tr:first-child", "a:80", "Drained");
+      browser.awaitGone("dialog");
+      browser.find("[aria-label='Undrain a:80']:focus");
+      consul.send("PUT /v1/agent/maintenance?enable=true", "");
+      browser.press("Undrain a:80");
+      browser.press("Undrain");
+      browser.awaitText(".toast.tone-warn", "remains drained", "is in maintenance");
+      assertThat(browser.text(".toast")).doesNotContain("Undrained a:80");
+      browser.visit("about:blank");
     }
   }
 

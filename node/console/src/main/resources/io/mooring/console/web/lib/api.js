@@ -4,9 +4,12 @@ import { session } from './session.js';
 /** The root of the member's URLs, which a reverse proxy may have below a path of its own. */
 const ROOT = new URL('../../', import.meta.url);
 const TIMEOUT_MS = 20_000;
+const BODY_TIMEOUT_MS = 60_000;
 
 // The codes of gRPC.
+const CANCELLED = 1;
 const UNKNOWN = 2;
+const DEADLINE_EXCEEDED = 4;
 const NOT_FOUND = 5;
 const UNAVAILABLE = 14;
 const UNAUTHENTICATED = 16;
@@ -28,6 +31,13 @@ export class ApiError extends Error {
     this.notFound = code === NOT_FOUND;
     /** Whether the member did not answer. A write may have been carried out nevertheless. */
     this.offline = status === 0;
+    /** Whether a write may have been applied, or may still be (guarantee P7). */
+    this.outcomeUnknown =
+      ([CANCELLED, DEADLINE_EXCEEDED, UNAVAILABLE].includes(code) &&
+        message !== 'etcdserver: no leader') ||
+      /^(etcdserver: request timed out|A proxy returned HTTP (408|5))/.test(message);
+    /** Whether a write was applied despite the error (guarantee P7). */
+    this.applied = message.startsWith('mooring: the write was applied');
     /** Whether a login would help. A JWT also ends with each change of users or roles. */
     this.needsLogin =
       code === UNAUTHENTICATED || /: (user name is empty|revision of auth store is old)$/.test(message);
@@ -92,7 +102,7 @@ function noAnswer(signal) {
 async function refusal(response) {
   const body = await response.json().catch(() => null);
   const error = body?.error ?? body; // a stream of the gateway wraps its error
-  if (typeof error?.message === 'string') {
+  if (typeof error?.message === 'string' && typeof error.code === 'number') {
     return new ApiError(error.code, error.message, response.status);
   }
   // A proxy in front of the member has answered in its place.
@@ -117,10 +127,14 @@ async function refusal(response) {
  */
 export async function request(method, path, options = {}) {
   const response = await send(method, path, options);
+  let timer = 0;
+  const late = new Promise((_, reject) => (timer = setTimeout(reject, BODY_TIMEOUT_MS)));
   try {
-    return await response.json();
+    return await Promise.race([response.json(), late]);
   } catch {
     throw noAnswer(options.signal);
+  } finally {
+    clearTimeout(timer);
   }
 }
 
@@ -157,12 +171,22 @@ export function post(path, body = {}, options = {}) {
   return request('POST', `/console/api/${path}`, { ...options, body });
 }
 
+/** Replacements for etcd's error texts, which are written for programs. */
+const EXPLANATIONS = new Map([
+  ['context deadline exceeded', 'The request timed out. The cluster may be busy or have no leader'],
+  ['mvcc: required revision has been compacted', 'This revision has been compacted'],
+  ['mvcc: required revision is a future revision', 'This revision does not exist yet'],
+  ['mvcc: database space exceeded', 'The cluster is out of space. See the Overview page'],
+]);
+
 /**
  * Returns the text of an error for people: without the server's name, and as a sentence.
  *
  * @param {unknown} error
  */
 export function explain(error) {
-  const text = (error instanceof Error ? error.message : String(error)).replace(/^(etcdserver|mooring): /, '');
+  const message = error instanceof Error ? error.message : String(error);
+  const bare = message.replace(/^(etcdserver|mooring): /, '');
+  const text = EXPLANATIONS.get(bare) ?? bare;
   return text.charAt(0).toUpperCase() + text.slice(1) + (text.endsWith('.') ? '' : '.');
 }

@@ -134,5 +134,6 @@ export function hexId(decimal) {
  * @param {string} id
  */
 export function decimalId(id) {
-  return BigInt.asIntN(64, BigInt(`0x${id}`)).toString();
+  const magnitude = BigInt(`0x${id.replace(/^-/, '')}`); // Go clients print IDs with a sign
+  return BigInt.asIntN(64, id.startsWith('-') ? -magnitude : magnitude).toString();
 }

@@ -1,6 +1,6 @@
 // The catalogue's JSON API, within the namespace that the link of the page names.
 
-import { request } from './api.js';
+import { post, request } from './api.js';
 import { namespace, query } from './router.js';
 
 export const API = '/catalogue/v1/';
@@ -39,6 +39,15 @@ export function list(path, values = {}, signal) {
  */
 export function change(path, body) {
   return request('POST', API + path, { body: { ...body, namespace: namespace() } });
+}
+
+/**
+ * Registers an instance, unless its service already has one at that address.
+ *
+ * @param {object} body as for `register`
+ */
+export function create(body) {
+  return post('instances/create', { ...body, namespace: namespace() });
 }
 
 /** Returns what the keys of the namespace begin with. */

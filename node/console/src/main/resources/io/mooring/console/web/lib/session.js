@@ -23,6 +23,8 @@ class Session extends EventTarget {
   user = '';
   /** Whether everything is allowed, as it also is while authentication is off. */
   root = false;
+  /** A hash that changes when the user's permissions do. */
+  permissions = '';
   /** @type {Member | undefined} */
   member;
   /** @type {{name: string, console: string}[]} the other voting members, and the addresses of their consoles */

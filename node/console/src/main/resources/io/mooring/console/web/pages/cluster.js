@@ -2,110 +2,87 @@ import { html, nothing } from 'lit';
 import { get } from '../lib/api.js';
 import { Page } from '../lib/element.js';
 import { count, plural } from '../lib/format.js';
+import { Query } from '../lib/query.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
-import { failure, loading, pageHeader } from '../ui/parts.js';
+import { notice, pageHeader } from '../ui/parts.js';
 import { downloadBackup, moveLeader } from './cluster/actions.js';
-import { staleNotice } from '../ui/stale.js';
+import { show } from '../ui/stale.js';
 import { activityCards } from './cluster/activity.js';
 import { enginesCard } from './cluster/engines.js';
 import { memberCards } from './cluster/members.js';
 import { snapshotsCard, termsCard } from './cluster/raft.js';
+import { findings } from './overview/health.js';
 
 /** @import { Activities, Cluster, Member } from './cluster/model.js' */
+/** @import { Cluster as Health } from './overview/health.js' */
 
 const MEMBERS_MS = 1000;
 const ACTIVITY_MS = 2000;
 
 /** The members with their engines, the history of leaders, and what is slow. */
 class ClusterPage extends Page {
-  static properties = {
-    cluster: { state: true },
-    activities: { state: true },
-    error: { state: true },
-    activityError: { state: true },
-    moving: { state: true },
-  };
-
-  constructor() {
-    super();
-    /** @type {Cluster | null} */
-    this.cluster = null;
-    /** @type {Activities | null} */
-    this.activities = null;
-    /** @type {unknown} */
-    this.error = null;
-    /** @type {unknown} */
-    this.activityError = null;
-    /** The id of the member that is being made the leader. */
-    this.moving = '';
-  }
+  /** @type {Query<Cluster & Health>} */
+  #cluster = new Query(this);
+  /** @type {Query<Activities>} */
+  #activities = new Query(this);
 
   connectedCallback() {
     super.connectedCallback();
-    this.poll(MEMBERS_MS, () => this.loadMembers());
+    this.poll(MEMBERS_MS, () => this.#loadMembers());
     if (session.root) {
-      this.poll(ACTIVITY_MS, () => this.loadActivity());
+      const read = async (/** @type {AbortSignal} */ signal) =>
+        (await get('members/activity', {}, { signal })).members;
+      this.poll(ACTIVITY_MS, () => this.#activities.refresh(read));
     }
   }
 
-  async loadMembers() {
-    try {
-      this.cluster = await get('members', {}, { signal: this.signal });
-      this.error = null;
-    } catch (error) {
-      this.error = error;
-    }
-  }
-
-  async loadActivity() {
-    try {
-      this.activities = (await get('members/activity', {}, { signal: this.signal })).members;
-      this.activityError = null;
-    } catch (error) {
-      this.activityError = error;
-    }
+  #loadMembers() {
+    return this.#cluster.refresh((signal) => get('members', {}, { signal }));
   }
 
   /**
    * @param {Cluster} cluster
    * @param {Member} member
    */
-  async makeLeader(cluster, member) {
-    await moveLeader(cluster, member, () => (this.moving = member.id));
-    await this.loadMembers();
-    this.moving = '';
+  async #makeLeader(cluster, member) {
+    await moveLeader(cluster, member);
+    await this.#loadMembers();
   }
 
   render() {
-    const cluster = this.cluster;
-    if (!cluster) {
-      return html`${pageHeader('Cluster and engines', '')}
-      ${this.error ? failure(this.error) : loading()}`;
-    }
-    const selected = this.params.get('member') ?? '';
+    const cluster = this.#cluster.value;
     return html`
       ${pageHeader(
         'Cluster and engines',
-        html`${plural(cluster.members.length, 'member')} · Raft term ${count(cluster.term)} · Cluster ID
-          <span class="mono">${cluster.clusterId}</span>`,
-        session.root
+        cluster &&
+          html`${plural(cluster.members.length, 'member')} · Raft term ${count(cluster.term)} · Cluster ID
+            <span class="mono">${cluster.clusterId}</span>`,
+        cluster && session.root
           ? html`<button @click=${() => downloadBackup(cluster)}>
               ${icon('download')} Download backup
             </button>`
           : nothing,
       )}
-      <div class="stack">
-        ${staleNotice(this.error)}
-        ${memberCards(cluster, {
-          selected,
-          moving: this.moving,
-          onMakeLeader: session.root ? (member) => this.makeLeader(cluster, member) : null,
-        })}
-        ${enginesCard(cluster, selected)}
-        <div class="grid">${termsCard(cluster)} ${snapshotsCard(cluster)}</div>
-        ${activityCards(cluster, this.activities, this.activityError, selected)}
-      </div>
+      <div class="stack">${show(this.#cluster, (cluster) => this.#content(cluster))}</div>
+    `;
+  }
+
+  /** @param {Cluster & Health} cluster */
+  #content(cluster) {
+    const selected = this.params.get('member') ?? '';
+    return html`
+      ${findings(cluster)
+        .filter(({ tone }) => tone === 'bad')
+        .map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
+      <p>${cluster.tolerance.text}</p>
+      ${memberCards(cluster, {
+        selected,
+        onMakeLeader: session.root ? (member) => this.#makeLeader(cluster, member) : null,
+      })}
+      ${enginesCard(cluster, selected)}
+      <div class="grid">${termsCard(cluster)} ${snapshotsCard(cluster)}</div>
+      ${activityCards(cluster, this.#activities, selected)}
     `;
   }
 }

@@ -2,9 +2,11 @@ import { html, nothing } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import { post } from '../lib/api.js';
 import { Page } from '../lib/element.js';
+import { Query } from '../lib/query.js';
 import { href, navigate } from '../lib/router.js';
 import { icon } from '../ui/icons.js';
 import { card, pageHeader, searchBox } from '../ui/parts.js';
+import { staleNotice } from '../ui/stale.js';
 import './keys/folder.js';
 import './keys/key.js';
 import { breadcrumbs, folderOf, fromTyped, placeOf } from './keys/names.js';
@@ -22,6 +24,8 @@ class KeysPage extends Page {
 
   #settling = 0;
   #after = '0';
+  /** Tells the parts of the page when to read again, so they are all stale if it fails. */
+  #feed = new Query(this);
 
   constructor() {
     super();
@@ -48,15 +52,7 @@ class KeysPage extends Page {
   }
 
   firstUpdated() {
-    let failed = false;
-    this.poll(700, async () => {
-      try {
-        await this.#follow(failed);
-        failed = false;
-      } catch {
-        failed = true; // the shell and the parts of the page say what is wrong
-      }
-    });
+    this.poll(700, () => this.#feed.refresh(() => this.#follow(Boolean(this.#feed.error))));
   }
 
   /** @param {import('lit').PropertyValues} changed */
@@ -117,7 +113,7 @@ class KeysPage extends Page {
           <button class="primary" @click=${() => navigate('keys', { ...placeOf('prefix', folder), new: '1' })}>${icon('plus')} New key</button>`;
     const detailFirst = kind === 'key' || this.#param('new');
     return html`${pageHeader('Keys', this.span ? `Current revision: ${this.span.newest}` : 'Browse, search and edit', actions)}
-      ${revision ? this.#revisionBar(revision) : nothing}
+      ${staleNotice(this.#feed)} ${revision ? this.#revisionBar(revision) : nothing}
       <div class="keys ${detailFirst ? 'detail-first' : this.#param('q') ? 'searching' : ''}">
         <section class="card keys-side" aria-label="Find a key">
           <div class="keys-search">

@@ -3,11 +3,13 @@ import { ApiError, get } from '../lib/api.js';
 import { list } from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { compact, count, duration, latency, plural, size } from '../lib/format.js';
-import { href } from '../lib/router.js';
+import { Query } from '../lib/query.js';
+import { href, namespace } from '../lib/router.js';
 import { session } from '../lib/session.js';
 import '../ui/chart.js';
 import { icon } from '../ui/icons.js';
 import { badge, card, empty, failure, loading, meter, notice, pageHeader, stat, table } from '../ui/parts.js';
+import { show, staleNotice } from '../ui/stale.js';
 import { lagOf } from './cluster/model.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
 import { History } from './overview/traffic.js';
@@ -15,6 +17,7 @@ import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
 
 /** @typedef {import('./overview/health.js').Member} Member */
 /** @typedef {import('./overview/health.js').Cluster} Cluster */
+/** @typedef {import('../lib/catalogue.js').Problems} Problems */
 /** @typedef {{name: string, instances: number, up: number, drained: number}} Service */
 /** @typedef {{services: Service[], total: number, totalInstances: number, incomplete: boolean}} Catalogue */
 
@@ -27,90 +30,66 @@ const traffic = new History();
 
 /** The first page: whether the cluster is well, how busy it is, and what is registered in it. */
 class OverviewPage extends Page {
-  static properties = {
-    cluster: { state: true },
-    clusterError: { state: true },
-    catalogue: { state: true },
-    problems: { state: true },
-    catalogueError: { state: true },
-  };
-
-  constructor() {
-    super();
-    /** @type {Cluster | undefined} */
-    this.cluster = undefined;
-    /** @type {unknown} */
-    this.clusterError = undefined;
-    /** @type {Catalogue | undefined} */
-    this.catalogue = undefined;
-    /** @type {import('../lib/catalogue.js').Problems | undefined} */
-    this.problems = undefined;
-    /** @type {unknown} */
-    this.catalogueError = undefined;
-  }
+  /** @type {Query<Cluster>} */
+  #cluster = new Query(this);
+  /** Null if the catalog is disabled. @type {Query<Catalogue & {unhealthy: Problems} | null>} */
+  #catalogue = new Query(this);
 
   connectedCallback() {
     super.connectedCallback();
     const { signal } = this;
     session.addEventListener('change', () => this.requestUpdate(), { signal });
-    this.poll(REFRESH_MS, async () => {
-      try {
-        if (traffic.hasGap(Date.now() / 1000)) {
-          traffic.recall((await get('members/traffic', {}, { signal })).members, Date.now() / 1000);
-        }
-        /** @type {Cluster} */
-        const cluster = await get('members', {}, { signal });
-        cluster.members.sort((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
-        traffic.add(cluster.members, Date.now() / 1000);
-        this.cluster = cluster;
-        this.clusterError = undefined;
-      } catch (error) {
-        this.clusterError = error;
-      }
-    });
-    this.poll(SERVICES_MS, async () => {
-      try {
-        [this.catalogue, this.problems] = await Promise.all([
-          list('services', { limit: SHOWN_SERVICES }, signal),
-          list('problems', { limit: PROBLEMS_LIMIT }, signal),
-        ]);
-        this.catalogueError = undefined;
-      } catch (error) {
-        this.catalogueError = error;
-      }
-    });
+    this.poll(REFRESH_MS, () => this.#cluster.refresh(readCluster));
+    this.poll(SERVICES_MS, () => this.#catalogue.refresh(readCatalogue));
   }
 
   render() {
-    const { cluster, clusterError } = this;
+    const { value: cluster, error: clusterError } = this.#cluster;
+    const { value: catalogue, error: catalogueError } = this.#catalogue;
     const about = session.member;
     const header = pageHeader(
       'Overview',
       about && html`Cluster <span class="mono">${about.cluster}</span> · Mooring ${about.version}`,
     );
     // Without the services, the verdict could be too good.
-    if (!cluster || !(this.catalogue || this.catalogueError)) {
+    if (!cluster || (catalogue === undefined && !catalogueError)) {
       return html`${header}
         <div class="card">${clusterError ? failure(clusterError) : loading()}</div>`;
     }
     const found = findings(cluster);
-    return html`${header}
+    const ailing = catalogueError ? 0 : (catalogue?.unhealthy.total ?? 0);
+    const stale = Boolean(clusterError || session.lostSince);
+    return html`${header} ${staleNotice(this.#cluster)}
       <div class="card summary">
-        ${verdict(cluster, found, this.problems?.total ?? 0, Boolean(clusterError || session.lostSince))} ${this.#figures(cluster)}
+        ${verdict(cluster, found, ailing, stale, this.#doubt())} ${this.#figures(cluster)}
       </div>
       ${found.map(({ tone, title, advice }) => notice(tone, title, html`<p>${advice}</p>`))}
-      ${problemsCard(this.problems)}
+      ${problemsCard(catalogueError ? undefined : catalogue?.unhealthy)}
       <div class="grid">${charts()}</div>
       <div class="grid">
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
-        ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, this.#services())}
+        ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, show(this.#catalogue, tiles))}
       </div>`;
+  }
+
+  /** Returns why the health of the services is unknown, or the empty string. */
+  #doubt() {
+    const { value: catalogue, error } = this.#catalogue;
+    if (error) {
+      return 'The health of the services is unknown, because the catalog could not be read.';
+    }
+    if (catalogue?.incomplete) {
+      return 'The health of some services is unknown, because the catalog is incomplete.';
+    }
+    return catalogue?.total === 0 && !catalogue.unhealthy.total && namespace() !== 'default'
+      ? `No services were found in the namespace “${namespace()}”. Check its name.`
+      : '';
   }
 
   /** @param {Cluster} cluster */
   #figures({ members }) {
     const newest = members.find((member) => member.leader && member.state === 'up') ?? members.find((member) => member.self);
-    const { catalogue } = this;
+    const catalogue = this.#catalogue.error ? undefined : this.#catalogue.value;
     const last = traffic.points.at(-1);
     const rate = typeof last?.reads === 'number' ? last.reads + (last.writes ?? 0) + (last.renewals ?? 0) : undefined;
     const watchers = members.reduce((all, member) => all + (member.watchers ?? 0), 0);
@@ -121,32 +100,54 @@ class OverviewPage extends Page {
       ${stat('Watchers', count(watchers), 'Across all members')}
     </div>`;
   }
+}
 
-  #services() {
-    const { catalogue, catalogueError: error } = this;
-    if (error instanceof ApiError && error.notFound) {
-      return empty('services', 'The service catalog is disabled', html`This member runs with <code>--catalogue=false</code>.`);
-    }
-    // What was read stays while the member is lost, but not when the user may no longer see it.
-    if (!catalogue || (error instanceof ApiError && error.denied)) {
-      return error ? failure(error) : loading();
-    }
-    const { services, total, incomplete } = catalogue;
-    if (total === 0 && !incomplete) {
-      return empty(
-        'services',
-        session.root ? 'No services yet' : 'No services visible to you',
-        'Instances appear here when they register through the Spring Boot starter, the Java client, a Eureka or Consul client, or another framework.',
-      );
-    }
-    return html`${incomplete ? notice('warn', 'The catalog is incomplete', 'It has reached its memory limit, so some instances are not listed.') : nothing}
-      <ul class="tiles">
-        ${services.map(tile)}
-        ${total > services.length
-          ? html`<li><a href=${href('services')} class="muted">and ${count(total - services.length)} more</a></li>`
-          : nothing}
-      </ul>`;
+/** @param {AbortSignal} signal */
+async function readCluster(signal) {
+  if (traffic.hasGap(Date.now() / 1000)) {
+    traffic.recall((await get('members/traffic', {}, { signal })).members, Date.now() / 1000);
   }
+  /** @type {Cluster} */
+  const cluster = await get('members', {}, { signal });
+  cluster.members.sort((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
+  traffic.add(cluster.members, Date.now() / 1000);
+  return cluster;
+}
+
+/** @param {AbortSignal} signal */
+async function readCatalogue(signal) {
+  try {
+    const [services, unhealthy] = await Promise.all([
+      list('services', { limit: SHOWN_SERVICES }, signal),
+      list('problems', { limit: PROBLEMS_LIMIT }, signal),
+    ]);
+    return { ...services, unhealthy };
+  } catch (error) {
+    if (error instanceof ApiError && error.message.includes('the catalog is disabled')) return null;
+    throw error;
+  }
+}
+
+/** @param {Catalogue | null} catalogue */
+function tiles(catalogue) {
+  if (!catalogue) {
+    return empty('services', 'The service catalog is disabled', html`This member runs with <code>--catalogue=false</code>.`);
+  }
+  const { services, total, incomplete } = catalogue;
+  if (total === 0 && !incomplete) {
+    return empty(
+      'services',
+      session.root ? 'No services yet' : 'No services visible to you',
+      'Instances appear here when they register through the Spring Boot starter, the Java client, a Eureka or Consul client, or another framework.',
+    );
+  }
+  return html`${incomplete ? notice('warn', 'The catalog is incomplete', 'It has reached its memory limit, so some instances are not listed.') : nothing}
+    <ul class="tiles">
+      ${services.map(tile)}
+      ${total > services.length
+        ? html`<li><a href=${href('services')} class="muted">and ${count(total - services.length)} more</a></li>`
+        : nothing}
+    </ul>`;
 }
 
 /**
@@ -180,10 +181,11 @@ function more(page, text) {
  * @param {import('./overview/health.js').Finding[]} found
  * @param {number} ailing the services that need attention
  * @param {boolean} stale whether the cluster could not be read again; it is then not called healthy
+ * @param {string} doubt why the health of the services is unknown, if it is
  */
-function verdict({ members, term, tolerance }, found, ailing, stale) {
+function verdict({ members, term, tolerance }, found, ailing, stale, doubt) {
   const leader = members.find((member) => member.leader);
-  const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : 'ok'));
+  const tone = stale ? 'plain' : (found.at(0)?.tone ?? (ailing ? 'warn' : doubt ? 'plain' : 'ok'));
   const title = { plain: 'Unknown', ok: 'Healthy', warn: 'Needs attention', bad: leader ? 'Rejecting writes' : 'Unavailable' };
   return html`<div class="verdict tone-${tone}">
     <span class="light">${icon(tone === 'ok' ? 'check' : tone === 'plain' ? 'clock' : 'warning')}</span>
@@ -193,7 +195,8 @@ function verdict({ members, term, tolerance }, found, ailing, stale) {
         ? html`<p>The data on this page is out of date.</p>`
         : html`<p>${tolerance.text}</p>
             <p>${leader ? `${nameOf(leader)} is the leader (term ${count(term)}).` : 'No leader.'}</p>
-            ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} unhealthy.</p>` : nothing}`}
+            ${ailing ? html`<p>${plural(ailing, 'service is', 'services are')} unhealthy.</p>` : nothing}
+            ${doubt ? html`<p>${doubt}</p>` : nothing}`}
     </div>
   </div>`;
 }

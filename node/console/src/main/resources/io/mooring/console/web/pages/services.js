@@ -3,13 +3,13 @@ import { get } from '../lib/api.js';
 import * as catalogue from '../lib/catalogue.js';
 import { Page } from '../lib/element.js';
 import { plural } from '../lib/format.js';
+import { Query } from '../lib/query.js';
 import { namespace, navigate } from '../lib/router.js';
 import { lines } from '../lib/streams.js';
 import { icon } from '../ui/icons.js';
-import { failure, loading, pageHeader } from '../ui/parts.js';
-import { staleNotice } from '../ui/stale.js';
-import { drain, undrain } from './services/drain.js';
-import { add, remove, weigh } from './services/edit.js';
+import { pageHeader } from '../ui/parts.js';
+import { show, staleNotice } from '../ui/stale.js';
+import { add, drain, remove, undrain, weigh } from './services/actions.js';
 import { instancesCard } from './services/instances.js';
 import { serviceList } from './services/list.js';
 import { LiveCatalogue, MAX_SERVICES, SERVICES_STEP } from './services/live.js';
@@ -33,24 +33,25 @@ const DRAW_MS = 25;
 
 /** The catalogue: services, their instances, and what arrives and leaves. */
 class ServicesPage extends Page {
-  static properties = { findings: { state: true }, problems: { state: true }, dns: { state: true }, watchers: { state: true } };
+  static properties = { findings: { state: true }, streaming: { state: true } };
 
   #filter = filterOf(new URLSearchParams());
   #live = new LiveCatalogue(this.#filter, () => this.#draw());
   #drawnAt = 0;
   #drawing = false;
   #revealed = '';
+  /** @type {Query<catalogue.Problems>} */
+  #problems = new Query(this);
+  /** @type {Query<Dns>} */
+  #dns = new Query(this);
+  /** @type {Query<import('./services/watchers.js').Watchers>} */
+  #watchers = new Query(this);
 
   constructor() {
     super();
     /** @type {Findings} */
     this.findings = {};
-    /** @type {Dns | null} */
-    this.dns = null;
-    /** @type {catalogue.Problems | undefined} */
-    this.problems = undefined;
-    /** @type {import('./services/watchers.js').Watchers | null} */
-    this.watchers = null;
+    this.streaming = true;
   }
 
   connectedCallback() {
@@ -61,7 +62,8 @@ class ServicesPage extends Page {
     lines(`${catalogue.API}watch`, {
       params: { namespace: namespace() },
       signal,
-      onOpen: () => (opening = true),
+      onOpen: () => (opening = this.streaming = true),
+      onError: () => (this.streaming = false),
       onLine: (line) => {
         if (line.instance) {
           this.#live.apply(line);
@@ -123,14 +125,12 @@ class ServicesPage extends Page {
   async #loadDetails() {
     const { service } = this.#filter;
     if (service) {
-      // The page tells of a failure once, when its lists fail.
-      const load = (/** @type {string} */ path) =>
-        get(path, { namespace: namespace(), service }, { signal: this.signal }).then(
-          (answer) => ({ ...answer, service }),
-          () => null,
-        );
-      this.dns = (await load('dns')) ?? this.dns;
-      this.watchers = (await load('watchers')) ?? this.watchers;
+      const read = (/** @type {string} */ path) => async (/** @type {AbortSignal} */ signal) => {
+        const response = await get(path, { namespace: namespace(), service }, { signal });
+        return { ...response, service };
+      };
+      await this.#dns.refresh(read('dns'));
+      await this.#watchers.refresh(read('watchers'));
     }
   }
 
@@ -138,7 +138,9 @@ class ServicesPage extends Page {
   async #loadFindings() {
     const list = (/** @type {string} */ path, /** @type {Record<string, boolean>} */ values) =>
       catalogue.list(path, query({ ...values, limit: FINDINGS_LIMIT }), this.signal).catch(() => undefined);
-    this.problems = await catalogue.list('problems', { limit: PROBLEMS_LIMIT }, this.signal).catch(() => this.problems);
+    await this.#problems.refresh((signal) =>
+      catalogue.list('problems', { limit: PROBLEMS_LIMIT }, signal),
+    );
     const [skipped, orphaned] = await Promise.all([list('skipped', {}), list('controls', { orphaned: true })]);
     this.findings = { ...this.findings, skipped, orphaned };
     const held = await list('instances', { held: true });
@@ -160,46 +162,58 @@ class ServicesPage extends Page {
     void this.#live.refresh();
   };
 
-  /** @param {Promise<void>} action */
+  /** @param {Promise<unknown>} action */
   async #after(action) {
     await action;
     await Promise.all([this.#live.refresh(), this.#loadFindings()]);
   }
 
   render() {
-    const { services, instances, timeline, error } = this.#live;
-    if (!services) {
-      return html`${pageHeader('Services', '')} ${error ? failure(error) : loading()}`;
-    }
-    const filter = this.#filter;
-    const filtered = filter.find !== '' || filter.meta.length > 0;
-    const summary = `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
-    const adding = html`<button @click=${() => this.#after(add(filter.service))}>${icon('plus')} Add instance</button>`;
-    const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}></mc-timeline>`;
+    const { services, error, readAt } = this.#live;
+    const { find, meta, service } = this.#filter;
+    const filtered = find !== '' || meta.length > 0;
+    const summary =
+      services &&
+      `${plural(services.totalInstances, 'instance')} in ${plural(services.total, 'service')}`;
+    const subtitle = summary && filtered ? `${summary} (filtered)` : summary;
+    const adding = html`<button @click=${() => this.#after(add(service))}>${icon('plus')} Add instance</button>`;
+    const lists = { value: services ?? undefined, error, readAt };
     return html`
-      ${pageHeader('Services', filtered ? `${summary} (filtered)` : summary, adding)}
-      <div class="stack">
-        ${staleNotice(error)}
-        ${problemsCard(this.problems)}
-        ${notices(services, this.findings, (control) => this.#after(undrain(control)))}
-        ${services.total === 0 && !filtered && !filter.service
-          ? html`${welcome()} ${timeline.length ? history : nothing}`
-          : html`<div class="services-layout">
-              ${serviceList(services, filter, this.#select, this.#showMore)}
-              <div class="stack">
-                ${instancesCard(instances, filter, {
-                  dns: this.dns?.service === filter.service ? this.dns : null,
-                  select: this.#select,
-                  drain: (instance) => this.#after(drain(instance)),
-                  undrain: (instance) => this.#after(undrain(instance)),
-                  weigh: (instance) => this.#after(weigh(instance)),
-                  remove: (instance) => this.#after(remove(instance)),
-                })}
-                ${watchersCard(this.watchers?.service === filter.service ? this.watchers : null)}
-                ${history}
-              </div>
-            </div>`}
-      </div>
+      ${pageHeader('Services', subtitle, services && adding)}
+      <div class="stack">${show(lists, (services) => this.#content(services, filtered))}</div>
+    `;
+  }
+
+  /** @param {import('./services/model.js').Services} services @param {boolean} filtered */
+  #content(services, filtered) {
+    const { instances, timeline, error } = this.#live;
+    const filter = this.#filter;
+    const [dns, watchers] = [this.#dns.value, this.#watchers.value];
+    const history = html`<mc-timeline .changes=${timeline} .service=${filter.service}
+      .live=${this.streaming}></mc-timeline>`;
+    // If the lists have failed too, their notice covers the whole page.
+    return html`
+      ${error ? nothing : staleNotice(this.#problems)} ${problemsCard(this.#problems.value)}
+      ${notices(services, this.findings, (control) => this.#after(undrain(control)))}
+      ${services.total === 0 && !filtered && !filter.service
+        ? html`${welcome()} ${timeline.length ? history : nothing}`
+        : html`<div class="services-layout">
+            ${serviceList(services, filter, this.#select, this.#showMore)}
+            <div class="stack">
+              ${instancesCard(instances, filter, {
+                dns: dns?.service === filter.service ? dns : null,
+                select: this.#select,
+                drain: (instance) => this.#after(drain(instance)),
+                undrain: (instance) => this.#after(undrain(instance)),
+                weigh: (instance) => this.#after(weigh(instance)),
+                remove: (instance) => this.#after(remove(instance)),
+              })}
+              ${watchers?.service === filter.service
+                ? html`${error ? nothing : staleNotice(this.#watchers)} ${watchersCard(watchers)}`
+                : nothing}
+              ${history}
+            </div>
+          </div>`}
     `;
   }
 }

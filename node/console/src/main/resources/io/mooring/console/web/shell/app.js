@@ -1,10 +1,11 @@
 import { html, nothing } from 'lit';
 import { Element } from '../lib/element.js';
 import { clock } from '../lib/format.js';
-import { current, href, namespace } from '../lib/router.js';
+import { current, href, namespace, navigate } from '../lib/router.js';
 import { session } from '../lib/session.js';
 import { icon } from '../ui/icons.js';
 import { empty, failure, loading, notice, pageHeader } from '../ui/parts.js';
+import { clearToasts, toast } from '../ui/toast.js';
 import { checkSession, logOut } from './connection.js';
 import './login.js';
 import './namespaces.js';
@@ -30,15 +31,19 @@ class App extends Element {
   #link = current();
   /** @type {import('../lib/element.js').Page | undefined} */
   #page;
-  /** For which page, namespace, user and cluster #page was made. After a restore, its revisions mean nothing. */
+  /**
+   * For which page, namespace, user, permissions and cluster #page was made. Its data is invalid
+   * once any of them changes.
+   */
   #made = '';
   /** @type {Set<string>} pages whose files did not arrive; a browser does not try a module twice */
   #missing = new Set();
+  #seen = { user: '', permissions: '' };
 
   connectedCallback() {
     super.connectedCallback();
     const { signal } = this;
-    session.addEventListener('change', () => this.requestUpdate(), { signal });
+    session.addEventListener('change', () => this.#followSession(), { signal });
     addEventListener('themechange', () => this.requestUpdate(), { signal });
     addEventListener('hashchange', () => this.#follow(), { signal });
     this.poll(CHECK_MS, checkSession);
@@ -51,6 +56,20 @@ class App extends Element {
         })
         .finally(() => this.requestUpdate());
     }
+  }
+
+  #followSession() {
+    const before = this.#seen;
+    const { user, permissions } = session;
+    this.#seen = { user, permissions };
+    if (before.user && user !== before.user) {
+      // Messages and the link can name the previous user's keys.
+      clearToasts();
+      navigate(this.#link.page, { namespace: 'default' }, { replace: true });
+    } else if (before.user && permissions !== before.permissions) {
+      toast('Your permissions have changed. The console shows only what you can now read.', 'warn');
+    }
+    this.requestUpdate();
   }
 
   #follow() {
@@ -77,7 +96,8 @@ class App extends Element {
     document.title = [title, session.member?.name, 'Mooring'].filter(Boolean).join(' · ');
     const tag = `mc-${page}-page`;
     const ready = session.known && !this.#needsLogin && customElements.get(tag);
-    const wanted = ready ? `${page} ${namespace()} ${session.user} ${session.member?.cluster}` : '';
+    const { user, permissions, member } = session;
+    const wanted = ready ? `${page} ${namespace()} ${user} ${permissions} ${member?.cluster}` : '';
     if (wanted !== this.#made) {
       this.#made = wanted;
       this.#page = wanted ? /** @type {import('../lib/element.js').Page} */ (document.createElement(tag)) : undefined;
@@ -168,9 +188,13 @@ class App extends Element {
           ${elsewhere}`,
       );
     }
-    // The overview says this in more detail.
-    if (member && !member.hasLeader && this.#link.page !== 'overview') {
-      return notice('warn', `${name} has no leader`, html`<p>Writes and most reads fail until a quorum of voting members elects one.</p>`);
+    // These two pages explain it in more detail.
+    if (member && !member.hasLeader && !['overview', 'cluster'].includes(this.#link.page)) {
+      return notice(
+        'warn',
+        `${name} has no leader`,
+        html`<p>This page may be out of date, and changes fail until a quorum elects a leader.</p>`,
+      );
     }
     if (member?.learner) {
       return notice('info', `${name} is a learner`, html`<p>It rejects most requests until it is promoted to a voting member.</p>${elsewhere}`);

@@ -6,7 +6,7 @@ import { Element } from '../lib/element.js';
 import { plural } from '../lib/format.js';
 import { current, namespace, navigate } from '../lib/router.js';
 import { session } from '../lib/session.js';
-import { ask } from '../ui/form.js';
+import { ask } from '../ui/dialog.js';
 
 const REFRESH_MS = 3000;
 
@@ -33,7 +33,8 @@ class Namespaces extends Element {
       if (answer && !this.known) {
         leaveForeignDefault(answer.namespaces);
       }
-      this.known = answer?.namespaces ?? this.known;
+      this.known = answer?.namespaces ??
+        this.known?.map(({ name }) => ({ name, problems: 0 })) ?? null;
     });
   }
 
@@ -68,11 +69,10 @@ class Namespaces extends Element {
     }
     await ask({
       title: 'Open a namespace',
-      text: 'A namespace is created automatically when the first instance registers in it.',
+      body: 'A namespace is created automatically when the first instance registers in it.',
       fields: [{ name: 'name', label: 'Name', required: true, pattern: '(?!-)[a-z0-9\\-]{1,63}(?<!-)', hint: 'Lowercase letters, digits and hyphens' }],
       action: 'Open',
-      submit: ({ name }) => open(name),
-    });
+    }, ({ name }) => open(name));
     this.requestUpdate();
   }
 }

@@ -209,13 +209,17 @@ export function searchBox(label, value, onInput) {
  * Bytes within a line, such as a key. What is not visible text is shown as \xNN, in another colour.
  *
  * @param {Uint8Array} bytes
- * @param {number} [max] further bytes are left out
+ * @param {number} [max] longer ones lose their middle, since similar keys often differ at the end
  */
 export function bytesView(bytes, max = 256) {
-  const parts = escape(bytes.subarray(0, max))
+  const text =
+    bytes.length > max
+      ? `${escape(bytes.subarray(0, max / 2))}…${escape(bytes.subarray(-max / 2))}`
+      : escape(bytes);
+  const parts = text
     .split(ESCAPES)
     .map((part, i) => (i % 2 === 0 ? part : html`<span class="escape">${part}</span>`));
-  return html`<span class="bytes">${parts}${bytes.length > max ? '…' : ''}</span>`;
+  return html`<span class="bytes">${parts}</span>`;
 }
 
 /**

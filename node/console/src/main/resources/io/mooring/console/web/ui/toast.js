@@ -5,7 +5,7 @@ const SHOWN_MS = 5000;
 const MAX_TOASTS = 4;
 
 /**
- * Tells how an action has ended. An error stays until it is dismissed.
+ * Tells how an action has ended. An error or a warning stays until it is dismissed.
  *
  * @param {unknown} text
  * @param {import('./parts.js').Tone} [tone]
@@ -21,7 +21,11 @@ export function toast(text, tone = 'ok') {
   );
   const toasts = document.querySelector('.toasts');
   toasts?.replaceChildren(...[...toasts.children, element].slice(-MAX_TOASTS));
-  if (tone !== 'bad') {
+  if (tone !== 'bad' && tone !== 'warn') {
     setTimeout(() => element.remove(), SHOWN_MS);
   }
+}
+
+export function clearToasts() {
+  document.querySelector('.toasts')?.replaceChildren();
 }

@@ -1,23 +1,27 @@
-import { html } from 'lit';
-import { explain, post } from '../../lib/api.js';
+import { html, nothing } from 'lit';
+import { post, rpc } from '../../lib/api.js';
 import { size } from '../../lib/format.js';
-import { confirm } from '../../ui/dialog.js';
-import { toast } from '../../ui/toast.js';
+import { session } from '../../lib/session.js';
+import { ask } from '../../ui/dialog.js';
+import { notice } from '../../ui/parts.js';
+import { warning, write } from '../../ui/write.js';
 import { answering } from './model.js';
 
 /** @import { Cluster, Member } from './model.js' */
+
+/** Long enough for an election. */
+const READ_TIMEOUT_MS = 5000;
 
 /**
  * Asks, and then makes a member the leader.
  *
  * @param {Cluster} cluster
  * @param {Member} member
- * @param {() => void} onConfirmed
  */
-export async function moveLeader(cluster, member, onConfirmed) {
+export async function moveLeader(cluster, member) {
   const leader = cluster.members.find((each) => each.leader);
   if (leader?.state === 'older') {
-    await confirm({
+    await ask({
       title: `${leader.name} runs an older release`,
       body: html`<div class="stack"><p>To transfer leadership, send the request directly to the leader:</p>
         <pre class="code" tabindex="0">mooring move-leader ${member.id} --endpoints ${leader.clientUrls[0]}</pre></div>`,
@@ -25,24 +29,28 @@ export async function moveLeader(cluster, member, onConfirmed) {
     });
     return;
   }
-  const confirmed = await confirm({
-    title: `Make ${member.name} the leader?`,
-    body: html`<p>
-      ${leader?.name ?? 'The leader'} will transfer leadership once ${member.name} has caught up. Writes pause
-      during the transfer, and clients may have to retry those in flight.
-    </p>`,
-    action: 'Transfer leadership',
-  });
-  if (!confirmed) {
-    return;
-  }
-  onConfirmed();
-  try {
-    await post('leader', { to: member.id });
-    toast(`${member.name} is now the leader`, 'ok');
-  } catch (error) {
-    toast(`Could not confirm the leadership transfer. ${explain(error)}`, 'bad');
-  }
+  await write('Could not transfer leadership', () => ({
+    question: {
+      title: `Make ${member.name} the leader?`,
+      body: html`${leader?.name ?? 'The leader'} will transfer leadership once ${member.name} has
+      caught up. Writes pause during the transfer, and clients may have to retry those in flight.`,
+      action: 'Transfer leadership',
+    },
+    send: async () => {
+      await post('leader', { to: member.id });
+      return `${member.name} is now the leader`;
+    },
+  }));
+}
+
+/** A linearizable read makes the member catch up, and proves that it has. */
+async function isUpToDate() {
+  if (!session.member?.hasLeader) return false;
+  const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
+  return rpc('kv/range', { key: btoa('\0'), count_only: true }, { signal }).then(
+    () => true,
+    () => false,
+  );
 }
 
 /**
@@ -51,29 +59,37 @@ export async function moveLeader(cluster, member, onConfirmed) {
  *
  * @param {Cluster} cluster
  */
-export async function downloadBackup(cluster) {
+export function downloadBackup(cluster) {
   const self = answering(cluster).find((member) => member.self);
-  const confirmed = await confirm({
-    title: 'Download a backup?',
-    body: html`<div class="stack"><p>
-        The backup contains all keys and their history${self ? ` (${size(self.dataSize)} of data)` : ''},
-        leases, and users with their password hashes, as stored on ${self?.name ?? 'this member'}.
-        It is not encrypted. To restore it, run:
+  const name = self?.name ?? 'this member';
+  const stale = `No leader confirmed that ${name} is up to date, so recent writes may be missing.`;
+  return write('Could not start the backup', async () => {
+    let upToDate = await isUpToDate();
+    let ticket = '';
+    const body = html`<div class="stack">
+      ${upToDate ? nothing : notice('warn', 'The backup may be stale', stale)}
+      <p>
+        The backup contains the keys and their
+        history${self ? ` (${size(self.dataSize)} of data)` : ''}, leases, and users with their
+        password hashes, as stored on ${name}. It is not encrypted. To restore it, run:
       </p>
-      <pre class="code" tabindex="0">mooring snapshot restore FILE --data-dir DIR</pre></div>`,
-    action: 'Download',
+      <pre class="code" tabindex="0">mooring snapshot restore FILE --data-dir DIR</pre>
+    </div>`;
+    return {
+      question: { title: 'Download a backup?', body, action: 'Download' },
+      check: async () => {
+        upToDate = await isUpToDate(); // the dialog may have been open for a long time
+        ({ ticket } = await post('backup/ticket', {}));
+      },
+      send: async () => {
+        const link = document.createElement('a');
+        link.href = `api/backup?${new URLSearchParams({ ticket })}`;
+        link.download = '';
+        link.click();
+        return upToDate
+          ? 'Backup download started'
+          : warning(`The download started, but the backup may be stale. ${stale}`);
+      },
+    };
   });
-  if (!confirmed) {
-    return;
-  }
-  try {
-    const { ticket } = await post('backup/ticket', {});
-    const link = document.createElement('a');
-    link.href = `api/backup?${new URLSearchParams({ ticket })}`;
-    link.download = '';
-    link.click();
-    toast('Backup download started', 'ok');
-  } catch (error) {
-    toast(`Could not start the backup. ${explain(error)}`, 'bad');
-  }
 }

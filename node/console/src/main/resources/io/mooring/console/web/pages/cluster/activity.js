@@ -3,7 +3,8 @@ import { fromBase64 } from '../../lib/bytes.js';
 import { count, latency, plural, size } from '../../lib/format.js';
 import { href } from '../../lib/router.js';
 import { session } from '../../lib/session.js';
-import { badge, bytesView, card, failure, loading, table } from '../../ui/parts.js';
+import { badge, bytesView, card, table } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
 import { ago, answering, nameOf } from './model.js';
 import { quiet } from './raft.js';
 
@@ -41,20 +42,21 @@ function causeKey(request) {
  * The cards of lagging watchers and of slow requests.
  *
  * @param {Cluster} cluster
- * @param {Activities | null} activities
- * @param {unknown} error
+ * @param {import('../../lib/query.js').Query<Activities>} activities
  * @param {string} selected The id of the only member to show, or empty.
  */
-export function activityCards(cluster, activities, error, selected) {
+export function activityCards(cluster, activities, selected) {
   if (!session.root) {
     return card(
       { title: 'Lagging watchers and slow requests', flush: true },
       quiet('lock', 'Requires the root role, because these lists can include any user’s keys.'),
     );
   }
-  if (!activities) {
-    return error ? failure(error) : loading();
-  }
+  return show(activities, (value) => cards(cluster, value, selected));
+}
+
+/** @param {Cluster} cluster @param {Activities} activities @param {string} selected */
+function cards(cluster, activities, selected) {
   const only = cluster.members.find((member) => member.id === selected);
   const shown = (only ? [only] : cluster.members).map((member) => member.id);
   const missing = shown.filter((id) => !activities[id]).map((id) => nameOf(cluster, id));

@@ -11,7 +11,6 @@ import { answering, downSince, lagOf, mean } from './model.js';
 /**
  * @typedef {object} Options
  * @property {string} selected The id of the member that the link names.
- * @property {string} moving The id of the member that is being made the leader.
  * @property {((member: Member) => void) | null} onMakeLeader Null for a user who may not.
  */
 
@@ -159,7 +158,7 @@ function optional(title, value, format) {
  * @param {Member} member
  * @param {Options} options
  */
-function leaderButton(cluster, member, { moving, onMakeLeader }) {
+function leaderButton(cluster, member, { onMakeLeader }) {
   if (member.leader) {
     const followers = cluster.members.filter((each) => !each.leader && each.state !== 'down');
     return html`<footer class="muted">
@@ -173,10 +172,9 @@ function leaderButton(cluster, member, { moving, onMakeLeader }) {
     <button
       class="small"
       aria-label="Make leader: ${member.name}"
-      ?disabled=${moving !== ''}
       @click=${() => onMakeLeader(member)}
     >
-      ${icon('crown')} ${moving === member.id ? 'Transferring…' : 'Make leader'}
+      ${icon('crown')} Make leader
     </button>
   </footer>`;
 }

@@ -3,8 +3,8 @@ import { equal, text as decode } from '../../lib/bytes.js';
 import { count, plural } from '../../lib/format.js';
 import { formatOf, hexLines, indent } from './formats.js';
 
-/** Beyond so many pairs of lines, all between the first and the last difference counts as changed. */
-const MAX_CELLS = 4_000_000;
+/** With more added and removed lines than this, two values are not aligned. */
+const MAX_EDITS = 2000;
 const CONTEXT_LINES = 3;
 const MAX_ROWS = 600;
 const CONTEXT_CHARACTERS = 200;
@@ -22,34 +22,41 @@ function commonEnds(a, b) {
   return [head, tail];
 }
 
-/** Compares by the longest common subsequence. @param {string[]} a @param {string[]} b */
+/**
+ * Finds the shortest edit script with Myers' algorithm; null if it exceeds MAX_EDITS.
+ * @param {string[]} a
+ * @param {string[]} b
+ */
 function compare(a, b) {
-  const [head, tail] = commonEnds(a, b);
-  const [endA, endB] = [a.length - tail, b.length - tail];
-  const width = endB - head + 1;
-  const cells = (endA - head + 1) * width;
-  const common = cells > MAX_CELLS ? null : new Uint16Array(cells);
-  /** @type {(i: number, j: number) => number} */
-  const cell = (i, j) => (i - head) * width + j - head;
-  for (let i = endA - 1; common && i >= head; i--) {
-    for (let j = endB - 1; j >= head; j--) {
-      common[cell(i, j)] =
-        a[i] === b[j] ? common[cell(i + 1, j + 1)] + 1 : Math.max(common[cell(i + 1, j)], common[cell(i, j + 1)]);
+  // reach[d][k + d] is the furthest index in a on the diagonal k = i - j after d edits.
+  /** @type {Int32Array[]} */
+  const reach = [];
+  /** @type {(d: number, k: number) => number} */
+  const at = (d, k) => reach[d]?.[k + d] ?? 0;
+  /** @type {(d: number, k: number) => boolean} */
+  const adds = (d, k) => k === -d || (k !== d && at(d - 1, k - 1) < at(d - 1, k + 1));
+  /** @type {(d: number, k: number) => number} */
+  const start = (d, k) => (adds(d, k) ? at(d - 1, k + 1) : at(d - 1, k - 1) + 1);
+  const last = a.length - b.length;
+  for (let d = 0; d === 0 || at(d - 1, last) < a.length || Math.abs(last) >= d; d++) {
+    if (d > MAX_EDITS) return null;
+    reach.push(new Int32Array(2 * d + 1).fill(-1));
+    for (let k = -d; k <= d; k += 2) {
+      let i = start(d, k);
+      while (i < a.length && a[i] === b[i - k]) i++;
+      reach[d][k + d] = i;
     }
   }
   /** @type {Line[]} */
   const lines = [];
-  for (let i = 0, j = 0; i < a.length || j < b.length; ) {
-    const both = i < endA && j < endB;
-    if (i < head || (i >= endA && j >= endB) || (common && both && a[i] === b[j])) {
-      lines.push({ sign: ' ', text: a[i++], number: ++j });
-    } else if (both ? !common || common[cell(i + 1, j)] >= common[cell(i, j + 1)] : i < endA) {
-      lines.push({ sign: '-', text: a[i], number: ++i });
-    } else {
-      lines.push({ sign: '+', text: b[j], number: ++j });
-    }
+  for (let d = reach.length - 1, k = last; d >= 0; k += adds(d, k) ? 1 : -1, d--) {
+    const from = start(d, k);
+    for (let i = at(d, k); i > from; i--) lines.push({ sign: ' ', text: a[i - 1], number: i - k });
+    if (d === 0) break;
+    if (adds(d, k)) lines.push({ sign: '+', text: b[from - k - 1], number: from - k });
+    else lines.push({ sign: '-', text: a[from - 1], number: from });
   }
-  return lines;
+  return lines.reverse();
 }
 
 /** Pairs each replaced line with its replacement. @param {Line[]} lines */
@@ -100,6 +107,12 @@ export function diff(before, after) {
   if (equal(before, after)) return html`<p class="value-empty muted">The values are identical.</p>`;
   const [a, b] = linesOf([before, after]);
   const lines = compare(a, b);
+  if (!lines) {
+    return html`<p class="value-empty muted">
+      The values differ too much to compare: ${plural(a.length, 'line')} before, and
+      ${count(b.length)} after.
+    </p>`;
+  }
   pair(lines);
   const rows = [];
   let at = 0;

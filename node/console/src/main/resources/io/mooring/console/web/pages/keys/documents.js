@@ -19,6 +19,6 @@ export async function checkDocument(key, value) {
   const text = decode(value);
   const { problem } = text === null ? { problem: 'not valid UTF-8' } : await post('documents/check', { format, text });
   if (problem) {
-    throw new Error(`Not saved: invalid ${format === 'yaml' ? 'YAML' : 'properties file'}: ${problem}`);
+    throw new Error(`Invalid ${format === 'yaml' ? 'YAML' : 'properties file'}: ${problem}`);
   }
 }

@@ -1,12 +1,12 @@
 import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
 import { explain, post, rpc } from '../../lib/api.js';
-import { equal, toBase64 } from '../../lib/bytes.js';
+import { toBase64 } from '../../lib/bytes.js';
 import { Element } from '../../lib/element.js';
 import { session } from '../../lib/session.js';
-import { confirm } from '../../ui/dialog.js';
+import { ask } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
-import { toast } from '../../ui/toast.js';
+import { warning, write } from '../../ui/write.js';
 import { diff } from './diff.js';
 import { checkDocument } from './documents.js';
 import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
@@ -24,8 +24,8 @@ import { save } from './store.js';
  */
 const drafts = new Map();
 
-/** @param {string} key empty for a new key */
-const draftId = (key) => JSON.stringify([session.user, key]);
+/** @param {string} key empty for a new key @param {string} [folder] where a new key was started */
+const draftId = (key, folder = '') => JSON.stringify([session.user, key, folder]);
 
 /** @param {string} key */
 export const hasDraft = (key) => drafts.has(draftId(key));
@@ -36,7 +36,8 @@ addEventListener('beforeunload', (event) => {
 
 /**
  * Edits `key`, whose version is `entry`; without a key it creates one in `folder`. It saves only
- * over the version that the user has seen. The event `close` has the saved key, or nothing.
+ * over the version that the user has seen. The event `saved` has the new entry, and
+ * `close` has the saved key or nothing.
  */
 class Editor extends Element {
   static properties = {
@@ -51,6 +52,9 @@ class Editor extends Element {
 
   /** @type {Draft} */
   #draft = { format: 'text', text: '', crlf: false, name: '', base: null };
+  #id = '';
+  /** The rendered differences from the conflicting version; null once either side has changed. */
+  #differences = /** @type {unknown} */ (null);
 
   constructor() {
     super();
@@ -58,8 +62,9 @@ class Editor extends Element {
     this.folder = '';
     /** @type {Entry | null} */
     this.entry = null;
-    this.problem = '';
-    /** @type {{theirs: Entry | null, view: unknown} | null} */
+    /** @type {import('../../ui/write.js').Message | null} */
+    this.problem = null;
+    /** @type {{theirs: Entry | null} | null} */
     this.conflict = null;
     this.busy = false;
     /** Where the caret is, since errors name a line and a column. */
@@ -68,13 +73,14 @@ class Editor extends Element {
 
   willUpdate() {
     if (this.hasUpdated) return;
+    this.#id = draftId(this.key, this.folder);
     const value = this.entry?.value ?? new Uint8Array();
     const rest = { name: typed(this.folder), base: this.entry };
     try {
-      this.#draft = drafts.get(draftId(this.key)) ?? { ...editable(value, formatOf(value)), ...rest };
+      this.#draft = drafts.get(this.#id) ?? { ...editable(value, formatOf(value)), ...rest };
     } catch (error) {
       this.#draft = { ...editable(value, 'hex'), ...rest };
-      this.problem = explain(error);
+      this.problem = { text: explain(error), tone: 'bad' };
     }
   }
 
@@ -90,7 +96,8 @@ class Editor extends Element {
         ? nothing
         : html`<label class="field editor-name">
             Key
-            <input name="key" class="mono" required autocomplete="off" autocapitalize="off" spellcheck="false" .value=${live(name)} @input=${this.#typeName} />
+            <input name="key" class="mono" required autocomplete="off" autocapitalize="off" spellcheck="false" .value=${live(name)}
+              ?readonly=${this.busy} @input=${this.#typeName} />
             <span class="muted">Enter an arbitrary byte as \\xNN, and a backslash as \\\\.</span>
           </label>`}
       <div class="spread">
@@ -104,7 +111,7 @@ class Editor extends Element {
       <textarea class="mono" aria-label="Value" autocapitalize="off" spellcheck="false" .value=${live(text)} @input=${this.#type}
         @keyup=${this.#locate} @pointerup=${this.#locate}></textarea>
       <div class="stack editor-notes" aria-live="polite" tabindex="-1">
-        ${this.problem ? notice('bad', this.problem) : nothing}
+        ${this.problem ? notice(this.problem.tone, this.problem.text) : nothing}
         ${this.conflict
           ? this.#conflict(this.conflict)
           : overtaken
@@ -112,32 +119,48 @@ class Editor extends Element {
             : nothing}
       </div>
       <div class="row">
-        <button class="primary" ?disabled=${this.busy}>${this.#action()}</button>
-        <button type="button" @click=${this.#cancel}>Cancel</button>
+        <button class="primary" ?disabled=${this.busy || this.conflict !== null}>
+          ${this.key ? 'Save' : 'Create'}
+        </button>
+        <button type="button" ?disabled=${this.busy} @click=${this.#cancel}>Cancel</button>
         ${base && base.lease !== '0' && !this.conflict ? html`<span class="muted">The key remains attached to its lease.</span>` : nothing}
       </div>
     </form>`;
   }
 
-  #action() {
-    if (!this.conflict) return this.key ? 'Save' : 'Create';
-    return this.conflict.theirs ? `Overwrite revision ${this.conflict.theirs.modified}` : 'Recreate key';
-  }
-
-  /** @param {{theirs: Entry | null, view: unknown}} conflict */
-  #conflict({ theirs, view }) {
+  /** @param {{theirs: Entry | null}} conflict */
+  #conflict({ theirs }) {
+    const replace = () => this.#save(theirs);
+    const choice = (/** @type {string} */ label) =>
+      html`<div>
+        <button type="button" class="danger" ?disabled=${this.busy} @click=${replace}>
+          ${label}
+        </button>
+      </div>`;
     if (!theirs) {
-      return notice('warn', 'Not saved: the key has been deleted', 'Your edits are still here. If you recreate the key, it will have no lease.');
+      const body = 'Your edits are still here. If you recreate the key, it will have no lease.';
+      return html`${notice('warn', 'Not saved: the key has been deleted', body)}
+      ${choice('Recreate key')}`;
     }
-    const title = this.key ? 'Not saved: this key was modified by another client' : 'Not saved: this key already exists';
+    const title = this.key
+      ? 'Not saved: this key was modified after you started editing'
+      : 'Not saved: this key already exists';
     const body = `Your edits are still here. They differ as follows from revision ${theirs.modified}:`;
-    return html`${notice('warn', title, body)}${view}`;
+    try {
+      this.#differences ??= diff(theirs.value, bytesOfEdited(this.#draft));
+    } catch (error) {
+      this.#differences = html`<p class="value-empty muted">${explain(error)}</p>`;
+    }
+    return html`${notice('warn', title, body)}${this.#differences}
+    ${choice(`Overwrite revision ${theirs.modified}`)}`;
   }
 
   /** @param {Partial<Draft>} change */
   #edit(change) {
-    drafts.set(draftId(this.key), Object.assign(this.#draft, change));
-    this.problem = '';
+    drafts.set(this.#id, Object.assign(this.#draft, change));
+    this.#differences = null;
+    if (this.conflict) this.requestUpdate();
+    this.problem = null;
   }
 
   /** @param {Event} event */
@@ -162,16 +185,16 @@ class Editor extends Element {
   #convert(format) {
     try {
       Object.assign(this.#draft, editable(bytesOfEdited(this.#draft), format));
-      this.problem = '';
+      this.problem = null;
     } catch (error) {
-      this.problem = explain(error);
+      this.problem = { text: explain(error), tone: 'bad' };
     }
     this.requestUpdate();
   }
 
   #indent() {
     const problem = jsonProblem(this.#draft.text);
-    if (problem) this.problem = `Invalid JSON: ${problem}`;
+    if (problem) this.problem = { text: `Invalid JSON: ${problem}`, tone: 'bad' };
     else this.#edit({ text: indent(this.#draft.text) });
     this.requestUpdate();
   }
@@ -183,55 +206,93 @@ class Editor extends Element {
   }
 
   /** @param {Event} event */
-  async #submit(event) {
+  #submit(event) {
     event.preventDefault();
-    if (this.busy) return;
-    this.busy = true;
-    this.problem = '';
-    try {
-      const problem = this.#draft.format === 'json' && jsonProblem(this.#draft.text);
-      if (problem) throw new Error(`Invalid JSON: ${problem}. To save it anyway, switch to Text.`);
-      const key = this.key || fromTyped(this.#draft.name);
-      const value = bytesOfEdited(this.#draft);
-      await checkDocument(key, value);
-      await this.#save(key, value);
-    } catch (error) {
-      this.problem = explain(error);
-    } finally {
-      this.busy = false;
-    }
-    await this.updateComplete;
-    if (this.problem || this.conflict) /** @type {HTMLElement | null} */ (this.querySelector('.editor-notes'))?.focus();
+    this.#save(this.#draft.base);
   }
 
-  /** @param {string} key @param {Uint8Array} value */
-  async #save(key, value) {
+  /** @param {Entry | null} expected the only version that may be replaced */
+  async #save(expected) {
+    if (this.busy) return;
+    this.busy = true;
+    this.problem = null;
+    await write(
+      'Not saved',
+      () => this.#prepare(expected),
+      (problem) => {
+        this.problem = problem;
+        return this.isConnected;
+      },
+    );
+    this.busy = false;
+    await this.updateComplete;
+    if (this.problem || this.conflict) {
+      /** @type {HTMLElement | null} */ (this.querySelector('.editor-notes'))?.focus();
+    }
+  }
+
+  /** @param {Entry | null} expected @returns {Promise<import('../../ui/write.js').Write>} */
+  async #prepare(expected) {
+    const { format, text, name } = this.#draft;
+    const problem = format === 'json' && jsonProblem(text);
+    if (problem) throw new Error(`Invalid JSON: ${problem}. To save it anyway, switch to Text.`);
+    const key = this.key || fromTyped(name);
+    const value = bytesOfEdited(this.#draft);
+    await checkDocument(key, value);
     const may = this.key ? null : await post('keys/summary', { key: btoa(key) });
     if (may?.writable && !may.readable) {
-      const body = html`You have write-only access to ${keyView(key, 200)}. Any existing value will be overwritten.`;
-      if (!(await confirm({ title: 'Write this key?', body, action: 'Write', danger: true }))) return;
-      await rpc('kv/put', { key: btoa(key), value: toBase64(value) });
-    } else {
-      const { done, current } = await save(key, value, this.conflict ? this.conflict.theirs : this.#draft.base);
-      // The same value is there if an earlier attempt has lost only its response.
-      if (!done && !(current && equal(current.value, value))) {
-        this.conflict = { theirs: current, view: current && diff(current.value, value) };
-        return;
-      }
+      const body = html`You have write-only access to ${keyView(key, 200)}. Any existing value will
+      be overwritten.`;
+      return {
+        question: { title: 'Write this key?', body, action: 'Write', danger: true },
+        send: async () => {
+          await rpc('kv/put', { key: btoa(key), value: toBase64(value) });
+          return this.#saved(key, text, null);
+        },
+      };
     }
-    toast('Saved', 'ok');
-    this.#close(key);
+    return {
+      send: async () => {
+        const { done, current } = await save(key, value, expected);
+        if (done) return this.#saved(key, text, current);
+        if (!this.isConnected) throw new Error('The key has changed. Reopen it to see your edits.');
+        this.conflict = { theirs: current };
+        this.#differences = null;
+        return undefined;
+      },
+    };
+  }
+
+  /**
+   * Closes the editor, unless the user has typed more since the request was prepared.
+   * @param {string} key
+   * @param {string} text the text that was saved
+   * @param {Entry | null} entry null if the user cannot read it
+   */
+  #saved(key, text, entry) {
+    this.conflict = null;
+    this.#draft.base = entry;
+    this.dispatchEvent(new CustomEvent('saved', { detail: entry }));
+    if (this.#draft.text === text) {
+      this.#close(key);
+      return 'Saved';
+    }
+    if (!this.key && entry) {
+      drafts.set(draftId(key), this.#draft); // the new key's own editor takes over
+      this.#close(key);
+    }
+    return warning('Saved, except for what you typed while it was saving.');
   }
 
   async #cancel() {
     const question = { title: 'Discard your changes?', body: 'They have not been saved.', action: 'Discard', danger: true };
-    if (!hasDraft(this.key) || (await confirm(question))) this.#close('');
+    if (!drafts.has(this.#id) || (await ask(question))) this.#close('');
   }
 
   /** @param {string} saved */
   #close(saved) {
-    drafts.delete(draftId(this.key));
-    this.dispatchEvent(new CustomEvent('close', { detail: saved }));
+    drafts.delete(this.#id);
+    if (this.isConnected) this.dispatchEvent(new CustomEvent('close', { detail: saved }));
   }
 }
 

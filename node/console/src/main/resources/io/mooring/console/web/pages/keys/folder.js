@@ -1,16 +1,16 @@
 import { html, nothing } from 'lit';
-import { explain, post } from '../../lib/api.js';
+import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { plural } from '../../lib/format.js';
-import { confirm } from '../../ui/dialog.js';
+import { Query } from '../../lib/query.js';
 import { icon } from '../../ui/icons.js';
-import { toast } from '../../ui/toast.js';
+import { write } from '../../ui/write.js';
 import './changes.js';
 import './list.js';
 import { breadcrumbs, keyView } from './names.js';
-import { Latest, removeAll } from './store.js';
+import { removeAll } from './store.js';
 
-/** @typedef {{count: number, readable: boolean, writable: boolean}} Summary */
+/** @typedef {{count: number, readable: boolean, writable: boolean, revision: string}} Summary */
 
 /** A prefix at `revision`, or at present with its live changes. */
 class Folder extends Element {
@@ -18,42 +18,31 @@ class Folder extends Element {
     folder: { attribute: false },
     revision: { attribute: false },
     changed: { attribute: false },
-    summary: { state: true },
   };
 
-  #counting = new Latest();
+  /** @type {Query<Summary>} */
+  #summary = new Query(this);
 
   constructor() {
     super();
     this.folder = '';
     this.revision = '';
     this.changed = 0;
-    /** @type {Summary | null} */
-    this.summary = null;
   }
 
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
-    if (changed.has('revision') || (changed.has('changed') && !this.#counting.busy)) this.#count();
+    if (changed.has('revision')) this.#summary.load(this.#summarize);
+    else if (changed.has('changed')) this.#summary.refresh(this.#summarize);
   }
 
-  async #count() {
-    const { changed } = this;
-    await this.#counting.run(
-      this.signal,
-      async (signal) => void (this.summary = await this.#summarize(signal)),
-      () => (this.summary = null), // the list says what is wrong
-    );
-    if (changed !== this.changed && !this.#counting.busy) this.#count();
-  }
-
-  /** @param {AbortSignal} signal @returns {Promise<Summary>} */
-  #summarize(signal) {
-    return post('keys/summary', { prefix: btoa(this.folder), revision: this.revision || '0' }, { signal });
-  }
+  /** @type {(signal: AbortSignal) => Promise<Summary>} */
+  #summarize = (signal) =>
+    post('keys/summary', { prefix: btoa(this.folder), revision: this.revision || '0' }, { signal });
 
   render() {
-    const { folder: prefix, revision, summary } = this;
+    const { folder: prefix, revision } = this;
+    const summary = this.#summary.error ? undefined : this.#summary.value;
     const deletable = prefix && !revision && summary?.writable && (summary.count > 0 || !summary.readable);
     return html`<div class="stack">
       <section class="card" aria-labelledby="folder-name">
@@ -70,18 +59,21 @@ class Folder extends Element {
     </div>`;
   }
 
-  async #delete() {
-    try {
-      const { count, readable } = await this.#summarize(this.signal);
+  #delete() {
+    write('Not deleted', async () => {
+      const { count, readable, revision } = await this.#summarize(this.signal);
       const body = html`This will delete all keys with the prefix ${keyView(this.folder, 200)}: currently
         ${plural(count, 'key')}${readable ? '' : ', plus any that you do not have permission to read'}.`;
       const action = readable ? `Delete ${plural(count, 'key')}` : 'Delete all';
-      if (await confirm({ title: 'Delete this prefix?', body, action, danger: true })) {
-        toast(`Deleted ${plural(await removeAll(this.folder), 'key')}`, 'ok');
-      }
-    } catch (error) {
-      toast(`Could not delete the keys. ${explain(error)}`, 'bad');
-    }
+      return {
+        question: { title: 'Delete this prefix?', body, action, danger: true },
+        send: async () => {
+          // A condition on the prefix requires permission to read it.
+          const deleted = await removeAll(this.folder, readable ? revision : null);
+          return deleted ? `Deleted ${plural(deleted, 'key')}` : 'No keys are left in this prefix';
+        },
+      };
+    });
   }
 }
 

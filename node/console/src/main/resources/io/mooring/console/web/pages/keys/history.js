@@ -1,16 +1,18 @@
 import { html, nothing } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
-import { explain, post } from '../../lib/api.js';
+import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { size } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
 import { href } from '../../lib/router.js';
-import { confirm } from '../../ui/dialog.js';
 import { icon } from '../../ui/icons.js';
-import { badge, failure, loading, segmented } from '../../ui/parts.js';
-import { toast } from '../../ui/toast.js';
+import { badge, segmented } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
+import { write } from '../../ui/write.js';
 import { diff } from './diff.js';
+import { checkDocument } from './documents.js';
 import { keyView, placeOf } from './names.js';
-import { Latest, read, save } from './store.js';
+import { read, save } from './store.js';
 import { preview } from './value.js';
 
 /**
@@ -36,26 +38,29 @@ export function changeBadge(change) {
  * @param {string} key
  * @param {import('./store.js').Entry} old
  */
-export async function restore(key, old) {
-  try {
+export function restore(key, old) {
+  return write('Not restored', async () => {
     const current = await read(key, {});
     if (old.lease !== '0' || (current && current.lease !== '0')) {
-      toast('Not restored: a key with a lease is managed by the client that owns the lease', 'warn');
-      return false;
+      throw new Error('A key with a lease is managed by the client that owns the lease.');
     }
-    const effect = current ? 'The current value remains in the history.' : 'The key will be recreated.';
+    await checkDocument(key, old.value);
+    const effect = current
+      ? 'The current value remains in the history until the next compaction.'
+      : 'The key will be recreated.';
     const body = html`<div class="stack">
       <p>${keyView(key, 200)} will be restored to its value at revision ${old.modified}. ${effect}</p>
       ${diff(current?.value ?? NO_BYTES, old.value)}
     </div>`;
-    if (!(await confirm({ title: 'Restore this value?', body, action: 'Restore' }))) return false;
-    const { done } = await save(key, old.value, current);
-    toast(done ? 'Restored' : 'Not restored: this key was just modified by another client', done ? 'ok' : 'warn');
-    return done;
-  } catch (error) {
-    toast(`Not restored: ${explain(error)}`, 'bad');
-    return false;
-  }
+    return {
+      question: { title: 'Restore this value?', body, action: 'Restore' },
+      send: async () => {
+        const { done } = await save(key, old.value, current);
+        if (!done) throw new Error('This key was just modified by another client.');
+        return 'Restored';
+      },
+    };
+  });
 }
 
 /** The versions of a key, newest first. `entry` is the present one. */
@@ -64,16 +69,15 @@ class History extends Element {
     key: { attribute: false },
     entry: { attribute: false },
     writable: { attribute: false },
-    rows: { state: true },
     next: { state: true },
-    error: { state: true },
     open: { state: true },
     against: { state: true },
-    shown: { state: true },
   };
 
-  #listing = new Latest();
-  #comparing = new Latest();
+  /** @type {Query<Change[]>} */
+  #rows = new Query(this);
+  /** @type {Query<{entry: import('./store.js').Entry | null, view: unknown}>} */
+  #comparison = new Query(this);
   #oldest = '1';
 
   constructor() {
@@ -82,81 +86,70 @@ class History extends Element {
     /** @type {import('./store.js').Entry | null} */
     this.entry = null;
     this.writable = false;
-    /** @type {Change[] | null} */
-    this.rows = null;
     /** The revision at which the search for older versions continues; empty at the end. */
     this.next = '';
-    /** @type {unknown} */
-    this.error = null;
     /** The revision whose difference is shown; null until the first is chosen. @type {string | null} */
     this.open = null;
     this.against = 'previous';
-    /** @type {{entry: import('./store.js').Entry | null, view: unknown} | null} */
-    this.shown = null;
   }
 
   /** @param {import('lit').PropertyValues} changed */
   updated(changed) {
-    if (changed.has('entry')) this.#load([], '0', Math.max(PAGE_ROWS, this.rows?.length ?? 0));
+    const shown = this.#rows.value?.length ?? 0;
+    if (changed.has('entry')) this.#load([], '0', Math.max(PAGE_ROWS, shown));
   }
 
   /** @param {Change[]} known @param {string} start @param {number} wanted */
-  async #load(known, start, wanted) {
-    await this.#listing.run(
-      this.signal,
-      async (signal) => {
-        let rows = known;
-        for (let from = start, requests = 0; from && rows.length < wanted && requests < PAGE_REQUESTS; requests++) {
-          const page = await post('keys/history', { key: btoa(this.key), from }, { signal });
-          this.rows = rows = [...rows, ...page.rows];
-          this.next = from = page.next ?? '';
-          this.#oldest = page.oldest;
-          this.error = null;
-          if (requests === 0 || this.open === null) this.#compare(this.open ?? rows.find((row) => !row.deleted)?.revision ?? null);
-        }
-      },
-      (error) => (this.error = error),
-    );
-    this.requestUpdate();
+  #load(known, start, wanted) {
+    this.#rows.refresh(async (signal) => {
+      let rows = known;
+      for (let from = start, requests = 0; from && rows.length < wanted && requests < PAGE_REQUESTS; requests++) {
+        const page = await post('keys/history', { key: btoa(this.key), from }, { signal });
+        this.#rows.set((rows = [...rows, ...page.rows]));
+        this.next = from = page.next ?? '';
+        this.#oldest = page.oldest;
+        if (requests === 0 || this.open === null) this.#compare(this.open ?? rows.find((row) => !row.deleted)?.revision ?? null);
+      }
+      return rows;
+    });
   }
 
   /** @param {string | null} revision */
   #compare(revision) {
-    if (revision !== this.open) this.shown = null;
+    if (revision !== this.open) Object.assign(this.#comparison, { value: undefined, error: null });
     this.open = revision;
-    const row = this.rows?.find((one) => one.revision === revision);
+    const row = this.#rows.value?.find((one) => one.revision === revision);
     if (!row) return;
-    this.#comparing.run(
-      this.signal,
-      async (signal) => {
-        const earlier = String(BigInt(row.revision) - 1n);
-        const compacted = row.version !== '1' && BigInt(earlier) < BigInt(this.#oldest);
-        const entry = await read(this.key, { revision: row.readAt, signal });
-        const value = entry?.value ?? NO_BYTES;
-        if (this.against === 'present') {
-          this.shown = { entry, view: diff(value, this.entry?.value ?? NO_BYTES) };
-        } else if (compacted) {
-          const note = html`<p class="muted">The previous version has been compacted.</p>`;
-          this.shown = { entry, view: html`${note}<mc-value .bytes=${value}></mc-value>` };
-        } else {
-          const before = row.version === '1' ? null : await read(this.key, { revision: earlier, signal });
-          this.shown = { entry, view: diff(before?.value ?? NO_BYTES, value) };
-        }
-      },
-      (error) => (this.shown = { entry: null, view: failure(error) }),
-    );
+    this.#comparison.load(async (signal) => {
+      const earlier = String(BigInt(row.revision) - 1n);
+      const compacted = row.version !== '1' && BigInt(earlier) < BigInt(this.#oldest);
+      const entry = await read(this.key, { revision: row.readAt, signal });
+      const value = entry?.value ?? NO_BYTES;
+      if (this.against === 'present') {
+        return { entry, view: diff(value, this.entry?.value ?? NO_BYTES) };
+      }
+      if (compacted) {
+        const note = html`<p class="muted">The previous version has been compacted.</p>`;
+        return { entry, view: html`${note}<mc-value .bytes=${value}></mc-value>` };
+      }
+      const before = row.version === '1' ? null : await read(this.key, { revision: earlier, signal });
+      return { entry, view: diff(before?.value ?? NO_BYTES, value) };
+    });
   }
 
   render() {
-    if (!this.rows) return this.error ? failure(this.error) : loading();
-    const { rows } = this;
-    return html`${this.error ? failure(this.error) : nothing}
+    return show(this.#rows, (rows) => this.#list(rows));
+  }
+
+  /** @param {Change[]} rows */
+  #list(rows) {
+    return html`
       <ol class="history" aria-label="Versions">
         ${repeat(rows, (row) => row.revision, (row) => this.#row(row))}
         <li class="history-end muted">
           ${this.next
             ? html`Searched back to revision ${BigInt(this.next) + 1n}.
-                <button class="small" ?disabled=${this.#listing.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
+                <button class="small" ?disabled=${this.#rows.busy} @click=${() => this.#load(rows, this.next, rows.length + PAGE_ROWS)}>
                   Load older versions
                 </button>`
             : this.#oldest === '1'
@@ -185,7 +178,7 @@ class History extends Element {
 
   /** @param {Change} row @param {boolean} present */
   #details(row, present) {
-    const old = this.shown?.entry;
+    const old = this.#comparison.value?.entry;
     /** @type {[string, string][]} */
     const sides = [
       ['previous', 'Compare with previous'],
@@ -204,7 +197,7 @@ class History extends Element {
             : nothing}
         </div>
       </div>
-      ${this.shown?.view ?? loading()}
+      ${show(this.#comparison, ({ view }) => view)}
     </div>`;
   }
 }

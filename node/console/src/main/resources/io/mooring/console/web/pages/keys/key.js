@@ -1,17 +1,18 @@
 import { html, nothing } from 'lit';
-import { explain, post } from '../../lib/api.js';
+import { post } from '../../lib/api.js';
 import { hexId } from '../../lib/bytes.js';
 import { Element } from '../../lib/element.js';
 import { count, size } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
 import { href, navigate } from '../../lib/router.js';
-import { confirm } from '../../ui/dialog.js';
 import { icon } from '../../ui/icons.js';
-import { copyButton, empty, failure, loading, segmented } from '../../ui/parts.js';
-import { toast } from '../../ui/toast.js';
+import { copyButton, empty, segmented } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
+import { write } from '../../ui/write.js';
 import { hasDraft } from './editor.js';
 import { restore } from './history.js';
 import { breadcrumbs, folderOf, keyView, placeOf, typed } from './names.js';
-import { Latest, read, remove } from './store.js';
+import { read, remove } from './store.js';
 import './value.js';
 
 /** @type {[string, string][]} */
@@ -27,13 +28,12 @@ class Key extends Element {
     revision: { attribute: false },
     tab: { attribute: false },
     changed: { attribute: false },
-    entry: { state: true },
-    writable: { state: true },
-    error: { state: true },
     editing: { state: true },
   };
 
-  #reading = new Latest();
+  /** @type {Query<import('./store.js').Entry | null>} */
+  #entry = new Query(this);
+  #writable = false;
 
   constructor() {
     super();
@@ -41,59 +41,52 @@ class Key extends Element {
     this.revision = '';
     this.tab = 'value';
     this.changed = 0;
-    /** Undefined until it has been read. @type {import('./store.js').Entry | null | undefined} */
-    this.entry = undefined;
-    this.writable = false;
-    /** @type {unknown} */
-    this.error = null;
     this.editing = false;
   }
 
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
     if (changed.has('revision')) this.editing = !this.revision && hasDraft(this.key);
-    if (changed.has('revision') || (changed.has('changed') && !this.#reading.busy)) this.#load();
+    if (changed.has('revision')) this.#entry.load(this.#read);
+    else if (changed.has('changed')) this.#entry.refresh(this.#read);
   }
 
-  async #load() {
-    const { key, revision, changed } = this;
-    await this.#reading.run(
-      this.signal,
-      async (signal) => {
-        // A value may be large, so it is read again only if its revision has moved.
-        const keysOnly = this.entry !== undefined;
-        const [head, may] = await Promise.all([
-          read(key, { revision, keysOnly, signal }),
-          post('keys/summary', { key: btoa(key) }, { signal }),
-        ]);
-        if (!keysOnly || !head) this.entry = head;
-        else if (head.modified !== this.entry?.modified) this.entry = await read(key, { revision, signal });
-        this.writable = may.writable;
-        this.error = null;
-      },
-      (error) => (this.error = error),
-    );
-    if (changed !== this.changed && !this.#reading.busy) this.#load();
-  }
+  #read = async (/** @type {AbortSignal} */ signal) => {
+    const { key, revision } = this;
+    const known = this.#entry.value;
+    // A value may be large, so it is read again only if its revision has moved.
+    const keysOnly = known !== undefined;
+    const [head, may] = await Promise.all([
+      read(key, { revision, keysOnly, signal }),
+      post('keys/summary', { key: btoa(key) }, { signal }),
+    ]);
+    this.#writable = may.writable;
+    if (!keysOnly || !head) return head;
+    return head.modified === known?.modified ? known : read(key, { revision, signal });
+  };
 
   render() {
-    const { entry } = this;
+    const entry = this.#entry.value;
     return html`<section class="card key-card" aria-labelledby="key-name">
       <header class="place">
         <h2 id="key-name" class="mono path">${breadcrumbs(this.key, this.revision)}</h2>
         ${copyButton(typed(this.key), 'Copy key')}
-        <div class="row place-actions">${entry && !this.editing && !this.error ? this.#actions(entry) : nothing}</div>
+        <div class="row place-actions">${entry && !this.editing ? this.#actions(entry) : nothing}</div>
       </header>
-      ${entry && !this.error ? this.#facts(entry) : nothing}
-      ${this.revision || this.editing || this.error ? nothing : this.#tabs()}
-      <div class="place-body">${this.#body()}</div>
+      ${show(
+        this.#entry,
+        (entry) =>
+          html`${entry ? this.#facts(entry) : nothing}
+            ${this.revision || this.editing ? nothing : this.#tabs()}
+            <div class="place-body">${this.#body(entry)}</div>`,
+      )}
     </section>`;
   }
 
   /** @param {import('./store.js').Entry} entry */
   #actions(entry) {
     const download = html`<button class="small" @click=${() => this.#download(entry)}>${icon('download')} Download</button>`;
-    if (!this.writable) return html`<span class="muted">Read-only</span>${download}`;
+    if (!this.#writable) return html`<span class="muted">Read-only</span>${download}`;
     if (this.revision) {
       return html`${download}<button class="small primary" @click=${() => this.#restore(entry)}>${icon('history')} Restore</button>`;
     }
@@ -120,12 +113,15 @@ class Key extends Element {
     return html`<div class="place-tabs">${segmented('View', TABS, this.tab, show)}</div>`;
   }
 
-  #body() {
-    const { entry, key } = this;
-    if (entry === undefined || (this.error && !this.editing)) return this.error ? failure(this.error) : loading();
-    if (this.editing) return html`<mc-editor .key=${key} .entry=${entry} @close=${this.#edited}></mc-editor>`;
+  /** @param {import('./store.js').Entry | null} entry */
+  #body(entry) {
+    const { key } = this;
+    if (this.editing) {
+      return html`<mc-editor .key=${key} .entry=${entry} @saved=${this.#saved}
+        @close=${this.#edited}></mc-editor>`;
+    }
     if (this.tab === 'history' && !this.revision) {
-      return html`<mc-history .key=${key} .entry=${entry} .writable=${this.writable}></mc-history>`;
+      return html`<mc-history .key=${key} .entry=${entry} .writable=${this.#writable}></mc-history>`;
     }
     if (entry) return html`<mc-value .bytes=${entry.value}></mc-value>`;
     const title = this.revision ? `This key did not exist at revision ${this.revision}` : 'This key does not exist';
@@ -135,8 +131,13 @@ class Key extends Element {
     return empty('key', title, ways);
   }
 
+  /** @param {CustomEvent<import('./store.js').Entry>} event */
+  #saved({ detail }) {
+    this.#entry.set(detail);
+    this.#entry.refresh(this.#read);
+  }
+
   async #edited() {
-    await this.#load();
     this.editing = false;
     await this.updateComplete;
     /** @type {HTMLElement | null} */ (this.querySelector('[data-edit]'))?.focus();
@@ -144,20 +145,26 @@ class Key extends Element {
 
   /** @param {import('./store.js').Entry} entry */
   async #restore(entry) {
-    if (await restore(this.key, entry)) navigate('keys', placeOf('key', this.key));
+    const restored = await restore(this.key, entry);
+    if (restored && this.isConnected) navigate('keys', placeOf('key', this.key));
   }
 
   /** @param {import('./store.js').Entry} entry */
   async #delete(entry) {
-    const body = html`This will delete ${keyView(this.key, 200)}. You can restore it from its history until the next compaction.`;
-    if (!(await confirm({ title: 'Delete this key?', body, action: 'Delete', danger: true }))) return;
-    try {
-      const { done } = await remove(this.key, entry);
-      toast(done ? 'Deleted' : 'Not deleted: this key was just modified by another client', done ? 'ok' : 'warn');
-      await this.#load();
-    } catch (error) {
-      toast(`Not deleted: ${explain(error)}`, 'bad');
-    }
+    const undo =
+      entry.lease === '0'
+        ? 'You can restore it from its history until the next compaction.'
+        : 'This cannot be undone, because a key with a lease cannot be restored.';
+    const body = html`This will delete ${keyView(this.key, 200)}. ${undo}`;
+    await write('Not deleted', () => ({
+      question: { title: 'Delete this key?', body, action: 'Delete', danger: true },
+      send: async () => {
+        const { done, current } = await remove(this.key, entry);
+        if (!done && current) throw new Error('This key was just modified by another client.');
+        return done ? 'Deleted' : 'The key no longer exists';
+      },
+    }));
+    this.#entry.refresh(this.#read);
   }
 
   /** @param {import('./store.js').Entry} entry */

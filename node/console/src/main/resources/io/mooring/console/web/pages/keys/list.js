@@ -2,15 +2,19 @@ import { html, nothing } from 'lit';
 import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { count, plural, size } from '../../lib/format.js';
-import { empty, failure, loading, table } from '../../ui/parts.js';
+import { Query } from '../../lib/query.js';
+import { empty, notice, table } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
 import { keyLink } from './names.js';
-import { Latest } from './store.js';
 import { preview } from './value.js';
 
 /** @typedef {import('./store.js').Preview & {key: string, revision: string}} Row */
 /** @typedef {{rows: Row[], next: string | null, scanned: number}} Found */
 
 const PAGE_ROWS = 100;
+
+/** A list that takes a scan of more keys than this is refreshed only on request. */
+const MAX_FOLLOWED_KEYS = 1000;
 
 /** @type {Found} */
 const START = { rows: [], next: '', scanned: 0 };
@@ -23,12 +27,13 @@ class KeyList extends Element {
     text: { attribute: false },
     inValues: { attribute: false },
     changed: { attribute: false },
-    found: { state: true },
-    error: { state: true },
   };
 
-  #scanning = new Latest();
-  #extended = false;
+  /** @type {Query<Found>} */
+  #found = new Query(this);
+  #wantedRows = PAGE_ROWS;
+  /** The value of `changed` when the first of the listed rows were read. */
+  #scannedAt = 0;
 
   constructor() {
     super();
@@ -37,60 +42,86 @@ class KeyList extends Element {
     this.text = '';
     this.inValues = false;
     this.changed = 0;
-    /** @type {Found | null} */
-    this.found = null;
-    /** @type {unknown} */
-    this.error = null;
   }
 
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
-    if (changed.has('text') || changed.has('inValues')) this.found = null;
-    if (['revision', 'text', 'inValues'].some((name) => changed.has(name))) this.#scan(START);
-    else if (changed.has('changed')) this.#follow();
+    if (changed.has('text') || changed.has('inValues')) this.#found.value = undefined;
+    if (['revision', 'text', 'inValues'].some((name) => changed.has(name))) {
+      this.#wantedRows = PAGE_ROWS;
+      this.#found.load((signal) => this.#scan(START, signal));
+    } else if (this.#outdated && this.#followed && !this.#found.busy && !this.#found.error) {
+      this.#refresh();
+    }
   }
 
-  /** A search may scan all keys, and a long list takes many requests: neither follows each change. */
-  #follow() {
-    if (!this.#scanning.busy && (this.error || !(this.text || this.#extended))) this.#scan(START);
+  get #outdated() {
+    return this.#scannedAt !== this.changed;
   }
 
-  /** @param {Found} start */
-  async #scan(start) {
-    const { changed } = this;
-    this.#extended = start !== START;
+  get #followed() {
+    return (this.#found.value?.scanned ?? 0) <= MAX_FOLLOWED_KEYS;
+  }
+
+  #refresh() {
+    this.#found.refresh((signal) => this.#scan(START, signal));
+    this.requestUpdate();
+  }
+
+  /** @param {Found} found */
+  #showMore(found) {
+    this.#wantedRows = found.rows.length + PAGE_ROWS;
+    this.#found.refresh((signal) => this.#scan(found, signal));
+  }
+
+  /** @param {Found} start @param {AbortSignal} signal */
+  async #scan(start, signal) {
+    const scannedAt = start === START ? this.changed : this.#scannedAt;
     const query = {
       prefix: btoa(this.folder),
       text: btoa(this.text),
       values: this.inValues ? '1' : '0',
       revision: this.revision || '0',
     };
-    await this.#scanning.run(
-      this.signal,
-      async (signal) => {
-        for (let found = start; found.next !== null && found.rows.length < start.rows.length + PAGE_ROWS; ) {
-          const page = await post('keys/search', { ...query, from: found.next }, { signal });
-          const rows = [...found.rows, ...page.rows.map((/** @type {Row} */ row) => ({ ...row, key: atob(row.key) }))];
-          this.found = found = { rows, next: page.next ?? null, scanned: found.scanned + page.scanned };
-          this.error = null;
-        }
-      },
-      (error) => (this.error = error),
-    );
-    if (changed !== this.changed) this.#follow();
-    this.requestUpdate();
+    // A refresh replaces the list only when it is complete, so that the list does not jump.
+    const progressive = start !== START || !this.#found.value;
+    let found = start;
+    while (found.next !== null && found.rows.length < this.#wantedRows) {
+      const page = await post('keys/search', { ...query, from: found.next }, { signal });
+      const rows = [...found.rows, ...page.rows.map((/** @type {Row} */ row) => ({ ...row, key: atob(row.key) }))];
+      found = { rows, next: page.next ?? null, scanned: found.scanned + page.scanned };
+      if (progressive) {
+        this.#scannedAt = scannedAt;
+        this.#found.set(found);
+      }
+    }
+    this.#scannedAt = scannedAt;
+    return found;
   }
 
   render() {
-    const { found } = this;
-    if (this.error) return html`<div class="place-body">${failure(this.error)}</div>`;
-    if (!found) return loading();
+    return show(this.#found, (found) => html`${this.#outdatedNotice()}${this.#list(found)}`);
+  }
+
+  #outdatedNotice() {
+    if (!this.#outdated || this.#followed) return nothing;
+    const { busy } = this.#found;
+    const refresh = html`<button class="small" ?disabled=${busy} @click=${this.#refresh}>
+      Refresh
+    </button>`;
+    const title = 'Out of date: keys may have changed since this list was loaded';
+    return html`<div class="stale">${notice('warn', title, refresh)}</div>`;
+  }
+
+  /** @param {Found} found */
+  #list(found) {
     if (found.rows.length === 0 && found.next === null) {
       return this.text
         ? empty('search', 'No matching keys', `Searched ${plural(found.scanned, 'key')}${this.inValues ? ' and their values' : ' by name'}.`)
         : empty('key', this.revision ? `No keys at revision ${this.revision}` : 'No keys found', 'Only keys that you have permission to read are listed.');
     }
-    const searching = this.text && this.#scanning.busy;
+    const searching = this.text && found.next !== null &&
+      found.rows.length < this.#wantedRows && this.#found.busy;
     return html`<div class="key-list">
         ${table({
           label: this.text ? 'Matching keys' : 'Keys',
@@ -111,7 +142,7 @@ class KeyList extends Element {
                 ? `${searching ? 'Searching: ' : ''}${count(found.rows.length)} found in ${plural(found.scanned, 'key')}`
                 : `Showing the first ${count(found.rows.length)}`}
             </span>
-            ${found.next === null || searching ? nothing : html`<button class="small" @click=${() => this.#scan(found)}>Show more</button>`}
+            ${found.next === null || searching ? nothing : html`<button class="small" @click=${() => this.#showMore(found)}>Show more</button>`}
           </div>`
         : nothing}`;
   }

@@ -2,7 +2,7 @@
 // it replaces.
 
 import { rpc } from '../../lib/api.js';
-import { fromBase64, prefixEnd, toBase64 } from '../../lib/bytes.js';
+import { equal, fromBase64, prefixEnd, toBase64 } from '../../lib/bytes.js';
 import { bytesOf } from './names.js';
 
 /**
@@ -43,63 +43,50 @@ export async function read(key, { revision, keysOnly = false, signal }) {
  * @param {string} key
  * @param {Entry | null} expected
  * @param {object} operation
- * @returns {Promise<{done: boolean, current: Entry | null}>} `current` only if it was not done
+ * @returns {Promise<{done: boolean, current: Entry | null}>} `current` has no value if it was done
  */
 async function unlessChanged(key, expected, operation) {
   const reply = await rpc('kv/txn', {
     compare: [{ key: btoa(key), target: 'MOD', mod_revision: expected?.modified ?? '0' }],
-    success: [operation],
+    success: [operation, { request_range: { key: btoa(key), keys_only: true } }],
     failure: [{ request_range: { key: btoa(key) } }],
   });
-  return { done: Boolean(reply.succeeded), current: entryOf(reply.responses?.[0]?.response_range) };
+  const current = entryOf(reply.responses?.at(-1)?.response_range);
+  return { done: Boolean(reply.succeeded), current };
 }
 
 /**
- * Writes a value unless the key has changed. The key stays on its lease.
+ * Writes a value unless the key has changed, and returns the key as it is afterward. The key stays
+ * on its lease.
  * @param {string} key
  * @param {Uint8Array} value
  * @param {Entry | null} expected null if the key must not exist
  */
-export const save = (key, value, expected) =>
-  unlessChanged(key, expected, {
-    request_put: { key: btoa(key), value: toBase64(value), ignore_lease: expected !== null },
-  });
+export async function save(key, value, expected) {
+  const put = { key: btoa(key), value: toBase64(value), ignore_lease: expected !== null };
+  const { done, current } = await unlessChanged(key, expected, { request_put: put });
+  if (done) return { done, current: current && { ...current, value } };
+  // The value is already there if an earlier attempt, perhaps the browser's own, lost its response.
+  return { done: current !== null && equal(current.value, value), current };
+}
 
 /** Deletes a key unless it has changed. @param {string} key @param {Entry} expected */
 export const remove = (key, expected) =>
   unlessChanged(key, expected, { request_delete_range: { key: btoa(key) } });
 
-/** Deletes all keys of a prefix, and returns their number. @param {string} prefix */
-export async function removeAll(prefix) {
-  const request = { key: btoa(prefix), range_end: toBase64(prefixEnd(bytesOf(prefix))) };
-  return Number((await rpc('kv/deleterange', request)).deleted ?? 0);
-}
-
-/** Runs one task at a time: starting one aborts the one before. */
-export class Latest {
-  /** @type {AbortController | null} */
-  #running = null;
-
-  get busy() {
-    return this.#running !== null;
-  }
-
-  /**
-   * @param {AbortSignal} outer
-   * @param {(signal: AbortSignal) => Promise<void>} task
-   * @param {(error: unknown) => void} onError not called after an abort
-   */
-  async run(outer, task, onError) {
-    this.#running?.abort();
-    const mine = new AbortController();
-    const signal = AbortSignal.any([outer, mine.signal]);
-    this.#running = mine;
-    try {
-      await task(signal);
-    } catch (error) {
-      if (!signal.aborted) onError(error);
-    } finally {
-      if (this.#running === mine) this.#running = null;
-    }
-  }
+/**
+ * Deletes all keys of a prefix, and returns their number.
+ * @param {string} prefix
+ * @param {string | null} countedAt the write is rejected if keys were created after this revision
+ */
+export async function removeAll(prefix, countedAt) {
+  const range = { key: btoa(prefix), range_end: toBase64(prefixEnd(bytesOf(prefix))) };
+  const older = (/** @type {string} */ revision) =>
+    ({ ...range, target: 'CREATE', result: 'LESS', create_revision: `${BigInt(revision) + 1n}` });
+  const reply = await rpc('kv/txn', {
+    compare: countedAt ? [older(countedAt)] : [],
+    success: [{ request_delete_range: range }],
+  });
+  if (!reply.succeeded) throw new Error('Keys were added to this prefix after it was counted.');
+  return Number(reply.responses[0].response_delete_range.deleted ?? 0);
 }

@@ -3,14 +3,17 @@ import { repeat } from 'lit/directives/repeat.js';
 import { post } from '../../lib/api.js';
 import { Element } from '../../lib/element.js';
 import { compact, plural } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
 import { navigate } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
-import { failure, loading } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
 import { foldersOf, keyView, placeOf, typed } from './names.js';
-import { Latest } from './store.js';
 
 /** @typedef {{key: string, count?: number, leased?: boolean}} Row a folder has a count */
-/** @typedef {{rows: Row[], next: string | null, beyond?: Row}} Level `beyond` leads to the selection */
+/**
+ * @typedef {{rows: Row[], next: string | null, beyond?: Row, revision?: string}} Level
+ *   `beyond` leads to the selection
+ */
 /**
  * A visible line: a row, or without one the offer to load more of its parent.
  * @typedef {{id: string, parent: string, depth: number, position: number, siblings: number, row?: Row}} Item
@@ -29,14 +32,11 @@ export class KeyTree extends Element {
     kind: { attribute: false },
     selected: { attribute: false },
     active: { state: true },
-    error: { state: true },
   };
 
-  /** @type {Map<string, Level>} */
+  /** @type {Map<string, Query<Level>>} */
   #levels = new Map();
   #open = new Set(['']);
-  /** @type {Map<string, Latest>} */
-  #loading = new Map();
   /** @type {Item[]} */
   #items = [];
   #scrolled = false;
@@ -50,8 +50,6 @@ export class KeyTree extends Element {
     this.selected = '';
     /** The item that Tab leads to. */
     this.active = '';
-    /** @type {unknown} */
-    this.error = null;
   }
 
   /** @param {import('lit').PropertyValues} changed */
@@ -90,40 +88,36 @@ export class KeyTree extends Element {
   #reveal() {
     for (const folder of foldersOf(this.selected).slice(0, MAX_REVEALED)) {
       this.#open.add(folder);
-      if (this.#levels.get(folder)?.next !== null) this.#load(folder);
+      if (this.#levels.get(folder)?.value?.next !== null) this.#load(folder);
     }
   }
 
   /** Loads as much of a folder as was shown, or its next page. @param {string} folder */
   #load(folder, more = false) {
-    const loading = this.#loading.get(folder) ?? new Latest();
-    this.#loading.set(folder, loading);
-    return loading.run(
-      this.signal,
-      async (signal) => {
-        const known = this.#levels.get(folder);
-        const wanted = Math.max(1, (known?.rows.length ?? 0) + (more ? 1 : 0));
-        /** @type {Level} */
-        let level = more && known ? known : { rows: [], next: '' };
-        while (level.next !== null && level.rows.length < wanted) {
-          const page = await this.#page(folder, level.next, signal);
-          level = { rows: [...level.rows, ...page.rows], next: page.next };
-        }
-        level.beyond = await this.#beyond(folder, level, signal);
-        this.#levels.set(folder, level);
-        this.error = null;
-        const [only] = level.rows;
-        if (!known && level.rows.length === 1 && only.count !== undefined && this.#open.size < MAX_REVEALED) {
-          this.#open.add(only.key);
-        }
-        for (const row of level.rows) {
-          const missing = row.count !== undefined && this.#open.has(row.key) && !this.#levels.has(row.key);
-          if (missing && !this.#loading.get(row.key)?.busy) this.#load(row.key);
-        }
-        this.requestUpdate();
-      },
-      (error) => (this.error = error),
-    );
+    const query = this.#levels.get(folder) ?? new Query(this);
+    this.#levels.set(folder, query);
+    /** @type {Level | undefined} */
+    const known = query.value;
+    const { revision } = this;
+    const wanted = Math.max(1, (known?.rows.length ?? 0) + (more ? 1 : 0));
+    const read = async (/** @type {AbortSignal} */ signal) => {
+      /** @type {Level} */
+      let level = more && known ? known : { rows: [], next: '' };
+      while (level.next !== null && level.rows.length < wanted) {
+        const page = await this.#page(folder, level.next, signal);
+        level = { rows: [...level.rows, ...page.rows], next: page.next };
+      }
+      level.beyond = await this.#beyond(folder, level, signal);
+      const [only] = level.rows;
+      if (!known && level.rows.length === 1 && only.count !== undefined && this.#open.size < MAX_REVEALED) {
+        this.#open.add(only.key);
+      }
+      for (const row of level.rows) {
+        if (this.#isOpen(row) && !this.#levels.has(row.key)) this.#load(row.key);
+      }
+      return { ...level, revision };
+    };
+    return known?.revision === revision && !query.busy ? query.refresh(read) : query.load(read);
   }
 
   /** @param {string} folder @param {string} from @param {AbortSignal} signal @returns {Promise<Level>} */
@@ -146,7 +140,7 @@ export class KeyTree extends Element {
 
   /** @param {string} parent @param {number} depth @returns {Item[]} */
   #itemsOf(parent, depth) {
-    const level = this.#levels.get(parent);
+    const level = this.#levels.get(parent)?.value;
     if (!level) return [];
     const rows = level.next === null ? level.rows : [...level.rows, undefined, ...(level.beyond ? [level.beyond] : [])];
     const siblings = level.next === null ? rows.length : -1;
@@ -162,8 +156,12 @@ export class KeyTree extends Element {
   }
 
   render() {
-    if (this.error) return html`<div class="place-body">${failure(this.error)}</div>`;
-    if (!this.#levels.has('')) return loading();
+    const failed = [...this.#levels].find(([folder, { error }]) => error && this.#open.has(folder));
+    const query = failed?.[1] ?? this.#levels.get('') ?? new Query(this);
+    return show(query, () => this.#tree());
+  }
+
+  #tree() {
     const items = this.#items;
     if (items.length === 0) return html`<p class="list-end muted">No keys</p>`;
     const active = items.find((item) => item.id === this.active) ?? items[0];
@@ -194,7 +192,7 @@ export class KeyTree extends Element {
   /** @param {Row} row @param {string} parent */
   #row(row, parent) {
     const name = row.key.slice(parent.length);
-    const label = html`<span class="tree-name">${name ? keyView(name, 80) : html`<em class="muted">(empty)</em>`}</span>`;
+    const label = html`<span class="tree-name" title=${typed(name)}>${name ? keyView(name, 80) : html`<em class="muted">(empty)</em>`}</span>`;
     if (row.count === undefined) {
       const leased = html`<span class="tree-count" title="Attached to a lease">${icon('clock')}<span class="sr-only">, attached to a lease</span></span>`;
       return html`<span class="tree-toggle"></span>${icon('file')}${label}${row.leased ? leased : nothing}`;

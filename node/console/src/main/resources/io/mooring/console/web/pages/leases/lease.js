@@ -1,13 +1,14 @@
 import { html, nothing } from 'lit';
-import { explain, rpc } from '../../lib/api.js';
+import { ApiError, rpc } from '../../lib/api.js';
 import { decimalId } from '../../lib/bytes.js';
 import { Element } from '../../lib/element.js';
 import { count, duration, plural } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
 import { navigate } from '../../lib/router.js';
-import { confirm } from '../../ui/dialog.js';
 import { icon } from '../../ui/icons.js';
-import { copyButton, empty, failure, loading } from '../../ui/parts.js';
-import { toast } from '../../ui/toast.js';
+import { copyButton, empty } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
+import { write } from '../../ui/write.js';
 import { keyLink } from '../keys/names.js';
 import { expiry, timed } from './parts.js';
 
@@ -16,38 +17,37 @@ import { expiry, timed } from './parts.js';
 /** @param {import('./parts.js').Lease} lease */
 const keyCount = (lease) => `${lease.more ? 'more than ' : ''}${plural(lease.count, 'key')}`;
 
+/** Turns the error for a missing lease into null. @param {unknown} error */
+function nullIfGone(error) {
+  if (error instanceof ApiError && error.notFound) return null;
+  throw error;
+}
+
 /** The lease whose id is `hex`, with its keys. */
 class LeaseDetails extends Element {
-  static properties = { hex: { attribute: false }, lease: { state: true }, error: { state: true } };
+  static properties = { hex: { attribute: false } };
+
+  /** Null if it does not exist. @type {Query<Details | null>} */
+  #lease = new Query(this);
 
   constructor() {
     super();
     this.hex = '';
-    /** Null if it does not exist. @type {Details | null | undefined} */
-    this.lease = undefined;
-    /** @type {unknown} */
-    this.error = null;
   }
 
   firstUpdated() {
-    if (!/^-?[\da-f]{1,16}$/i.test(this.hex)) {
-      this.error = new Error('Invalid lease ID: expected up to 16 hex digits.');
-      return;
-    }
-    this.poll(1000, async () => {
-      try {
-        this.lease = await timed('leases/one', { id: decimalId(this.hex) }, this.signal);
-        this.error = null;
-      } catch (error) {
-        const gone = explain(error).includes('lease not found');
-        if (gone) this.lease = null;
-        this.error = gone ? null : error;
-      }
-    });
+    this.poll(1000, () => this.#lease.refresh(this.#read));
   }
 
+  #read = async (/** @type {AbortSignal} */ signal) => {
+    if (!/^-?[\da-f]{1,16}$/i.test(this.hex)) {
+      throw new Error('Invalid lease ID: expected up to 16 hex digits.');
+    }
+    return timed('leases/one', { id: decimalId(this.hex) }, signal).catch(nullIfGone);
+  };
+
   render() {
-    const { lease } = this;
+    const lease = this.#lease.value;
     return html`<section class="card" aria-labelledby="lease-name">
       <header class="place">
         <h2 id="lease-name" class="path">Lease <span class="mono">${this.hex}</span></h2>
@@ -56,13 +56,12 @@ class LeaseDetails extends Element {
           ${lease?.revocable ? html`<button class="small danger" @click=${() => this.#revoke(lease)}>${icon('trash')} Revoke</button>` : nothing}
         </div>
       </header>
-      ${this.error ? html`<div class="place-body">${failure(this.error)}</div>` : this.#body()}
+      ${show(this.#lease, (lease) => this.#body(lease))}
     </section>`;
   }
 
-  #body() {
-    const { lease } = this;
-    if (lease === undefined) return loading();
+  /** @param {Details | null} lease */
+  #body(lease) {
     if (lease === null) return empty('lease', 'Lease not found', 'It has expired, was revoked, or was never granted.');
     return html`<dl class="place-facts">
         <div><dt>Expires in</dt><dd>${expiry(lease, lease.at)}</dd></div>
@@ -81,14 +80,14 @@ class LeaseDetails extends Element {
   /** @param {Details} lease */
   async #revoke(lease) {
     const body = `This will delete all attached keys (${keyCount(lease)} visible to you). The lease owner will lose its locks and registrations.`;
-    if (!(await confirm({ title: `Revoke lease ${this.hex}?`, body, action: 'Revoke', danger: true }))) return;
-    try {
-      await rpc('lease/revoke', { ID: lease.lease });
-      toast('Revoked', 'ok');
-      navigate('leases', {});
-    } catch (error) {
-      toast(`Could not revoke the lease. ${explain(error)}`, 'bad');
-    }
+    const revoked = await write('Could not revoke the lease', () => ({
+      question: { title: `Revoke lease ${this.hex}?`, body, action: 'Revoke', danger: true },
+      send: async () => {
+        const response = await rpc('lease/revoke', { ID: lease.lease }).catch(nullIfGone);
+        return response ? 'Revoked' : 'The lease no longer exists';
+      },
+    }));
+    if (revoked && this.isConnected) navigate('leases', {});
   }
 }
 

@@ -2,9 +2,10 @@ import { html, nothing } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
 import { Element, pause } from '../../lib/element.js';
 import { count, duration } from '../../lib/format.js';
-import { card, empty, failure, loading, notice, stat, table } from '../../ui/parts.js';
+import { Query } from '../../lib/query.js';
+import { card, empty, notice, stat, table } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
 import { keyLink } from '../keys/names.js';
-import { Latest } from '../keys/store.js';
 import { expiry, leaseLink, timed } from './parts.js';
 import { queueSummary } from './queue.js';
 
@@ -24,29 +25,21 @@ class LeaseLists extends Element {
   static properties = {
     start: { attribute: false },
     numbered: { attribute: false },
-    leases: { state: true },
-    queues: { state: true },
-    error: { state: true },
   };
 
-  #reading = new Latest();
+  /** @type {Query<{leases: Leases, queues: Queues}>} */
+  #lists = new Query(this);
 
   constructor() {
     super();
     this.start = '';
     this.numbered = true;
-    /** @type {Leases | null} */
-    this.leases = null;
-    /** @type {Queues | null} */
-    this.queues = null;
-    /** @type {unknown} */
-    this.error = null;
   }
 
   firstUpdated() {
     this.poll(1000, async () => {
       const began = performance.now();
-      if (!this.#reading.busy) await this.#load();
+      if (!this.#lists.busy) await this.#lists.refresh(this.#read);
       // The lists scan all leased keys. With very many, they must not occupy a reader of the member.
       await pause(Math.min(4 * (performance.now() - began), 10_000), this.signal);
     });
@@ -54,52 +47,51 @@ class LeaseLists extends Element {
 
   /** @param {import('lit').PropertyValues} changed */
   willUpdate(changed) {
-    if (this.hasUpdated && (changed.has('start') || changed.has('numbered'))) this.#load();
+    if (this.hasUpdated && (changed.has('start') || changed.has('numbered'))) {
+      this.#lists.load(this.#read);
+    }
   }
 
-  #load() {
+  #read = async (/** @type {AbortSignal} */ signal) => {
     const prefix = btoa(this.start);
-    return this.#reading.run(
-      this.signal,
-      async (signal) => {
-        await Promise.all([
-          timed('leases/list', { prefix }, signal).then((leases) => (this.leases = this.#steady(leases))),
-          timed('locks/list', { prefix, numbered: this.numbered ? '1' : '0' }, signal).then((queues) => (this.queues = queues)),
-        ]);
-        this.error = null;
-      },
-      (error) => (this.error = error),
-    );
-  }
+    const [leases, queues] = await Promise.all([
+      timed('leases/list', { prefix }, signal),
+      timed('locks/list', { prefix, numbered: this.numbered ? '1' : '0' }, signal),
+    ]);
+    return { leases: this.#steady(leases), queues };
+  };
 
   /** Renewals reorder the list all the time, but no row may move under the user's hand. @param {Leases} leases */
   #steady(leases) {
-    if (!this.leases || !this.querySelector('.table:hover, .table a:focus-visible')) return leases;
-    const places = new Map(this.leases.rows.map((row, i) => [row.lease, i]));
+    const shown = this.#lists.value?.leases;
+    if (!shown || !this.querySelector('.table:hover, .table a:focus-visible')) return leases;
+    const places = new Map(shown.rows.map((row, i) => [row.lease, i]));
     const place = (/** @type {Lease} */ row) => places.get(row.lease) ?? places.size;
     return { ...leases, rows: [...leases.rows].sort((a, b) => place(a) - place(b)) };
   }
 
   render() {
-    const { leases, queues } = this;
-    if (!leases && this.error) return failure(this.error);
-    const times = leases?.rows.flatMap((lease) => lease.remainingMs ?? []) ?? [];
-    const untimed = leases?.rows.length && times.length === 0;
-    const next = leases && times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
-    return html`<div class="stack">
-      ${this.error ? failure(this.error) : nothing}
+    return html`<div class="stack">${show(this.#lists, (lists) => this.#content(lists))}</div>`;
+  }
+
+  /** @param {{leases: Leases, queues: Queues}} lists */
+  #content({ leases, queues }) {
+    const times = leases.rows.flatMap((lease) => lease.remainingMs ?? []);
+    const untimed = leases.rows.length > 0 && times.length === 0;
+    const next = times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
+    return html`
       ${untimed ? notice('warn', 'Lease expiry times are unavailable', 'Only the leader tracks them, and it has not responded. Leases are sorted by ID instead.') : nothing}
       <div class="stats">
-        ${stat('Leases', leases ? total(leases) : '–', !leases || leases.all ? 'In the cluster' : this.start ? 'With keys under this prefix' : 'With keys visible to you')}
+        ${stat('Leases', total(leases), leases.all ? 'In the cluster' : this.start ? 'With keys under this prefix' : 'With keys visible to you')}
         ${stat('Next expiry', next, 'Unless renewed')}
-        ${stat('Locks and elections', queues ? total(queues) : '–', 'Currently held')}
-        ${stat('Waiting', queues ? count(queues.waiting) : '–', 'Across all queues')}
+        ${stat('Locks and elections', total(queues), 'Currently held')}
+        ${stat('Waiting', count(queues.waiting), 'Across all queues')}
       </div>
       <div class="lease-lists">
-        ${card({ title: 'Locks and elections', hint: 'Longest queue first', flush: true }, queues ? this.#queues(queues) : loading())}
-        ${card({ title: 'Leases', hint: 'Earliest expiry first', flush: true }, leases ? this.#leases(leases) : loading())}
+        ${card({ title: 'Locks and elections', hint: 'Longest queue first', flush: true }, this.#queues(queues))}
+        ${card({ title: 'Leases', hint: 'Earliest expiry first', flush: true }, this.#leases(leases))}
       </div>
-    </div>`;
+    `;
   }
 
   /** @param {Queues} queues */
@@ -108,11 +100,21 @@ class LeaseLists extends Element {
       return empty('lock', 'No locks or elections', 'They appear here when a client acquires a lock or campaigns in an election.');
     }
     const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d*\/[^/]+$/s.test(atob(request.key))));
+    const inFilter = (/** @type {string} */ name) =>
+      /.\/[1-9]\d*$/s.test(name) && name.lastIndexOf('/') + 1 < this.start.length;
+    const named =
+      this.numbered && ambiguous && queues.rows.some(({ name }) => inFilter(atob(name)));
     return html`<ul class="queues">
         ${repeat(queues.rows, (queue) => queue.name, (queue) => queueSummary(queue, queues.at))}
       </ul>
       ${this.#rest(queues, queues.rows.length)}
-      ${ambiguous || !this.numbered
+      ${named
+        ? html`<p class="list-end muted">
+            The number in your filter is treated as part of the lock’s name. If it is the Java
+            client’s request number, remove it to see the whole queue.
+          </p>`
+        : nothing}
+      ${(ambiguous && !named) || !this.numbered
         ? html`<div class="list-end">
             <label class="row check">
               <input type="checkbox" .checked=${!this.numbered} @change=${() => this.dispatchEvent(new Event('numbered'))} />

@@ -1,9 +1,11 @@
 import { html, nothing } from 'lit';
 import { Element } from '../../lib/element.js';
 import { count } from '../../lib/format.js';
+import { Query } from '../../lib/query.js';
 import { href } from '../../lib/router.js';
 import { icon } from '../../ui/icons.js';
-import { badge, empty, failure, loading, notice, table } from '../../ui/parts.js';
+import { badge, empty, notice, table } from '../../ui/parts.js';
+import { show } from '../../ui/stale.js';
 import { keyLink, keyView, typed } from '../keys/names.js';
 import { preview } from '../keys/value.js';
 import { expiry, leaseLink, timed } from './parts.js';
@@ -52,31 +54,24 @@ export function queueSummary(queue, at) {
 
 /** The queue of the lock or election `name`. The event `permits` has the number that the user types. */
 class QueueDetails extends Element {
-  static properties = { name: { attribute: false }, permits: { attribute: false }, queue: { state: true }, error: { state: true } };
+  static properties = { name: { attribute: false }, permits: { attribute: false } };
+
+  /** @type {Query<Queue & {at: number}>} */
+  #queue = new Query(this);
 
   constructor() {
     super();
     this.name = '';
     this.permits = 1;
-    /** @type {Queue & {at: number} | null} */
-    this.queue = null;
-    /** @type {unknown} */
-    this.error = null;
   }
 
   firstUpdated() {
-    this.poll(1000, async () => {
-      try {
-        this.queue = await timed('locks/one', { name: btoa(this.name) }, this.signal);
-        this.error = null;
-      } catch (error) {
-        this.error = error;
-      }
-    });
+    const name = btoa(this.name);
+    this.poll(1000, () => this.#queue.refresh((signal) => timed('locks/one', { name }, signal)));
   }
 
   render() {
-    const { queue } = this;
+    const queue = this.#queue.value;
     return html`<section class="card" aria-labelledby="queue-name">
       <header class="place">
         <h2 id="queue-name" class="mono path">${keyView(this.name, 200)}</h2>
@@ -91,7 +86,7 @@ class QueueDetails extends Element {
           <a href=${href('keys', { prefix: typed(`${this.name}/`) })}>View keys</a>
         </div>
       </header>
-      ${this.error ? html`<div class="place-body">${failure(this.error)}</div>` : queue ? this.#requests(queue) : loading()}
+      ${show(this.#queue, (queue) => this.#requests(queue))}
     </section>`;
   }
 

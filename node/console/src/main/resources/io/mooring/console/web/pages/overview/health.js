@@ -59,9 +59,11 @@ export function nameOf(member) {
  */
 export function findings({ members, alarms, leaderlessSeconds, tolerance }) {
   /** @type {Finding[]} */
-  const found = alarms.map(({ member, type }) => {
-    const raiser = members.find(({ id }) => id === member);
-    return alarm(type, raiser ? nameOf(raiser) : member, raiser);
+  const found = [...Map.groupBy(alarms, ({ type }) => type)].map(([type, raised]) => {
+    const ids = raised.map(({ member }) => member);
+    const raisers = ids.map((id) => members.find((member) => member.id === id));
+    const names = raisers.map((raiser, i) => (raiser ? nameOf(raiser) : ids[i]));
+    return alarm(type, names, raisers);
   });
   const hasLeader = members.some((member) => member.leader);
   const hasQuorum = tolerance.up >= tolerance.quorum;
@@ -111,20 +113,25 @@ function lossOfQuorum({ voters, quorum }, down, leaderlessSeconds) {
 
 /**
  * @param {string} type
- * @param {string} name of the member that has raised it
- * @param {Member | undefined} raiser
+ * @param {string[]} names of the members that have raised it
+ * @param {(Member | undefined)[]} raisers those members, if they are still in the cluster
  * @returns {Finding}
  */
-function alarm(type, name, raiser) {
+function alarm(type, names, raisers) {
+  const all = new Intl.ListFormat('en').format(names);
+  const several = names.length > 1;
+  // A full disk needs more urgent action than a full quota.
+  const worst = Math.max(0, raisers.findIndex((raiser) => raiser?.diskFull));
   return type === 'NOSPACE'
     ? {
         tone: 'bad',
-        title: `Alarm NOSPACE: ${name} is out of space`,
-        advice: html`Writes that need more space are rejected. ${spaceAdvice(name, raiser)}`,
+        title: `Alarm NOSPACE: ${all} ${several ? 'are' : 'is'} out of space`,
+        advice: html`Writes that need more space are rejected. ${several ? `${names[worst]}:` : ''}
+        ${spaceAdvice(names[worst], raisers[worst])}`,
       }
     : {
         tone: 'bad',
-        title: `Alarm ${type}: ${name} reports a state hash mismatch`,
+        title: `Alarm ${type}: ${all} ${several ? 'report' : 'reports'} a state hash mismatch`,
         advice: html`Writes are rejected. Remove the members whose data has diverged, then run <code>mooring alarm disarm</code>.`,
       };
 }

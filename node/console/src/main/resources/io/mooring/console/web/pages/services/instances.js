@@ -6,7 +6,8 @@ import { href } from '../../lib/router.js';
 import '../../ui/countdown.js';
 import { icon } from '../../ui/icons.js';
 import { badge, card, copyButton, empty, loading, searchBox, segmented, table } from '../../ui/parts.js';
-import { frameworkName, serviceLink, statusBadge, statusReason, STATUSES } from './labels.js';
+import { frameworkName, serviceLink, statusBadge, statusReasons, STATUSES } from './labels.js';
+import { rowKey } from './model.js';
 
 /** @import { Filter, Instance, Instances } from './model.js' */
 
@@ -41,7 +42,7 @@ export function instancesCard(list, filter, options) {
       ${!list
         ? loading()
         : list.instances.length === 0
-          ? none(filter)
+          ? none(filter, options.select)
           : instanceTable(list, filter, options)}
       ${list ? pager(list, filter, options.select) : nothing}`,
     )}
@@ -107,8 +108,15 @@ function filters(filter, select) {
   </div>`;
 }
 
-/** @param {Filter} filter */
-function none({ search, status, meta, page }) {
+/** @param {Filter} filter @param {Options['select']} select */
+function none({ service, search, status, meta, page }, select) {
+  if (search && !service) {
+    const hint = html`<p>This search covers IDs, endpoints, versions and metadata.</p>
+      <button class="small" @click=${() => select({ search: '', find: search })}>
+        Search service names instead
+      </button>`;
+    return empty('search', 'No matching instances', hint);
+  }
   return search || status || page || meta.length
     ? empty('search', 'No matching instances', 'Remove a filter to see more.')
     : empty('services', 'No instances', 'Instances appear here when they register.');
@@ -122,8 +130,8 @@ function none({ search, status, meta, page }) {
 function instanceTable(list, filter, options) {
   return table({
     label: 'Instances',
-    rows: list.instances,
-    key: (instance) => instance.key,
+    rows: list.instances.toSorted((a, b) => (rowKey(a) < rowKey(b) ? -1 : 1)),
+    key: rowKey,
     columns: [
       { title: 'Instance', cell: (instance) => identity(instance, filter) },
       { title: 'Status', cell: status },
@@ -157,7 +165,7 @@ function identity({ service, id, key, address, endpoints, framework, via, versio
 /** @param {Instance} instance */
 function status(instance) {
   return html`${statusBadge(instance.status)}
-    <div class="muted note">${statusReason(instance)}</div>`;
+    ${statusReasons(instance).map((reason) => html`<div class="muted note">${reason}</div>`)}`;
 }
 
 /**
@@ -235,14 +243,24 @@ function countdown(lease) {
 }
 
 /**
+ * The member rejects the removal of an instance that a running application keeps registered.
+ *
+ * @param {Instance} instance
+ */
+function isRemovable({ via, framework, lease, checks }) {
+  const renewed = checks.some((each) => each.ttlSeconds && !each.reason.startsWith('not renewed'));
+  return via === 'api' || (framework === 'mooring' && !lease && !renewed);
+}
+
+/**
  * One template for both, so that the button keeps the focus when it turns into the other.
  *
  * @param {Instance} instance
  * @param {Options} options
  */
 function action(instance, { drain, undrain, remove }) {
-  const removable = instance.via || (instance.ownerObeys && !instance.lease);
-  const drained = instance.control?.drain;
+  const removable = isRemovable(instance);
+  const drained = instance.status === 'DRAINED';
   const verb = drained ? 'Undrain' : 'Drain';
   return html`<button
     class="small"

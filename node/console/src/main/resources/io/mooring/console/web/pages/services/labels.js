@@ -1,4 +1,5 @@
 import { href } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
 import { badge } from '../../ui/parts.js';
 import { query } from './model.js';
 
@@ -36,15 +37,35 @@ export function statusBadge(status) {
   return badge(...STATUSES[status]);
 }
 
+/** @type {Record<string, string>} */
+const PROTOCOL_DRAINS = { consul: 'Consul maintenance mode', eureka: 'Out of service in Eureka' };
+
 /**
- * Why an instance is drained, or what its checks report that do not pass.
+ * Why an instance is drained; empty if it is not, or if that is unknown.
  *
  * @param {Instance} instance
  */
-export function statusReason({ control, checks }) {
-  const failing = checks.filter((check) => check.status !== 'passing').map((check) => check.reason);
-  const parts = control?.drain ? [control.reason, control.by && `by ${control.by}`] : failing;
-  return parts.filter(Boolean).join(', ');
+export function drainReason({ status, control, via }) {
+  if (control?.drain) {
+    return [control.reason, control.by && `by ${control.by}`].filter(Boolean).join(', ');
+  }
+  // For other users, a missing override may be one that they cannot read.
+  const known = status === 'DRAINED' && (session.root || control);
+  return known ? (PROTOCOL_DRAINS[via ?? ''] ?? 'By its application') : '';
+}
+
+/**
+ * Why an instance is drained, and which of its checks do not pass.
+ *
+ * @param {Instance} instance
+ */
+export function statusReasons(instance) {
+  const failing = instance.checks
+    .filter((check) => check.status !== 'passing')
+    .map(({ status, reason }) =>
+      instance.status === 'DRAINED' ? `Check ${status}${reason && `: ${reason}`}` : reason,
+    );
+  return [drainReason(instance), ...failing].filter(Boolean);
 }
 
 /**

@@ -27,6 +27,8 @@ export class LiveCatalogue {
   timeline = [];
   /** @type {unknown} */
   error = null;
+  /** When the lists were last read, in milliseconds since 1970. */
+  readAt = 0;
   servicesLimit = SERVICES_STEP;
 
   /** @type {Change[]} The oldest first. */
@@ -110,6 +112,7 @@ export class LiveCatalogue {
     try {
       await Promise.all(start().map((part) => part.then(this.#onUpdate)));
       this.error = null;
+      this.readAt = Date.now();
     } catch (error) {
       this.error = signal.aborted ? this.error : error;
     }

@@ -108,6 +108,17 @@ export function countName(status) {
 }
 
 /**
+ * Identifies and orders the rows of instances. A key would not, because it moves when its instance
+ * is drained or fails.
+ *
+ * @param {Instance} instance
+ */
+export function rowKey({ service, key }) {
+  const standby = /^(\/namespaces\/[^/]+)?\/mooring\/registry\/standby\//;
+  return `${service}\0${key.replace(standby, '$1/services/')}`;
+}
+
+/**
  * @param {Instance} instance
  * @param {string[]} meta
  */

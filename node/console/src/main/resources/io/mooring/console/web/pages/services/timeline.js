@@ -4,7 +4,7 @@ import { Element } from '../../lib/element.js';
 import { clock } from '../../lib/format.js';
 import { icon } from '../../ui/icons.js';
 import { card } from '../../ui/parts.js';
-import { serviceLink, statusReason, STATUSES } from './labels.js';
+import { serviceLink, statusReasons, STATUSES } from './labels.js';
 import { changeKey } from './live.js';
 
 /** @import { Change, Instance } from './model.js' */
@@ -22,7 +22,12 @@ const FIELDS = ['endpoints', 'version', 'weight', 'metadata', 'checks'];
 
 /** The latest arrivals, departures and changes. It can be paused, to read it during a storm. */
 class Timeline extends Element {
-  static properties = { changes: { attribute: false }, service: {}, paused: { state: true } };
+  static properties = {
+    changes: { attribute: false },
+    service: {},
+    live: { attribute: false },
+    paused: { state: true },
+  };
 
   constructor() {
     super();
@@ -30,6 +35,8 @@ class Timeline extends Element {
     this.changes = [];
     /** The selected service, or empty. */
     this.service = '';
+    /** Whether the stream of changes is open. */
+    this.live = true;
     /** @type {Change[] | null} What is shown while it is paused. */
     this.paused = null;
   }
@@ -46,8 +53,9 @@ class Timeline extends Element {
     const toggle = html`<button class="small quiet" @click=${() => (this.paused = this.paused ? null : this.changes)}>
       ${icon(this.paused ? 'play' : 'pause')} ${this.paused ? 'Resume' : 'Pause'}
     </button>`;
+    const hint = this.paused ? 'Paused' : this.live ? 'Live' : 'Out of date: reconnecting';
     return card(
-      { title: 'Timeline', hint: this.paused ? 'Paused' : 'Live', actions: toggle, flush: true },
+      { title: 'Timeline', hint, actions: toggle, flush: true },
       changes.length === 0
         ? html`<p class="timeline-empty muted">No recent changes.</p>`
         : html`<ol class="timeline" tabindex="0" aria-label="Latest changes">
@@ -83,7 +91,7 @@ function describe({ type, instance, previous }) {
     return type === 'arrived' && instance.status !== 'UP' ? `${event} (${status})` : event;
   }
   if (previous?.status !== instance.status) {
-    const reason = instance.status === 'UP' ? '' : statusReason(instance);
+    const reason = instance.status === 'UP' ? '' : statusReasons(instance).join('; ');
     return reason ? `is ${status}: ${reason}` : `is ${status}`;
   }
   if (previous.lease?.id !== instance.lease?.id) {
