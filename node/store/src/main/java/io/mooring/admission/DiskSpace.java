@@ -272,7 +272,7 @@ public final class DiskSpace {
           shortage(atLimit, limit));
     } else if (nearlyFull && !wasNearlyFull) {
       LOG.warn(
-          "{}; not raising the NOSPACE alarm while this member {}",
+          "{}; not raising an alarm while this member {}",
           shortage(atLimit, limit),
           storage.isLearner()
               ? "is a learner"
