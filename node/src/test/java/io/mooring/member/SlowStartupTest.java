@@ -9,6 +9,7 @@ import io.mooring.api.etcdserverpb.MoveLeaderRequest;
 import io.mooring.api.etcdserverpb.MoveLeaderResponse;
 import io.mooring.eventloop.Clock;
 import io.mooring.member.control.ControlledMember;
+import io.mooring.net.gateway.RawExchange;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestCluster;
 import io.mooring.testing.Tools;
@@ -70,6 +71,42 @@ class SlowStartupTest {
         slow.outliveTtl();
 
         until(() -> !a.view().leases().contains(LEASE));
+      }
+    }
+  }
+
+  /** The grace period of Eureka and Consul instances depends on the recorded outages (G2). */
+  @Test
+  void closedPortsAreAnOutageWhileTheMemberIsStillConnected() {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.flags().put("lease-expiry-guard", "15");
+      cluster.found("a", "b", "c");
+      cluster.lead("a");
+      MemberCore a = cluster.leader().core();
+      long slowId = cluster.id("c");
+      BooleanSupplier ongoing = () -> a.replica().outages().sinceReturnNs(0) == 0;
+      until(() -> !ongoing.getAsBoolean());
+
+      CompletableFuture<Void> stopped;
+      // A call that waits for its request delays the shutdown.
+      try (RawExchange call =
+          new RawExchange(
+              cluster.clientPort("c"),
+              "/v3/kv/range",
+              "Content-Length: 2",
+              "Expect: 100-continue")) {
+        call.await("100 Continue");
+        stopped = CompletableFuture.runAsync(() -> cluster.stop("c"));
+        until(ongoing::getAsBoolean);
+        assertThat(a.network().connectedNs(slowId)).isNotNegative();
+      }
+      stopped.join();
+
+      try (SlowMember slow = new SlowMember(cluster, "c")) {
+        until(() -> a.network().connectedNs(slowId) >= 0);
+        assertThat(a.raft().links().servesClients(slowId)).isFalse();
+        slow.openPorts();
+        until(() -> a.raft().links().servesClients(slowId));
       }
     }
   }

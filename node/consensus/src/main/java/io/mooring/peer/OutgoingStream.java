@@ -72,6 +72,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private @Nullable Owner owner;
   private String version = "";
   private boolean acceptsRenewals;
+  private boolean shownPortsOpen;
   private boolean closed;
 
   /** The size of all frames written so far, which is the stream's current offset. */
@@ -167,9 +168,11 @@ final class OutgoingStream implements FrameChannel.Listener {
     return true;
   }
 
-  /** Sends the directory ids at once, if this member has learned more since it last did. */
-  void showDirectories() {
-    if (!shown.equals(network.directories())) {
+  /**
+   * Pings immediately if the directory IDs or the client ports have changed since the last ping.
+   */
+  void pingIfChanged() {
+    if (!shown.equals(network.directories()) || shownPortsOpen != network.clientPortsOpen()) {
       writePing();
     }
   }
@@ -281,6 +284,8 @@ final class OutgoingStream implements FrameChannel.Listener {
     pingOffset = writtenBytes;
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
     frame.setPasswordsVersion(network.requests().passwordsVersion());
+    shownPortsOpen = network.clientPortsOpen();
+    frame.setClientPortsClosed(!shownPortsOpen);
     if (!shown.equals(network.directories())) {
       shown = network.directories();
       frame.setDirectories(shown);

@@ -127,10 +127,10 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
         && stream.tryRenew(leases, timeoutNs, answer);
   }
 
-  /** See {@link OutgoingStream#showDirectories}. */
-  void showDirectories() {
+  /** See {@link OutgoingStream#pingIfChanged}. */
+  void pingIfChanged() {
     if (stream != null) {
-      stream.showDirectories();
+      stream.pingIfChanged();
     }
   }
 

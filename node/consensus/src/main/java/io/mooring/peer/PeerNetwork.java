@@ -204,7 +204,7 @@ public final class PeerNetwork {
     loop.execute(
         () -> {
           directories.served();
-          showDirectories();
+          pingIfChanged();
         });
   }
 
@@ -347,7 +347,7 @@ public final class PeerNetwork {
   /** Tells the other members whether this one's client ports are open. Any thread. */
   public void setClientPortsOpen(boolean open) {
     clientPortsOpen = open;
-    loop.execute(this::showDirectories);
+    loop.execute(this::pingIfChanged);
   }
 
   boolean clientPortsOpen() {
@@ -448,12 +448,12 @@ public final class PeerNetwork {
     if (disputed != DirectoryGuard.NO_CONFLICT) {
       return otherDirectory(disputed);
     }
-    showDirectories();
+    pingIfChanged();
     return null;
   }
 
-  private void showDirectories() {
-    links.values().forEach(PeerLink::showDirectories);
+  private void pingIfChanged() {
+    links.values().forEach(PeerLink::pingIfChanged);
   }
 
   @Nullable PeerLink link(long memberId) {
