@@ -263,7 +263,7 @@ final class MemberStart {
   private long reservedFiles() {
     // There are two stores while a snapshot is loaded, and other members ask for probes, too.
     return 2L * opened.storage.maxEngineFiles()
-        + (servesDns() ? Limits.DNS_CONNECTIONS : 0)
+        + (servesDns() ? Limits.DNS_CONNECTIONS + Limits.DNS_ADDRESSES : 0)
         + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
   }
 
