@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.base.LogThrottle;
 import java.util.Map;
@@ -36,24 +37,39 @@ public final class Admissions {
    * Admits the growth of a service. The caller releases the grant when the catalogue has the write,
    * or when that has failed.
    *
-   * @throws io.mooring.api.error.EtcdException with {@link Code#RESOURCE_EXHAUSTED}
+   * @throws EtcdException with {@link Code#RESOURCE_EXHAUSTED}
    */
   public Grant admit(ServiceName service, long instanceBytes) {
     Grant grant = tryAdmit(service, instanceBytes);
     if (grant != null) {
       return grant;
     }
-    String reason =
-        "namespace %s has reached its catalog memory limit; deregister instances or raise"
-                .formatted(service.namespace())
-            + " --catalogue-max-bytes";
     refusals.incrementAndGet();
-    warnNowAndThen(reason);
-    throw new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + reason).exception();
+    warnNowAndThen(reasonFor(service));
+    throw rejection(service);
   }
 
-  /** Like {@link #admit}, but returns null instead of a refusal, and does not count that. */
-  public @Nullable Grant tryAdmit(ServiceName service, long instanceBytes) {
+  /** Like {@link #admit}, but neither counts nor logs a rejection, for a caller that retries. */
+  public Grant admitQuietly(ServiceName service, long instanceBytes) {
+    Grant grant = tryAdmit(service, instanceBytes);
+    if (grant == null) {
+      throw rejection(service);
+    }
+    return grant;
+  }
+
+  private static EtcdException rejection(ServiceName service) {
+    return new TransportError(Code.RESOURCE_EXHAUSTED, "mooring: " + reasonFor(service))
+        .exception();
+  }
+
+  private static String reasonFor(ServiceName service) {
+    return "namespace %s has reached its catalog memory limit; deregister instances or raise"
+            .formatted(service.namespace())
+        + " --catalogue-max-bytes";
+  }
+
+  private @Nullable Grant tryAdmit(ServiceName service, long instanceBytes) {
     CatalogueView view = catalogue.get();
     long serviceBytes = view.service(service) == null ? ServiceEditor.sizeBytes(service) : 0;
     Grant grant =

@@ -161,6 +161,11 @@ public final class InstanceAccess {
     return requireLeader().compose(led -> registrar.renewLease(requester, leaseId));
   }
 
+  /** Renews a lease from a local read; see {@link InstanceRegistrar#renewAndCatchUp}. */
+  public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
+    return requireLeader().compose(led -> registrar.renewAndCatchUp(requester, leaseId));
+  }
+
   /** Renews a TTL check and sets its status; returns false if there is no such check. */
   public Future<Boolean> renewCheck(
       Requester requester,

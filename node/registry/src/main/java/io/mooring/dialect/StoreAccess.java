@@ -16,6 +16,7 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
+import java.util.function.Supplier;
 
 /** Keys and leases, for a protocol that has more than instances. Confined to a client loop. */
 public final class StoreAccess {
@@ -77,8 +78,11 @@ public final class StoreAccess {
     if (!access.enabled()) {
       return Future.succeededFuture();
     }
-    return access
-        .linearizable(requester.context(), () -> Access.need(Access.Need.USER))
+    Supplier<Access> anyUser = () -> Access.need(Access.Need.USER);
+    return (requester.isCaughtUp()
+            ? access.local(requester.context(), anyUser)
+            : access.linearizable(requester.context(), anyUser))
+        .onSuccess(view -> requester.markCaughtUp())
         .compose(view -> access.authenticate(requester.context()))
         .map(caller -> Authorizer.mayWriteAny(consensus.view().auth(), caller, keys.range()))
         .compose(

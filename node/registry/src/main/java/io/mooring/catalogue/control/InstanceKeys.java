@@ -61,16 +61,19 @@ final class InstanceKeys {
     this.before = draft();
   }
 
-  /** Returns the write of a new instance, on condition that none of its keys exists. */
-  static Transaction creation(Draft wanted) {
-    InstanceName name = wanted.name();
-    InstanceKeys absent =
-        new InstanceKeys(
-            name,
-            StoredKey.absent(name.servingKey()),
-            StoredKey.absent(name.standbyKey()),
-            StoredKey.absent(name.controlKey()));
-    return absent.replacement(wanted, wanted.stored(ControlValue.NONE));
+  /** Returns the keys of an instance that does not exist and has no override. */
+  static InstanceKeys absent(InstanceName name) {
+    return new InstanceKeys(
+        name,
+        StoredKey.absent(name.servingKey()),
+        StoredKey.absent(name.standbyKey()),
+        StoredKey.absent(name.controlKey()));
+  }
+
+  boolean hasSameRevisions(InstanceKeys other) {
+    return serving.modRevision() == other.serving.modRevision()
+        && standby.modRevision() == other.standby.modRevision()
+        && control.modRevision() == other.control.modRevision();
   }
 
   /** Returns the stored instance, which the caller must not change; null if there is none. */

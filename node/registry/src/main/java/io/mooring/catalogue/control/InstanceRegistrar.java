@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.admission.Reserve.Claim;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.catalogue.Admissions;
@@ -15,17 +14,22 @@ import io.mooring.catalogue.Draft;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.InstanceName;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Decision;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Read;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
+import io.mooring.catalogue.store.Transaction;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.client.internal.ControlValue;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.lease.Lease;
+import io.mooring.raft.Availability;
 import io.mooring.raft.Consensus;
+import io.mooring.raft.RaftStatus;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.leader.LeaseClient;
 import io.vertx.core.Future;
@@ -35,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Check that the requester may write both keys of the instance.
- *   <li>Read its keys. The read is linearizable, since the catalogue learns of a change before a
- *       local read shows it.
+ *   <li>Read its keys.
  *   <li>Apply the rule of {@link Ownership}, and then the change, to a {@link Draft}.
  *   <li>Admit what it adds against the share of its namespace, see {@link Admissions}.
  *   <li>Start the times of the checks that it registers again, and renew or grant its leases.
@@ -52,12 +56,17 @@ import org.jspecify.annotations.Nullable;
  *   <li>Revoke the leases that the instance no longer needs, and those of attempts that failed.
  * </ol>
  *
- * <p>An instance that the catalogue does not know is most likely new. Its registration skips the
- * read, and proposes its leases and its write together, so it takes one round of Raft instead of
- * three. If the guess is wrong, the conditions of the write fail, and the steps above follow.
+ * <p>A client's change begins with an <i>optimistic attempt</i>, which takes one round trip: it
+ * reads the keys locally, and sends its grants, its renewals and its write together. The write's
+ * conditions detect a stale read. If there is nothing to write, a linearizable read runs alongside
+ * the renewals instead. Unless all of that succeeds, the steps are repeated one after another, with
+ * a linearizable read. So a stale read never decides that a change is rejected or unnecessary.
  *
- * <p>So a change may be called several times, and must have no effect but its result. What it
- * throws ends the request; an {@link IllegalArgumentException} becomes an error for the caller.
+ * <p>Revoking takes a second round trip. The response waits for it, because nothing else would
+ * revoke the lease if the member crashed, and its TTL can be very long (G8).
+ *
+ * <p>A change may be called several times, and must have no effect but its result. What it throws
+ * ends the request; an {@link IllegalArgumentException} becomes an error for the caller.
  *
  * <p>One for each loop that uses it, and confined to that.
  */
@@ -145,82 +154,6 @@ public final class InstanceRegistrar {
    */
   public Future<Void> register(
       Requester requester, InstanceName name, String door, Registration registration) {
-    if (!seemsNew(name)) {
-      return readAndRegister(requester, name, door, registration);
-    }
-    return requireWrite(requester, name)
-        .compose(allowed -> create(requester, registration))
-        .compose(
-            created ->
-                created
-                    ? Future.succeededFuture()
-                    : readAndRegister(requester, name, door, registration));
-  }
-
-  private boolean seemsNew(InstanceName name) {
-    CatalogueView view = catalogue.view();
-    return view.loaded()
-        && !view.isIncomplete(name.service().namespace())
-        && view.instance(name) == null
-        && view.controls().get(name.controlKey().getBytes(UTF_8)) == null;
-  }
-
-  /**
-   * Writes an instance unless one of its keys exists. It returns false wherever a read of the keys
-   * may lead to another answer, also for a refusal that holds only for a new instance.
-   */
-  private Future<Boolean> create(Requester requester, Registration registration) {
-    Draft wanted;
-    try {
-      wanted = registration.apply(null);
-    } catch (IllegalArgumentException | EtcdException refused) {
-      return Future.succeededFuture(false);
-    }
-    int sizeBytes = wanted.sizeBytes();
-    if (!wanted.isEditable() || !Draft.fitsCatalogue(sizeBytes)) {
-      return Future.succeededFuture(false);
-    }
-    Admissions.Grant grant = catalogue.admissions().tryAdmit(wanted.name().service(), sizeBytes);
-    if (grant == null) {
-      return Future.succeededFuture(false);
-    }
-    return Future.succeededFuture(wanted)
-        .compose(admitted -> commitWithLeases(requester, admitted))
-        .compose(this::awaitListed, InstanceRegistrar::falseIfWorthReading)
-        .andThen(done -> catalogue.admissions().release(grant))
-        .compose(
-            created ->
-                created
-                    ? Future.succeededFuture(true)
-                    : release(requester, leasesOf(wanted)).map(false));
-  }
-
-  private Future<Transactions.Result> commitWithLeases(Requester requester, Draft wanted) {
-    if (wanted.ownLeaseSeconds() > 0) {
-      wanted.lease(transactions.beginGrant(requester, wanted.ownLeaseSeconds()));
-    }
-    for (HealthCheck check : wanted.renewing()) {
-      wanted.put(check.onLease(transactions.beginGrant(requester, check.ttlSeconds())));
-    }
-    return transactions.commit(requester, InstanceKeys.creation(wanted));
-  }
-
-  /** Returns whether a write has succeeded, as soon as the catalogue has it. */
-  private Future<Boolean> awaitListed(Transactions.Result write) {
-    if (!write.succeeded() || catalogue.view().revision() >= write.revision()) {
-      return Future.succeededFuture(write.succeeded());
-    }
-    return catalogue.current(loop).map(true);
-  }
-
-  private static Future<Boolean> falseIfWorthReading(Throwable cause) {
-    boolean worthReading =
-        Transactions.isRefusal(cause, EtcdError.LEASE_NOT_FOUND) || Transactions.isStoreFull(cause);
-    return worthReading ? Future.succeededFuture(false) : Future.failedFuture(cause);
-  }
-
-  private Future<Void> readAndRegister(
-      Requester requester, InstanceName name, String door, Registration registration) {
     Edit replace =
         stored -> {
           if (stored == null) {
@@ -229,7 +162,17 @@ public final class InstanceRegistrar {
           Ownership.checkMayReplace(door, stored);
           return registration.apply(Ownership.belongsTo(door, stored) ? stored : null);
         };
-    return edit(requester, name, replace).compose(existed -> catalogue.current(loop)).mapEmpty();
+    return edit(requester, name, replace, seemsNew(name))
+        .compose(existed -> catalogue.current(loop))
+        .mapEmpty();
+  }
+
+  private boolean seemsNew(InstanceName name) {
+    CatalogueView view = catalogue.view();
+    return view.loaded()
+        && !view.isIncomplete(name.service().namespace())
+        && view.instance(name) == null
+        && view.controls().get(name.controlKey().getBytes(UTF_8)) == null;
   }
 
   /** Changes an instance of a door in place, and returns false if there is no such instance. */
@@ -265,8 +208,14 @@ public final class InstanceRegistrar {
    * @return whether the instance existed before
    */
   public Future<Boolean> edit(Requester requester, InstanceName name, Edit edit) {
+    return edit(requester, name, edit, false);
+  }
+
+  private Future<Boolean> edit(
+      Requester requester, InstanceName name, Edit edit, boolean seemsNew) {
     // Checked here, since an edit that changes nothing writes nothing, and may still renew.
-    return requireWrite(requester, name).compose(allowed -> new Editor(requester, edit).run(name));
+    return requireWrite(requester, name)
+        .compose(allowed -> new Editor(requester, name, edit).run(seemsNew));
   }
 
   /** Fails unless the requester may write both keys of an instance. */
@@ -279,9 +228,21 @@ public final class InstanceRegistrar {
     return access.local(requester.context(), () -> Access.writing(Keys.key(key).range()));
   }
 
+  /** Provides a lease with a TTL, and returns its ID. */
+  @FunctionalInterface
+  private interface LeaseSource {
+    /**
+     * Returns the ID of the renewed lease, or of a new one.
+     *
+     * @param reusableId a lease with this TTL that the instance already has, or 0
+     */
+    Future<Long> renewOrGrant(long reusableId, long ttlSeconds, Claim claim);
+  }
+
   /** One edit, through all of its attempts. */
   private final class Editor {
     private final Requester requester;
+    private final InstanceKeys.Reads reads;
     private final Edit edit;
 
     /** What it may add to the catalogue; null until it needs that. */
@@ -293,18 +254,127 @@ public final class InstanceRegistrar {
     /** The leases that have no use if the latest attempt succeeds. */
     private final Set<Long> unused = new HashSet<>();
 
-    Editor(Requester requester, Edit edit) {
+    /** Whether the write of the optimistic attempt was applied. */
+    private boolean written;
+
+    Editor(Requester requester, InstanceName name, Edit edit) {
       this.requester = requester;
+      this.reads = new InstanceKeys.Reads(name);
       this.edit = edit;
     }
 
-    /** After a failure it revokes no lease, since a write that has timed out may still need it. */
-    Future<Boolean> run(InstanceName name) {
-      InstanceKeys.Reads reads = new InstanceKeys.Reads(name);
-      return transactions
-          .updateAsync(requester, reads.all(), found -> decide(new InstanceKeys(reads, found)))
+    /**
+     * After a failure it revokes no lease, since a write that has timed out may still need it.
+     *
+     * @param seemsNew whether to assume that the keys are absent instead of reading them locally
+     */
+    Future<Boolean> run(boolean seemsNew) {
+      return (mayBeOptimistic(seemsNew) ? editOptimistically(seemsNew) : editInSteps())
           .andThen(done -> endAdmissionWhenListed())
+          .onSuccess(existed -> requester.markCaughtUp())
           .compose(existed -> release(requester, unused).map(existed));
+    }
+
+    /**
+     * The member's own edits react to the catalog, which can be ahead of a local read. And a
+     * lagging member could commit a removal, but would time out before it revoked the leases.
+     */
+    private boolean mayBeOptimistic(boolean seemsNew) {
+      return (seemsNew || !requester.isMember())
+          && Availability.leaderIdForReads(consensus) != 0
+          && !transactions.isContended(reads.all());
+    }
+
+    private Future<Boolean> editOptimistically(boolean seemsNew) {
+      Future<InstanceKeys> assumed =
+          seemsNew
+              ? Future.succeededFuture(InstanceKeys.absent(reads.name()))
+              : read(Consistency.LOCAL);
+      List<Long> toRenew = new ArrayList<>();
+      return assumed
+          .compose(keys -> decideOptimistically(keys, toRenew))
+          .compose(
+              decision -> carryOut(assumed.result(), decision.write(), toRenew),
+              rejected -> Future.succeededFuture(false))
+          .compose(
+              done ->
+                  done ? Future.succeededFuture(assumed.result().before() != null) : fallBack());
+    }
+
+    private Future<InstanceKeys> read(Consistency consistency) {
+      return transactions
+          .read(requester, consistency, reads.all())
+          .map(found -> new InstanceKeys(reads, found));
+    }
+
+    /** Proposes the grants without waiting for them, and collects the leases to renew. */
+    private Future<Decision<Boolean>> decideOptimistically(InstanceKeys keys, List<Long> toRenew) {
+      return decide(
+          keys,
+          catalogue.admissions()::admitQuietly,
+          (reusableId, ttlSeconds, claim) -> {
+            if (reusableId != 0) {
+              toRenew.add(reusableId);
+              return access.renewing(requester.context(), reusableId).map(reusableId);
+            }
+            long leaseId = transactions.beginGrant(requester, ttlSeconds, claim);
+            granted.add(leaseId);
+            return Future.succeededFuture(leaseId);
+          });
+    }
+
+    /** Returns whether the keys were as assumed, and all leases were renewed. */
+    private Future<Boolean> carryOut(
+        InstanceKeys assumed, @Nullable Transaction write, List<Long> toRenew) {
+      if (write == null && toRenew.isEmpty() && !requester.isCaughtUp()) {
+        return Future.succeededFuture(false); // the fallback begins with the read that is needed
+      }
+      List<Future<Long>> ttls = toRenew.stream().map(leases::renew).toList();
+      Future<Boolean> renewed =
+          Future.all(ttls)
+              .map(all -> ttls.stream().allMatch(ttl -> ttl.result() > 0))
+              .otherwise(false);
+      Future<Boolean> confirmed =
+          write == null
+              ? read(requester.consistency()).map(assumed::hasSameRevisions)
+              : tryCommit(write);
+      return confirmed.compose(same -> same ? renewed : Future.succeededFuture(false));
+    }
+
+    /** Also returns false for a rejection that the fallback may avoid, or must clean up after. */
+    private Future<Boolean> tryCommit(Transaction write) {
+      return transactions
+          .commit(requester, write)
+          .map(Transactions.Result::succeeded)
+          .onSuccess(succeeded -> written = succeeded)
+          .recover(
+              cause ->
+                  Transactions.isRefusal(cause, EtcdError.LEASE_NOT_FOUND)
+                          || Transactions.isRefusal(cause, EtcdError.PERMISSION_DENIED)
+                          || Transactions.isStoreFull(cause)
+                      ? Future.succeededFuture(false)
+                      : Future.failedFuture(cause));
+    }
+
+    /** Revokes what the optimistic attempt has left unused, even if the edit then fails. */
+    private Future<Boolean> fallBack() {
+      Future<?> released = release(requester, written ? unused : granted);
+      granted.clear();
+      // Once something is written, an error must not say that nothing was applied (P7).
+      return editInSteps()
+          .recover(cause -> Future.failedFuture(written ? EtcdError.TIMEOUT.exception() : cause))
+          .eventually(() -> released);
+    }
+
+    private Future<Boolean> editInSteps() {
+      return transactions.updateAsync(
+          requester,
+          reads.all(),
+          found ->
+              decide(
+                  new InstanceKeys(reads, found),
+                  catalogue.admissions()::admit,
+                  this::renewOrGrant));
     }
 
     private void endAdmissionWhenListed() {
@@ -314,7 +384,10 @@ public final class InstanceRegistrar {
       }
     }
 
-    private Future<Decision<Boolean>> decide(InstanceKeys keys) {
+    private Future<Decision<Boolean>> decide(
+        InstanceKeys keys,
+        BiFunction<ServiceName, Integer, Admissions.Grant> admission,
+        LeaseSource source) {
       Draft before = keys.before();
       Draft wanted = apply(edit, keys.draft());
       if (wanted == null) {
@@ -322,12 +395,12 @@ public final class InstanceRegistrar {
       }
       int growthBytes = wanted.sizeBytes() - (before == null ? 0 : before.sizeBytes());
       if (admitted == null && (before == null || growthBytes > FREE_GROWTH_BYTES)) {
-        admitted = catalogue.admissions().admit(wanted.name().service(), growthBytes);
+        admitted = admission.apply(wanted.name().service(), growthBytes);
       }
       if (before != null) {
         restartRemovals(wanted, before);
       }
-      return attachLeases(wanted, before).map(ready -> decision(keys, wanted));
+      return attachLeases(wanted, before, source).map(ready -> decision(keys, wanted));
     }
 
     private Decision<Boolean> decision(InstanceKeys keys, @Nullable Draft wanted) {
@@ -339,13 +412,13 @@ public final class InstanceRegistrar {
     }
 
     /** Gives a draft the leases that it asks for. */
-    private Future<?> attachLeases(Draft wanted, @Nullable Draft before) {
+    private Future<?> attachLeases(Draft wanted, @Nullable Draft before, LeaseSource source) {
       List<Future<?>> attached = new ArrayList<>();
       if (wanted.ownLeaseSeconds() > 0) {
         long leaseId =
             before != null && Ownership.belongsTo(wanted.via(), before) ? before.leaseId() : 0;
         attached.add(
-            renewOrGrant(leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
+            obtain(source, leaseId, wanted.ownLeaseSeconds(), Claim.NONE).map(wanted::lease));
       }
       for (HealthCheck check : wanted.renewing()) {
         HealthCheck earlier = before == null ? null : before.check(check.id());
@@ -353,17 +426,22 @@ public final class InstanceRegistrar {
         // A check that has lapsed in a full store needs a new lease to recover.
         Claim claim = earlier == null ? Claim.NONE : Claim.RECOVERY;
         attached.add(
-            renewOrGrant(leaseId, check.ttlSeconds(), claim)
+            obtain(source, leaseId, check.ttlSeconds(), claim)
                 .map(lease -> wanted.put(check.onLease(lease))));
       }
       return Future.all(attached);
     }
 
-    /** Renews a lease if it is alive and has the TTL; otherwise grants one. Returns the id. */
-    private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
+    /** A lease can be reused only if it has the requested TTL. */
+    private Future<Long> obtain(LeaseSource source, long leaseId, long ttlSeconds, Claim claim) {
       Lease lease = consensus.view().leases().get(leaseId);
       boolean fits = lease != null && lease.ttlSeconds() == Math.max(minTtlSeconds, ttlSeconds);
-      return renewLease(requester, fits ? leaseId : 0)
+      return source.renewOrGrant(fits ? leaseId : 0, ttlSeconds, claim);
+    }
+
+    /** Renews a lease if it is alive; otherwise grants one. Returns the id. */
+    private Future<Long> renewOrGrant(long leaseId, long ttlSeconds, Claim claim) {
+      return renewLease(requester, leaseId)
           .compose(
               alive ->
                   alive
@@ -432,15 +510,42 @@ public final class InstanceRegistrar {
         .map(ttlSeconds -> ttlSeconds > 0);
   }
 
+  /**
+   * Like {@link #renewLease}, but completes only when this member has applied every write that was
+   * acknowledged before this call. Both take the same round trip.
+   *
+   * <p>A leader that has applied its whole log needs no linearizable read, which could otherwise
+   * make the renewal wait for a second round of heartbeats: it renews a lease only after a quorum
+   * has confirmed its term, so no other leader can have acknowledged a write before this call.
+   */
+  public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
+    RaftStatus status = consensus.status();
+    boolean hasAppliedAll =
+        leases.isLeader() && consensus.view().appliedIndex() >= status.lastIndex();
+    Future<Boolean> renewed = renewLease(requester, leaseId);
+    if (!hasAppliedAll) {
+      return catchUp(requester).compose(caughtUp -> renewed);
+    }
+    return renewed.compose(
+        alive ->
+            alive && consensus.status().term() == status.term()
+                ? renewed
+                : catchUp(requester).map(alive));
+  }
+
   /** Returns a view of the catalogue with every write that was acknowledged before this call. */
   public Future<CatalogueView> currentView(Requester requester) {
+    return catchUp(requester).compose(caughtUp -> catalogue.current(loop));
+  }
+
+  private Future<Void> catchUp(Requester requester) {
     return consensus
         .linearizable(loop, requester.context().deadlineNs())
         .compose(
-            applied -> catalogue.current(loop),
+            applied -> Future.succeededFuture(),
             cause ->
                 Transactions.isRefusal(cause, EtcdError.LEADER_CHANGED)
-                    ? currentView(requester)
+                    ? catchUp(requester)
                     : Future.failedFuture(cause));
   }
 
@@ -455,10 +560,9 @@ public final class InstanceRegistrar {
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
     Instance known = catalogue.view().instance(name);
     long triedId = known == null ? 0 : leaseOf.applyAsLong(known);
-    Future<Boolean> tried = renewLease(requester, triedId);
-    Future<CatalogueView> caughtUp = currentView(requester);
+    Future<Boolean> tried = renewAndCatchUp(requester, triedId);
     return tried
-        .compose(any -> caughtUp)
+        .compose(any -> catalogue.current(loop))
         .compose(
             view -> {
               Instance current = view.instance(name);
@@ -492,6 +596,10 @@ public final class InstanceRegistrar {
           HealthCheck check = instance.check(checkId);
           return check != null && isAliveIn(state, check) ? check.leaseId() : 0;
         };
+    Instance known = catalogue.view().instance(name);
+    if (known != null && leaseIfUnchanged.applyAsLong(known) == 0) {
+      return writeCheck(requester, name, checkId, state, reason);
+    }
     return renew(requester, name, leaseIfUnchanged)
         .compose(
             renewed ->
@@ -521,7 +629,9 @@ public final class InstanceRegistrar {
           found.set(true);
           return stored.renew(isAliveIn(state, check) ? check : check.with(state, reason));
         };
-    return edit(requester, name, report).map(existed -> found.get());
+    return edit(requester, name, report)
+        .compose(existed -> catalogue.current(loop))
+        .map(view -> found.get());
   }
 
   /**

@@ -149,6 +149,11 @@ public final class Transactions {
     return new Update<>(requester, reads, decide.andThen(Future::succeededFuture)).run();
   }
 
+  /** Returns whether updates of these keys are queued after a conflict; see {@link Turns}. */
+  public boolean isContended(List<Read> reads) {
+    return turns.hasLineFor(reads);
+  }
+
   /** Returns whether a request has failed with a refusal. */
   public static boolean isRefusal(Throwable cause, EtcdError refusal) {
     return cause instanceof EtcdException refused && refused.error() == refusal;
@@ -181,9 +186,12 @@ public final class Transactions {
     return grant(requester, ttlSeconds, Claim.REMOVAL);
   }
 
-  /** Revokes a lease unless it has keys. It never fails: such a lease would expire anyway. */
+  /**
+   * Revokes a lease unless it has keys, even if the client has disconnected. It never fails: such a
+   * lease would expire anyway.
+   */
   public Future<Void> release(Requester requester, long leaseId) {
-    return client.revokeIfEmpty(requester.context(), leaseId).otherwiseEmpty();
+    return client.revokeIfEmpty(requester.forCleanup().context(), leaseId).otherwiseEmpty();
   }
 
   /**
@@ -191,9 +199,9 @@ public final class Transactions {
    * can use the lease in the same round of Raft. If the grant is refused, lost or overtaken, that
    * transaction fails with {@code LEASE_NOT_FOUND}, and has no effect.
    */
-  public long beginGrant(Requester requester, long ttlSeconds) {
+  public long beginGrant(Requester requester, long ttlSeconds, Claim claim) {
     long leaseId = leaseIds.next(requester.context().loop().nowNs());
-    var unused = client.grant(requester.context(), leaseId, ttlSeconds);
+    var unused = client.grant(requester.context(claim), leaseId, ttlSeconds);
     return leaseId;
   }
 

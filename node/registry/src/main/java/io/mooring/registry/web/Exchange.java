@@ -38,6 +38,7 @@ public final class Exchange {
   private final HttpPipeline.Call call;
   private final HttpServerRequest request;
   private final CallContext context;
+  private final Requester requester;
   private final @Nullable Buffer body;
   private @Nullable Map<String, List<String>> parameters;
 
@@ -45,6 +46,7 @@ public final class Exchange {
     this.call = call;
     this.request = call.routing.request();
     this.context = context;
+    this.requester = Requester.of(context);
     this.body = body;
   }
 
@@ -74,7 +76,7 @@ public final class Exchange {
 
   /** Returns the caller, for reads and writes of the registry and the store. */
   public Requester requester() {
-    return Requester.of(context);
+    return requester;
   }
 
   /** Returns the IP address of the caller. */

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,10 @@ public final class FakePeers implements MemberLinks, Leadership, LeaderClient {
   /** The answer of a remote leader about the remaining time of a lease. */
   public volatile Supplier<Future<Long>> remainingNs =
       () -> Future.failedFuture(EtcdError.NOT_LEADER.exception());
+
+  /** The response of a remote leader to the renewals of some leases. */
+  public volatile BiFunction<Loop, long[], Future<long[]>> renewals =
+      (loop, ids) -> Future.failedFuture(EtcdError.NOT_LEADER.exception());
 
   /** Whether transfers of leadership succeed. */
   public volatile boolean transferable = true;
@@ -59,7 +64,7 @@ public final class FakePeers implements MemberLinks, Leadership, LeaderClient {
 
   @Override
   public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
-    return Future.failedFuture(EtcdError.NOT_LEADER.exception());
+    return renewals.apply(loop, ids);
   }
 
   @Override

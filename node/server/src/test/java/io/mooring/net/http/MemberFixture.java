@@ -81,6 +81,12 @@ public final class MemberFixture implements AutoCloseable {
   public final Readers readers = new Readers(READERS, new MemoryAccount(64 << 20));
   public final ServiceStats stats = new ServiceStats();
 
+  public final ServiceFactory services;
+  public final ServiceFactory.Administration administration;
+
+  /** Serves renewals only after a test has started it. */
+  public final LeaseExpiry expiry;
+
   /** The watch hub of each client loop. */
   public final List<WatchHub> hubs = new CopyOnWriteArrayList<>();
 
@@ -90,8 +96,6 @@ public final class MemberFixture implements AutoCloseable {
   private final MemoryLedger ledger = new MemoryLedger(RESOURCES.heapBytes());
   private final ThreadLoop leaseLoop = new ThreadLoop("leases", MemberFixture::fail);
   private final LoginPool logins;
-  private final ServiceFactory services;
-  private final ServiceFactory.Administration administration;
 
   public MemberFixture(Path directory) throws Exception {
     this(directory, 0, 64 << 20);
@@ -124,6 +128,7 @@ public final class MemberFixture implements AutoCloseable {
             quota,
             ledger.account(MemoryUse.TRANSACTIONS),
             () -> diskFull);
+    this.expiry = noExpiry();
     this.services =
         new ServiceFactory(
             new ServiceFactory.Settings(
@@ -132,7 +137,7 @@ public final class MemberFixture implements AutoCloseable {
                 ELECTION_TIMEOUT_NS,
                 2,
                 new AtomicLong()::incrementAndGet),
-            new ServiceFactory.Cluster(consensus, admission, peers, noExpiry()),
+            new ServiceFactory.Cluster(consensus, admission, peers, expiry),
             new ServiceFactory.Store(
                 consensus::view, consensus::addEventSink, consensus.pins(), readers),
             memory(),

@@ -47,6 +47,14 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
   private volatile @Nullable WireError fault;
   private final AtomicBoolean leaderChanges = new AtomicBoolean();
   private volatile long leader = 0x10;
+  private volatile long term = 1;
+  private volatile Gate gate = (command, proceed) -> proceed.run();
+
+  /** Decides when each proposal and linearizable read completes. */
+  public interface Gate {
+    /** The command is null for a read. */
+    void arrived(@Nullable Command command, Runnable proceed);
+  }
 
   public DirectConsensus(Path directory) throws IOException {
     Files.createDirectories(directory);
@@ -115,6 +123,18 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
     leader = id;
   }
 
+  public void term(long value) {
+    term = value;
+  }
+
+  public void gate(Gate value) {
+    gate = value;
+  }
+
+  private void pass(@Nullable Command command, Runnable step) {
+    gate.arrived(command, () -> applier.execute(step));
+  }
+
   @Override
   public Future<Outcome> propose(Loop loop, Command command, long deadlineNs) {
     Promise<Outcome> promise = loop.promise();
@@ -122,7 +142,8 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
     if (error != null) {
       promise.fail(error.exception());
     } else {
-      applier.execute(
+      pass(
+          command,
           () -> {
             try {
               promise.complete(apply(command, InlineReadBudget.small()));
@@ -172,7 +193,7 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
     if (error != null) {
       promise.fail(error.exception());
     } else {
-      applier.execute(() -> promise.complete(view));
+      pass(null, () -> promise.complete(view));
     }
     return promise.future();
   }
@@ -185,7 +206,7 @@ public final class DirectConsensus implements Consensus, AutoCloseable {
   @Override
   public RaftStatus status() {
     long index = view.appliedIndex();
-    return new RaftStatus(1, leader, index, index, index, 0);
+    return new RaftStatus(term, leader, index, index, index, 0);
   }
 
   @Override

@@ -146,6 +146,22 @@ class RegistryRulesIT {
   }
 
   @Test
+  void aDeniedRegistrationLeavesNoLease() {
+    enableUsers();
+    Auth auth = root.auth();
+    await(auth.addRole("writer"));
+    await(auth.grantRole("reader", "writer"));
+    await(auth.grantPermission("writer", Permission.of(Permission.Access.WRITE, KeyRange.all())));
+
+    // The conditions of the write need read permission.
+    HttpResponse<String> reply =
+        app.as("reader:pw").send("PUT agent/service/register", SERVICE.formatted("1h"));
+
+    assertThat(reply.statusCode()).isEqualTo(403);
+    assertThat(await(root.leases().list())).isEmpty();
+  }
+
+  @Test
   void aRemovalKeepsTheLeasesOfOthers() {
     long empty = await(root.leases().grant(Duration.ofHours(1))).id();
     long used = await(root.leases().grant(Duration.ofHours(1))).id();

@@ -48,6 +48,11 @@ public final class AgentIndex {
     return registry.read(requester, consistency).compose(reading -> catchUp(requester, reading));
   }
 
+  /** Like a linearizable {@link #read}, but asks the leader at most once per request. */
+  public Future<Reading> readCurrent(Requester requester) {
+    return read(requester, requester.consistency()).onSuccess(any -> requester.markCaughtUp());
+  }
+
   private Future<Reading> catchUp(Requester requester, Reading reading) {
     CompletableFuture<?> building = table.catchUp(reading.view(), loop);
     if (building == null) {
@@ -89,7 +94,7 @@ public final class AgentIndex {
   }
 
   private Future<List<InstanceName>> findAfterMiss(Call call, LocalId id) {
-    return read(call.requester(), Consistency.LINEARIZABLE)
+    return readCurrent(call.requester())
         .compose(
             reading ->
                 accessible(call, reading, holders(reading, Agent.of(call), id))

@@ -101,7 +101,7 @@ public final class AgentWrites {
     InstanceName spelled = sent.details().nameIn(call.namespace());
     return instances
         .admit(call.requester(), spelled, sent.healthChecks())
-        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(admitted -> index.readCurrent(call.requester()))
         .compose(reading -> prepareNode.apply(reading.view()).map(reading))
         .compose(
             reading ->
@@ -241,7 +241,7 @@ public final class AgentWrites {
   private Future<Boolean> addCheck(Call call, InstanceName name, CheckDefinition sent) {
     return instances
         .admit(call.requester(), name, List.of(sent.check()))
-        .compose(admitted -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(admitted -> index.readCurrent(call.requester()))
         .compose(
             reading -> {
               Instance owner = reading.view().instance(name);
@@ -406,7 +406,7 @@ public final class AgentWrites {
   }
 
   /** Returns whether any of the writes has found what it changes. */
-  private static Future<Boolean> forAll(
+  public static Future<Boolean> forAll(
       List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
     List<Future<Boolean>> writes = names.stream().map(write).toList();
     return Future.all(writes).map(all -> writes.stream().anyMatch(Future::result));

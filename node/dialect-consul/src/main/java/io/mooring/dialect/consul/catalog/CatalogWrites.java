@@ -78,7 +78,7 @@ public final class CatalogWrites {
     CatalogRegistration sent = new CatalogRegistration(body);
     return index
         .requireWriteOfAnyInstance(call)
-        .compose(allowed -> index.read(call.requester(), Consistency.LINEARIZABLE))
+        .compose(allowed -> index.readCurrent(call.requester()))
         .compose(reading -> new Registration(call, reading, sent).write())
         .map(DONE);
   }
@@ -189,11 +189,29 @@ public final class CatalogWrites {
     Agent agent = new Agent(call.namespace(), body.text("Node"));
     String serviceId = body.text("ServiceID");
     String checkId = body.text("CheckID");
-    return index
-        .requireWriteOfAnyInstance(call)
-        .compose(allowed -> index.read(call.requester(), Consistency.LINEARIZABLE))
-        .compose(reading -> new Removal(call, reading, agent).of(serviceId, checkId))
+    Future<Boolean> removed =
+        serviceId.isEmpty() ? Future.succeededFuture(false) : removeKnown(call, agent, serviceId);
+    return removed
+        .compose(any -> index.requireWriteOfAnyInstance(call))
+        .compose(allowed -> index.readCurrent(call.requester()))
+        .compose(
+            reading -> new Removal(call, reading, agent, removed.result()).of(serviceId, checkId))
         .map(DONE);
+  }
+
+  /**
+   * Removes the instances that this member knows under a service ID, and returns whether any
+   * existed. The write also brings the member up to date, which saves a linearizable read.
+   */
+  private Future<Boolean> removeKnown(Call call, Agent agent, String serviceId) {
+    return index
+        .read(call.requester(), Consistency.LOCAL)
+        .compose(
+            reading ->
+                index.writable(call, index.table().find(agent, LocalId.ofService(serviceId))))
+        .compose(
+            names ->
+                AgentWrites.forAll(names, name -> instances.deregister(call.requester(), name)));
   }
 
   private final class Removal {
@@ -201,7 +219,11 @@ public final class CatalogWrites {
     private final Reading reading;
     private final Agent agent;
 
-    Removal(Call call, Reading reading, Agent agent) {
+    /** Whether {@link #removeKnown} has found the service. */
+    private final boolean removedKnown;
+
+    Removal(Call call, Reading reading, Agent agent, boolean removedKnown) {
+      this.removedKnown = removedKnown;
       this.call = call;
       this.reading = reading;
       this.agent = agent;
@@ -217,7 +239,7 @@ public final class CatalogWrites {
 
     private Future<?> ofService(String id) {
       List<InstanceName> own = index.table().find(agent, LocalId.ofService(id));
-      if (!own.isEmpty()) {
+      if (removedKnown || !own.isEmpty()) {
         return removeOwn(own);
       }
       return removeOthers(entry -> entry.service().id().equals(id));

@@ -4,6 +4,7 @@ import static io.mooring.registry.web.HttpTraffic.Type.READ;
 import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.dialect.StoreAccess;
@@ -99,7 +100,10 @@ public final class SessionRoutes {
   private Future<HttpReply> renew(Call call) {
     String id = call.requiredRest("session");
     HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
-    return findOwn(call)
+    // A session's record never changes, so only a miss needs the leader.
+    return findOwn(call, root -> sessions.find(root, id, Consistency.LOCAL))
+        .compose(
+            known -> known.isPresent() ? Future.succeededFuture(known) : findOwn(call, named(call)))
         .compose(
             found -> {
               if (found.isEmpty()) {
@@ -115,7 +119,7 @@ public final class SessionRoutes {
   /** As in Consul, it succeeds for a session that does not exist. */
   private Future<HttpReply> destroy(Call call) {
     HttpReply done = HttpReply.json(200, true);
-    return findOwn(call)
+    return findOwn(call, named(call))
         .compose(
             found -> {
               if (found.isEmpty()) {
@@ -126,8 +130,7 @@ public final class SessionRoutes {
   }
 
   /** Finds the session that a write names. Fails if it is another user's. */
-  private Future<Optional<Session>> findOwn(Call call) {
-    Lookup lookup = named(call);
+  private Future<Optional<Session>> findOwn(Call call, Lookup lookup) {
     indexed.requireLeader(call);
     return callerOf(call.requester(), call)
         .compose(

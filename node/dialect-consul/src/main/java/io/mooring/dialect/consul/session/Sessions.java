@@ -156,26 +156,31 @@ public final class Sessions {
                 .map(more -> pageOf(more, next, revision)));
   }
 
-  /** Starts the time of a session again. Returns false if it has ended. */
+  /**
+   * Restarts the TTL of a session that this member already knows. Returns false if it has ended.
+   * Its lease never changes, so only the check that it is still live needs an up-to-date member.
+   */
   Future<Boolean> renew(Requester root, String id) {
-    return readAlive(root, id)
+    return readAlive(root, id, Consistency.LOCAL)
         .compose(
-            alive -> {
-              if (alive.leaseId() == 0) {
-                return Future.succeededFuture(alive.exists());
-              }
-              return registry.instances().renewLease(root, alive.leaseId());
-            });
+            known ->
+                registry
+                    .instances()
+                    .renewAndCatchUp(root, known.leaseId())
+                    .map(renewed -> renewed || known.leaseId() == 0))
+        .compose(
+            inTime ->
+                readAlive(root, id, Consistency.LOCAL).map(alive -> inTime && alive.exists()));
   }
 
-  private Future<StoredKey> readAlive(Requester root, String id) {
+  private Future<StoredKey> readAlive(Requester root, String id, Consistency consistency) {
     Read alive = Read.key(OwnKeys.alive(id));
-    return transactions.read(root, Consistency.LINEARIZABLE, alive).map(found -> found.one(alive));
+    return transactions.read(root, consistency, alive).map(found -> found.one(alive));
   }
 
   /** Takes a session from any state to its end, also in a full store. */
   Future<?> destroy(Requester root, String id) {
-    return readAlive(root, id)
+    return readAlive(root, id, Consistency.LINEARIZABLE)
         .compose(alive -> end(root, alive))
         .compose(ended -> finish(root, id, () -> LOCKS_PER_STEP));
   }
