@@ -34,10 +34,13 @@ public final class MessageCodec {
             .setTerm(message.term());
     switch (message.kind()) {
       case APPEND_ENTRIES -> out.setAppendEntries(append((Message.AppendEntries) message));
-      case APPENDED ->
-          out.setAppended(
-              PeerMessage.Appended.newBuilder()
-                  .setMatchIndex(((Message.Appended) message).matchIndex()));
+      case APPENDED -> {
+        Message.Appended appended = (Message.Appended) message;
+        out.setAppended(
+            PeerMessage.Appended.newBuilder()
+                .setMatchIndex(appended.matchIndex())
+                .setAcceptsAnnouncements(appended.acceptsAnnouncements()));
+      }
       case APPEND_REFUSED -> {
         Message.AppendRefused refused = (Message.AppendRefused) message;
         out.setAppendRefused(
@@ -100,7 +103,13 @@ public final class MessageCodec {
     long term = in.getTerm();
     return switch (in.getBodyCase()) {
       case APPEND_ENTRIES -> append(in, in.getAppendEntries());
-      case APPENDED -> new Message.Appended(from, to, term, in.getAppended().getMatchIndex());
+      case APPENDED ->
+          new Message.Appended(
+              from,
+              to,
+              term,
+              in.getAppended().getMatchIndex(),
+              in.getAppended().getAcceptsAnnouncements());
       case APPEND_REFUSED ->
           new Message.AppendRefused(
               from,
@@ -154,6 +163,7 @@ public final class MessageCodec {
         PeerMessage.AppendEntries.newBuilder()
             .setPrevious(position(append.previous()))
             .setCommitIndex(append.commitIndex())
+            .setAnnouncedIndex(append.announcedIndex())
             .setNews(append.commitOnly());
     List<Entry> entries = append.entries();
     for (int i = 0; i < entries.size(); i++) {
@@ -188,6 +198,7 @@ public final class MessageCodec {
         previous,
         entries,
         append.getCommitIndex(),
+        append.getAnnouncedIndex(),
         append.getNews());
   }
 

@@ -110,9 +110,9 @@ class MessageCodecTest {
     long term = index();
     return List.of(
         new Message.AppendEntries(from, to, term, position(), List.of(), index()),
-        new Message.AppendEntries(from, to, term, position(), List.of(), index(), true),
+        new Message.AppendEntries(from, to, term, position(), List.of(), index(), index(), true),
         append(from, to, term),
-        new Message.Appended(from, to, term, index()),
+        new Message.Appended(from, to, term, index(), random.nextBoolean()),
         new Message.AppendRefused(from, to, term, index(), position()),
         new Message.Heartbeat(from, to, term, index(), index()),
         new Message.HeartbeatReply(from, to, term, index()),

@@ -40,7 +40,7 @@ public interface Consensus extends Proposals {
   /**
    * Like {@link #linearizable}, but need not wait for the machine. For the leader only.
    *
-   * @return the encoded commands that are committed but not applied; with {@link #view} they
+   * @return the encoded commands that may be committed but are not applied; with {@link #view} they
    *     contain every write acknowledged by any member before this call
    */
   default Future<List<byte[]>> unappliedCommands(Loop loop, long deadlineNs) {

@@ -605,7 +605,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           .apply(proposals.committed(ready.committed(), loop.nowNs(), logWriteNs));
     }
     for (ReadState read : ready.reads()) {
-      reads.confirmed(read);
+      reads.confirmed(read, soft.term());
     }
     for (Message.ProposalsRefused refused : ready.refused()) {
       proposals.refused(refused);

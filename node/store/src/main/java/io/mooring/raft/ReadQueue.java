@@ -17,7 +17,7 @@ import java.util.List;
  * <pre>
  *   waiting    until the next round begins
  *   round      until the leader confirms it; shared by its reads
- *   confirmed  until the machine has applied the confirmed index
+ *   confirmed  until the machine has applied the confirmed index, or an entry of a later term
  * </pre>
  *
  * <p>A read that arrives during a round waits for the next one: the leader may have confirmed the
@@ -71,8 +71,22 @@ final class ReadQueue {
 
   private record Round(long context, long beganNs, List<Read> reads) {}
 
-  /** The index is 0 for reads that take any view. */
-  private record Confirmed(long index, List<Read> reads) {}
+  /**
+   * Reads that a leader has confirmed.
+   *
+   * @param index 0 for reads that take any view
+   * @param term of that leader
+   */
+  private record Confirmed(long index, long term, List<Read> reads) {
+
+    /**
+     * The index may have been announced but never committed, and the next leader's log may end
+     * below it (R34). An entry of a later term follows everything committed in this one.
+     */
+    boolean isVisibleIn(View view) {
+      return index <= view.appliedIndex() || term < view.appliedTerm();
+    }
+  }
 
   ReadQueue(DriverConfig config, ReplyBatch replies, RaftMeter meter, LagDetector lag) {
     this.config = config;
@@ -138,8 +152,8 @@ final class ReadQueue {
     rounds.clear();
   }
 
-  /** Takes the leader's answer to a round; one to a round that is not open is ignored. */
-  void confirmed(ReadState answer) {
+  /** Takes the answer of a term's leader to a round; ignores it if the round is not open. */
+  void confirmed(ReadState answer, long term) {
     if (!isOpen(answer.context())) {
       meter.slowRead();
       return;
@@ -152,7 +166,7 @@ final class ReadQueue {
       }
       round.reads.removeIf(this::skipsApply);
       if (!round.reads.isEmpty()) {
-        confirmed.add(new Confirmed(answer.index(), round.reads));
+        confirmed.add(new Confirmed(answer.index(), term, round.reads));
       }
     } while (round.context != answer.context());
     lag.leaderApplied(answer.index() - answer.leaderBacklog(), round.beganNs);
@@ -170,7 +184,7 @@ final class ReadQueue {
   /** Puts a read in front of all others if any view will do for it. */
   private boolean skipsApply(Read read) {
     if (!read.waitsForApply) {
-      confirmed.addFirst(new Confirmed(0, new ArrayList<>(List.of(read))));
+      confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));
     }
     return !read.waitsForApply;
   }
@@ -178,7 +192,7 @@ final class ReadQueue {
   /** Answers the confirmed reads that a view is new enough for. */
   void resolve(View view) {
     for (Confirmed first = confirmed.peek();
-        first != null && first.index <= view.appliedIndex();
+        first != null && first.isVisibleIn(view);
         first = confirmed.peek()) {
       unanswered -= first.reads.size();
       for (Read read : confirmed.remove().reads) {

@@ -151,7 +151,7 @@ class LagTest {
 
   private void tick() {
     Entry entry = new Entry(last.index() + 1, 1, Entry.Kind.EMPTY, new byte[0]);
-    send(new Message.AppendEntries(LEADER, MEMBER, 1, last, List.of(entry), entry.index(), false));
+    send(new Message.AppendEntries(LEADER, MEMBER, 1, last, List.of(entry), entry.index()));
     last = EntryId.of(entry);
     for (Message message : follower.sent) {
       if (message instanceof Message.ReadIndex read) {

@@ -275,8 +275,7 @@ class RaftDriverTest {
     }
     h.driver.received(
         List.of(
-            new Message.AppendEntries(
-                33, RaftFixture.MEMBER, 1, new EntryId(0, 0), missed, 30, false)),
+            new Message.AppendEntries(33, RaftFixture.MEMBER, 1, new EntryId(0, 0), missed, 30)),
         0);
     h.scheduler.runReady();
     assertThat(h.driver.status().commitIndex()).isEqualTo(30);

@@ -94,9 +94,9 @@ class RaftMeterTest {
     read(7 * SECOND_NS, EtcdError.TIMEOUT);
     reads.begin(core, 0);
     reads.begin(core, SECOND_NS);
-    reads.confirmed(new ReadState(1, 5, 0));
+    reads.confirmed(new ReadState(1, 5, 0), 1);
     assertThat(meter.slowReads()).isOne();
-    reads.confirmed(new ReadState(2, 5, 0));
+    reads.confirmed(new ReadState(2, 5, 0), 1);
     assertThat(meter.slowReads()).isOne();
   }
 

@@ -8,7 +8,8 @@ import io.mooring.base.Check;
  *
  * <p>It acknowledges entries once per turn, and only durable ones: {@code min(agreedIndex,
  * persistedIndex)}, where {@code agreedIndex} is the last index up to which its log is known to
- * equal the leader's (R11).
+ * equal the leader's (R11). It commits those same entries, up to the index that the leader has
+ * {@linkplain Leader#announce announced}, without waiting for the leader's commit index (R34).
  */
 final class Follower implements Role {
 
@@ -26,6 +27,9 @@ final class Follower implements Role {
 
   private long agreedIndex;
   private long acknowledgedIndex;
+
+  /** The highest index that this term's leader has announced. A new term gets a new follower. */
+  private long announcedIndex;
 
   /** Whether an append was taken and not acknowledged yet. */
   private boolean ackDue;
@@ -160,6 +164,7 @@ final class Follower implements Role {
     }
     // Committed entries are in the log of every later leader (R7).
     agreedIndex = Math.max(agreedIndex, log.committedIndex());
+    announcedIndex = Math.max(announcedIndex, append.announcedIndex());
     ackDue |= !append.commitOnly();
     raft.commit(Math.min(append.commitIndex(), agreedIndex));
   }
@@ -211,6 +216,7 @@ final class Follower implements Role {
       return;
     }
     long durable = Math.min(agreedIndex, log.persistedIndex());
+    raft.commit(Math.min(announcedIndex, durable));
     // If more entries are being written, the acknowledgement waits for them.
     if (durable > acknowledgedIndex || (ackDue && durable == agreedIndex)) {
       Check.that(

@@ -28,6 +28,9 @@ final class Leader implements Role {
   /** The next configuration change waits until everything up to here is applied (R18). */
   private long changesAfterIndex;
 
+  /** The highest index that has been {@linkplain #announce announced} to any follower. */
+  private long announcedIndex;
+
   private int heartbeatTicks;
   private int quorumCheckTicks;
 
@@ -162,7 +165,7 @@ final class Leader implements Role {
 
   /** Sends a heartbeat to each member. Each is a new round, so the next one replaces a lost one. */
   private void sendHeartbeats(boolean withLearners) {
-    long round = reads.begin(log.committedIndex(), hasCommittedInTerm());
+    long round = reads.begin(readIndex(), hasCommittedInTerm());
     progress.forEach(
         (member, each) -> {
           if (member != raft.memberId() && (withLearners || raft.configuration().isVoter(member))) {
@@ -198,7 +201,7 @@ final class Leader implements Role {
           raft.refuse(propose, proposed.taken(), proposed.refusal());
         }
       }
-      case READ_INDEX -> readIndex((Message.ReadIndex) message);
+      case READ_INDEX -> followerRead((Message.ReadIndex) message);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
           HEARTBEAT,
@@ -215,6 +218,7 @@ final class Leader implements Role {
     if (message.matchIndex() > log.lastIndex()) {
       return; // malformed: no member can hold an entry that was never sent (B90)
     }
+    from.setAcceptsAnnouncements(message.acceptsAnnouncements());
     if (from.acknowledged(message.matchIndex(), log.base().index())) {
       advanceCommit();
     }
@@ -300,16 +304,32 @@ final class Leader implements Role {
   }
 
   /**
+   * Returns the index that covers every write acknowledged in this term or before. A follower may
+   * have committed and acknowledged an announced entry before this leader learns of it (R34).
+   */
+  long readIndex() {
+    return Math.max(log.committedIndex(), announcedIndex);
+  }
+
+  /**
+   * Whether a member in this term makes a quorum with this leader. Its message then confirms the
+   * leadership, and its disk completes a commit. Neither counts before this term's first commit.
+   */
+  boolean completesQuorum(long member) {
+    return hasCommittedInTerm()
+        && raft.quorum().reached(id -> id == raft.memberId() || id == member);
+  }
+
+  /**
    * Confirms a follower's read immediately if the follower and this leader form a quorum (R13). The
    * follower sent the request after its reads had arrived, and was in this term at that time, so
    * the request proves what its response to a heartbeat would. It proves nothing about any other
    * read, because it may have been delayed.
    */
-  private void readIndex(Message.ReadIndex request) {
+  private void followerRead(Message.ReadIndex request) {
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
-    boolean isQuorum = raft.quorum().reached(id -> id == raft.memberId() || id == request.from());
-    if (isQuorum && hasCommittedInTerm()) {
-      confirm(read, log.committedIndex());
+    if (completesQuorum(request.from())) {
+      confirm(read, readIndex());
     } else {
       reads.add(read);
     }
@@ -455,6 +475,35 @@ final class Leader implements Role {
     }
   }
 
+  /**
+   * Returns the index to announce to a follower, or 0 for none. An entry that is durable on this
+   * leader and on a follower that completes a quorum is committed. Told this leader's durable
+   * index, the follower sees that itself, a round trip before a commit index could reach it (R34).
+   *
+   * <p>Nothing is announced while a configuration change is pending, because the entries behind it
+   * may need another quorum. The other two conditions are for availability, since reads wait for
+   * announced entries. With two voters, one stalled disk would block them. A member that does not
+   * accept announcements would keep waiting for an announced index that is never committed.
+   */
+  private long announce(long member) {
+    boolean announces =
+        log.persistedIndex() > log.committedIndex()
+            && !changeIsPending()
+            && completesQuorum(member)
+            && raft.configuration().voters().size() > 2
+            && allAcceptAnnouncements();
+    return announces ? log.persistedIndex() : 0;
+  }
+
+  private boolean allAcceptAnnouncements() {
+    for (Progress each : progress.values()) {
+      if (!each.acceptsAnnouncements()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private long matchIndex(long member) {
     Progress each = progress.get(member);
     return each == null ? 0 : each.matchIndex();
@@ -501,9 +550,9 @@ final class Leader implements Role {
   }
 
   private void replicate(long member, Progress to) {
-    while (to.maySend() && hasMoreFor(to)) {
-      // A commit index without entries needs no acknowledgement. If it is lost, the next entries or
-      // the next heartbeat carry it again.
+    while (to.maySend() && hasMoreFor(member, to)) {
+      // An append without entries needs no acknowledgement. If it is lost, the next entries or the
+      // next heartbeat carry the commit index.
       sendAppend(member, to, to.state() == Progress.State.PROBE);
     }
     if (to.state() == Progress.State.REPLICATE && to.nextIndex() > log.lastIndex()) {
@@ -511,12 +560,12 @@ final class Leader implements Role {
     }
   }
 
-  private boolean hasMoreFor(Progress to) {
+  private boolean hasMoreFor(long member, Progress to) {
     return switch (to.state()) {
       case PROBE -> true;
       case REPLICATE ->
           to.nextIndex() <= log.lastIndex()
-              || to.commitSent() < Math.min(log.committedIndex(), to.nextIndex() - 1);
+              || to.commitSent() < Math.max(log.committedIndex(), announce(member));
       case SNAPSHOT -> false;
     };
   }
@@ -553,6 +602,9 @@ final class Leader implements Role {
 
   private void send(
       long member, Progress to, EntryId previous, List<Entry> entries, boolean probes) {
+    long lastIndex = previous.index() + entries.size();
+    long announced = Math.min(announce(member), lastIndex);
+    announcedIndex = Math.max(announcedIndex, announced);
     Message.AppendEntries append =
         new Message.AppendEntries(
             raft.memberId(),
@@ -561,8 +613,9 @@ final class Leader implements Role {
             previous,
             entries,
             log.committedIndex(),
+            announced,
             entries.isEmpty() && !probes);
-    to.sent(append.last().index(), append.sizeBytes(), append.commitIndex());
+    to.sent(lastIndex, append.sizeBytes(), Math.max(append.commitIndex(), announced));
     raft.send(append);
   }
 }

@@ -66,12 +66,15 @@ public sealed interface Message {
   }
 
   /**
-   * Replicates entries of the leader. Without entries it is a probe, or brings a new commit index.
+   * Replicates entries of the leader. Without entries it is a probe, or brings a new commit index
+   * or announced index.
    *
    * @param previous the entry right before them in the leader's log
    * @param entries following it without a gap
    * @param commitIndex of the leader; may be beyond these entries
-   * @param commitOnly whether it only brings a commit index and needs no acknowledgement
+   * @param announcedIndex entries up to here are committed as soon as they are durable on the
+   *     receiver; 0 for none. See {@link Leader#announce}
+   * @param commitOnly whether it only brings these two indexes and needs no acknowledgement
    */
   record AppendEntries(
       long from,
@@ -80,6 +83,7 @@ public sealed interface Message {
       EntryId previous,
       List<Entry> entries,
       long commitIndex,
+      long announcedIndex,
       boolean commitOnly)
       implements Message {
 
@@ -91,7 +95,7 @@ public sealed interface Message {
     /** An append that must be acknowledged. */
     public AppendEntries(
         long from, long to, long term, EntryId previous, List<Entry> entries, long commitIndex) {
-      this(from, to, term, previous, entries, commitIndex, false);
+      this(from, to, term, previous, entries, commitIndex, 0, false);
     }
 
     @Override
@@ -124,7 +128,7 @@ public sealed interface Message {
         }
         before = EntryId.of(entry);
       }
-      return before.term() <= term;
+      return before.term() <= term && announcedIndex >= 0 && announcedIndex <= before.index();
     }
 
     @Override
@@ -141,8 +145,16 @@ public sealed interface Message {
    * Acknowledges entries (R11).
    *
    * @param matchIndex last index that is durable on the sender and equal to the leader's
+   * @param acceptsAnnouncements false if the sender's release ignores announced indexes
    */
-  record Appended(long from, long to, long term, long matchIndex) implements Message {
+  record Appended(long from, long to, long term, long matchIndex, boolean acceptsAnnouncements)
+      implements Message {
+
+    /** An acknowledgement from this release. */
+    public Appended(long from, long to, long term, long matchIndex) {
+      this(from, to, term, matchIndex, true);
+    }
+
     @Override
     public Kind kind() {
       return Kind.APPENDED;

@@ -37,8 +37,11 @@ final class Progress {
   /** How far the next probe before the log window goes back. */
   private long stepBack = 1;
 
-  /** Highest commit index that the member will know once everything sent has arrived. */
+  /** Highest index that the member can commit once everything sent has arrived and is durable. */
   private long commitSent;
+
+  /** False only if the member's last acknowledgement said so. */
+  private boolean acceptsAnnouncements = true;
 
   /** The member was sent a snapshot, and since then has neither caught up nor gone silent. */
   private boolean needsLogAfterSnapshot;
@@ -94,6 +97,14 @@ final class Progress {
     return commitSent;
   }
 
+  boolean acceptsAnnouncements() {
+    return acceptsAnnouncements;
+  }
+
+  void setAcceptsAnnouncements(boolean accepts) {
+    acceptsAnnouncements = accepts;
+  }
+
   /** For the leader itself: its own disk holds everything up to an index. */
   void persistedHere(long index) {
     Check.that(index >= matchIndex, "match index fell (R9)", index, matchIndex);
@@ -112,7 +123,7 @@ final class Progress {
     };
   }
 
-  /** Notes an append that was sent. */
+  /** Records a sent append, and the higher of its commit index and its announced index. */
   void sent(long lastIndex, long sizeBytes, long commitIndex) {
     Check.that(state != State.SNAPSHOT, "sent to a member that waits for a snapshot", lastIndex);
     commitSent = Math.max(commitSent, Math.min(commitIndex, lastIndex));

@@ -464,9 +464,12 @@ public final class Raft {
     return role instanceof Leader leader ? leader.firstLackingIndex() : Long.MAX_VALUE;
   }
 
-  /** The committed entries after {@link #appliedIndex}. */
+  /**
+   * The entries after {@link #appliedIndex} that are committed. On a leader, also those that a
+   * follower may have committed (R34).
+   */
   public List<Entry> unappliedEntries() {
-    return log.unapplied();
+    return log.unappliedUpTo(role instanceof Leader leader ? leader.readIndex() : commitIndex());
   }
 
   /** Whether this member leads, and another one receives a snapshot or has not caught up since. */

@@ -192,8 +192,8 @@ final class RaftLog {
     return window.slice(index, to);
   }
 
-  List<Entry> unapplied() {
-    return window.slice(appliedIndex() + 1, committedIndex());
+  List<Entry> unappliedUpTo(long index) {
+    return window.slice(appliedIndex() + 1, index);
   }
 
   // Written to disk.

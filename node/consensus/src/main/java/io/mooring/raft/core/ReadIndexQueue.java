@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * quorum answers; all reads that arrive before the round begins share it.
  *
  * <p>Why this is enough (R13): each member of that quorum was still in this term after the reads
- * had arrived. So no other leader can have committed anything before that moment, and the commit
+ * had arrived. So no other leader can have committed anything before that moment, and the read
  * index from the beginning of the round covers every write that the reads must see.
  *
  * <p>The queue belongs to one leader and ends with its role, so no answer crosses a leader change.
@@ -31,7 +31,7 @@ final class ReadIndexQueue {
   /** A read of one member, with the context that it chose. */
   record Read(long memberId, long context) {}
 
-  /** Reads that share a round of heartbeats; {@code index} was committed when it began. */
+  /** Reads that share a round of heartbeats; {@code index} was the read index when it began. */
   record Round(long number, long index, List<Read> reads) {}
 
   ReadIndexQueue(int maxWaiting) {
@@ -56,15 +56,15 @@ final class ReadIndexQueue {
   /**
    * Begins a round. The caller must send its heartbeats right after.
    *
-   * @param commitIndex of this leader now
+   * @param readIndex see {@link Leader#readIndex}
    * @param mayRead whether this leader has committed an entry in its term. Before that, its commit
    *     index may be below what an earlier leader acknowledged (R12)
    * @return the number of the round, which is never reused
    */
-  long begin(long commitIndex, boolean mayRead) {
+  long begin(long readIndex, boolean mayRead) {
     lastRound++;
     if (mayRead && !arrived.isEmpty()) {
-      rounds.add(new Round(lastRound, commitIndex, arrived));
+      rounds.add(new Round(lastRound, readIndex, arrived));
       arrived = new ArrayList<>();
     }
     return lastRound;

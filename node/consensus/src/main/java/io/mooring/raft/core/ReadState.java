@@ -1,7 +1,8 @@
 package io.mooring.raft.core;
 
 /**
- * A confirmed read. An answer from a state that has applied the index is linearizable.
+ * A confirmed read. An answer from a state that has applied the index is linearizable. The index
+ * may never be committed (R34), so a state that has applied an entry of a later term counts too.
  *
  * @param context as passed to {@link Raft#readIndex}
  * @param index that must be applied before the read is answered

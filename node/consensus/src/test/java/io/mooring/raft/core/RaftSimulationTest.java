@@ -20,7 +20,8 @@ class RaftSimulationTest {
 
   @Test
   @Covers({
-    "R1", "R2", "R3", "R5", "R7", "R8", "R9", "R10", "R11", "R13", "R18", "R19", "R20", "R24", "R26"
+    "R1", "R2", "R3", "R5", "R7", "R8", "R9", "R10", "R11", "R13", "R18", "R19", "R20", "R24",
+    "R26", "R34"
   })
   void safeUnderFaultsAndLiveAfterHealing() {
     long first = Long.getLong("raft.seed", 1);
@@ -45,6 +46,7 @@ class RaftSimulationTest {
             "change applied",
             "TIMEOUT_NOW",
             "APPEND_REFUSED",
+            "follower commit",
             "read confirmed",
             "READ_INDEX_REPLY",
             "PROPOSE",

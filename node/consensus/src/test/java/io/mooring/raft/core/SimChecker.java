@@ -23,7 +23,7 @@ final class SimChecker {
   private final Map<Long, Long> committedIn = new HashMap<>();
 
   private final Map<Long, Long> hashAt = new HashMap<>();
-  private final Map<Long, Configuration> configurationAt = new HashMap<>();
+  private final TreeMap<Long, Configuration> configurationAt = new TreeMap<>();
   long committedIndex;
 
   /** Data of the commands that some member has applied, and of those that none ever may. */
@@ -84,11 +84,16 @@ final class SimChecker {
     committedIndex = Math.max(committedIndex, to);
   }
 
-  /** R10, checked on the simulated disks. */
-  void leaderCommits(SimMember leader, Map<Long, SimMember> members) {
-    EntryId id = leader.raft.log().idAt(leader.raft.commitIndex());
-    that(id.term() == leader.raft.hardState().term(), "R10 committed by counting an older " + id);
-    Quorum quorum = new Quorum(leader.raft.configuration());
+  /** R10, R34: checks on the simulated disks an index that no other member has committed yet. */
+  void commitsFirst(SimMember member, Map<Long, SimMember> members) {
+    EntryId id = member.raft.log().idAt(member.raft.commitIndex());
+    that(id.term() == member.raft.hardState().term(), "R10 committed by counting an older " + id);
+    // A follower may not have applied the latest configuration, so the committed log decides.
+    Quorum quorum =
+        new Quorum(
+            member.isLeader()
+                ? member.raft.configuration()
+                : configurationAt.lastEntry().getValue());
     that(
         quorum.reached(voter -> members.containsKey(voter) && members.get(voter).disk.holds(id)),
         "R10 no quorum holds " + id);

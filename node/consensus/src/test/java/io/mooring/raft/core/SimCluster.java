@@ -57,6 +57,7 @@ final class SimCluster {
     // The first members begin behind an entry that all of them share. A later member therefore
     // needs a snapshot, and gets its configuration from there.
     MachineState first = new MachineState(new EntryId(1, 1), 1, Configuration.of(ids));
+    checker.state(first);
     for (long id : ids) {
       members.put(id, member(id, new SimDisk(new HardState(1, 0), first)));
     }

@@ -209,9 +209,9 @@ final class SimMember {
       seenLast = raft.lastIndex();
     }
     if (raft.commitIndex() != seenCommit) {
-      // A new highest commit index comes from this leader, which has just counted a quorum.
-      if (leads && raft.commitIndex() > cluster.checker.committedIndex) {
-        cluster.checker.leaderCommits(this, cluster.members);
+      if (raft.commitIndex() > cluster.checker.committedIndex) {
+        cluster.count(leads ? "leader commit" : "follower commit");
+        cluster.checker.commitsFirst(this, cluster.members);
       }
       cluster.checker.commits(this, seenCommit, raft.commitIndex());
       seenCommit = raft.commitIndex();

@@ -66,7 +66,12 @@ final class TranscriptFormat {
     return switch (message.kind()) {
       case APPEND_ENTRIES -> {
         Message.AppendEntries m = (Message.AppendEntries) message;
-        yield "append after " + m.previous() + entries(m.entries()) + " commit=" + m.commitIndex();
+        yield "append after "
+            + m.previous()
+            + entries(m.entries())
+            + " commit="
+            + m.commitIndex()
+            + (m.announcedIndex() == 0 ? "" : " announced=" + m.announcedIndex());
       }
       case APPENDED -> "appended " + ((Message.Appended) message).matchIndex();
       case APPEND_REFUSED -> {

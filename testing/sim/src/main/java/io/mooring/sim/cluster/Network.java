@@ -91,6 +91,7 @@ final class Network {
           append.previous(),
           List.of(),
           append.commitIndex(),
+          Math.min(append.announcedIndex(), append.previous().index()),
           append.commitOnly());
     }
     return message;
