@@ -6,6 +6,7 @@ import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
+import io.mooring.raft.core.LagLimit;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.Refusal;
@@ -222,10 +223,15 @@ public final class MessageCodec {
     PeerMessage.Propose.Builder out =
         PeerMessage.Propose.newBuilder().setFirstNumber(propose.firstNumber());
     for (ProposedEntry payload : propose.payloads()) {
-      out.addPayloads(
+      PeerMessage.Payload.Builder encoded =
           PeerMessage.Payload.newBuilder()
               .setKind(payload.kind().id())
-              .setData(wrap(payload.data())));
+              .setData(wrap(payload.data()));
+      LagLimit limit = payload.lagLimit();
+      if (limit != null) {
+        encoded.getLagLimitBuilder().setIndex(limit.appliedIndex()).setMaxBytes(limit.maxBytes());
+      }
+      out.addPayloads(encoded);
     }
     return out.build();
   }
@@ -237,7 +243,11 @@ public final class MessageCodec {
       if (kind == null) {
         return null;
       }
-      payloads.add(new ProposedEntry(kind, payload.getData().toByteArray()));
+      LagLimit limit =
+          payload.hasLagLimit()
+              ? new LagLimit(payload.getLagLimit().getIndex(), payload.getLagLimit().getMaxBytes())
+              : null;
+      payloads.add(new ProposedEntry(kind, payload.getData().toByteArray(), limit));
     }
     return new Message.Propose(
         in.getFrom(), in.getTo(), in.getTerm(), propose.getFirstNumber(), payloads);

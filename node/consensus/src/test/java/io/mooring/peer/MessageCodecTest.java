@@ -10,6 +10,7 @@ import io.mooring.fuzz.Fuzzer;
 import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
+import io.mooring.raft.core.LagLimit;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.Refusal;
@@ -134,6 +135,7 @@ class MessageCodecTest {
             index(),
             List.of(
                 new ProposedEntry(Entry.Kind.COMMAND, bytes()),
+                new ProposedEntry(Entry.Kind.COMMAND, bytes(), new LagLimit(index(), index())),
                 new ProposedEntry(Entry.Kind.CONFIG, bytes()))),
         new Message.ProposalsRefused(
             from,

@@ -25,6 +25,8 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.Proposals;
+import io.mooring.raft.StaleViewException;
+import io.mooring.raft.core.LagLimit;
 import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.util.Random;
@@ -41,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>Make an {@link Estimate} on a reader thread, and refuse the command if it does not fit.
  *   <li>Reserve its disk space, and propose it.
  * </ol>
+ *
+ * <p>A revoke or range delete that is far from every limit skips the first step, which would cost a
+ * round trip. It is checked against the local view and half of each limit. The other half is for
+ * the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}.
+ * The local view never causes a rejection: if anything doesn't fit, all the steps follow.
  *
  * <p>Before that, the memory for transactions and the {@link LeaseWindow} bound a burst of writes,
  * and a put above the default size of a request reserves disk space, since the floors of {@link
@@ -264,12 +271,65 @@ public final class Admission implements Proposals {
       leasesDue =
           member.fullLeases.isDue(footprint.puts(), smallest, capacity.memberCount(), random);
       if (leasesDue
-          || footprint.isUnbounded()
           || command.hasCompaction()
           || ((smallest.countsEachDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
-        return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
+        return checkCurrentView();
       }
-      return send();
+      return footprint.isUnbounded() ? checkLocalView(smallest) : send();
+    }
+
+    private Future<Outcome> checkCurrentView() {
+      return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
+    }
+
+    private Future<Outcome> checkLocalView(Smallest smallest) {
+      View view = consensus.view();
+      EngineState state = view.engine().base().state();
+      long heapBytes = smallest.deleteBytes() / 2;
+      long diskBytes = smallest.diskBytes() / 2;
+      // A single voter's read needs no round trip.
+      if (view.members().voters().size() == 1
+          || usesReserve()
+          || Estimate.mostDiskBytes(state) > diskBytes) {
+        return checkCurrentView();
+      }
+      LagLimit limit =
+          new LagLimit(
+              view.appliedIndex(), Estimate.logBytesWithin(Math.min(heapBytes, diskBytes)));
+      if (Estimate.mostHeapBytes(state) <= heapBytes) {
+        return sendWithin(limit);
+      }
+      if (!isPermitted(view)) {
+        return checkCurrentView();
+      }
+      return member
+          .readers
+          .submit(loop, () -> fitsHeap(view, smallest, heapBytes), EtcdError.TOO_MANY_REQUESTS)
+          .compose(fits -> fits ? sendWithin(limit) : checkCurrentView());
+    }
+
+    /** On a reader thread. */
+    private boolean fitsHeap(View view, Smallest smallest, long heapBytes) {
+      try (Snapshot snapshot = view.engine().snapshot()) {
+        return new Estimate(snapshot, smallest, heapBytes, UNLIMITED).add(footprint).fits();
+      }
+    }
+
+    private Future<Outcome> sendWithin(LagLimit limit) {
+      if (write != null && write.isAbandoned()) {
+        return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
+      }
+      return consensus
+          .propose(loop, command, deadlineNs, write, limit)
+          .recover(
+              cause ->
+                  cause instanceof StaleViewException
+                      ? checkCurrentView()
+                      : Future.failedFuture(cause));
+    }
+
+    private boolean usesReserve() {
+      return claim != Reserve.Claim.NONE && Machine.needsSpace(command);
     }
 
     private Future<Outcome> send() {
@@ -279,7 +339,7 @@ public final class Admission implements Proposals {
       if (write.isAbandoned()) {
         return Future.failedFuture(EtcdError.REQUEST_CANCELED.exception());
       }
-      return claim != Reserve.Claim.NONE && Machine.needsSpace(command)
+      return usesReserve()
           ? member.reserve.propose(loop, command, deadlineNs, write, claim)
           : consensus.propose(loop, command, deadlineNs, write);
     }

@@ -47,6 +47,9 @@ public final class Estimate {
 
   private static final int ROW_BYTES = 160;
 
+  /** The encoded size of a transaction's put of a one-byte key. */
+  private static final int SMALLEST_PUT_BYTES = 7;
+
   /** The mean length of keys that a member reserves memory for. */
   private static final int RESERVED_KEY_BYTES = 128;
 
@@ -94,7 +97,21 @@ public final class Estimate {
 
   /** Disk space that no command exceeds. Reads nothing. */
   static long mostDiskBytes(EngineState state) {
-    return (LONG_KEY_FACTOR + 1) * state.logicalBytes() + 2 * ROW_BYTES * state.keyCount();
+    return diskOfDeletes(state.keyCount(), state.logicalBytes());
+  }
+
+  private static long diskOfDeletes(long keyCount, long logicalBytes) {
+    return (LONG_KEY_FACTOR + 1) * logicalBytes + 2 * ROW_BYTES * keyCount;
+  }
+
+  /**
+   * Returns how many bytes of log entries add at most {@code bytes} to any estimate, for heap or
+   * disk. The worst case is a transaction of tiny puts, each of which creates a key to delete.
+   */
+  static long logBytesWithin(long bytes) {
+    long perPut =
+        Math.max(heapOfDeletes(1, SMALLEST_PUT_BYTES), diskOfDeletes(1, SMALLEST_PUT_BYTES));
+    return bytes / perPut * SMALLEST_PUT_BYTES;
   }
 
   /** Returns the heap for deleting a key. */

@@ -4,8 +4,10 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
+import io.mooring.raft.core.LagLimit;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads through consensus, for services and background tasks. Any loop may call; futures
@@ -22,6 +24,17 @@ public interface Consensus extends Proposals {
    */
   default Future<Outcome> propose(Loop loop, Command command, long deadlineNs, ClientWrite write) {
     return propose(loop, command, deadlineNs);
+  }
+
+  /**
+   * Proposes a command that was checked against a {@link #view} that may be stale.
+   *
+   * @param write null for a command of the member itself
+   * @return fails with {@link StaleViewException} unless the leader finds the limit satisfied
+   */
+  default Future<Outcome> propose(
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, LagLimit lagLimit) {
+    return Future.failedFuture(new StaleViewException());
   }
 
   /**

@@ -3,6 +3,7 @@ package io.mooring.raft;
 import io.mooring.eventloop.Reply;
 import io.mooring.machine.MembershipChange;
 import io.mooring.machine.Outcome;
+import io.mooring.raft.core.LagLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,18 +13,23 @@ import org.jspecify.annotations.Nullable;
  * @param change the change of members that the command makes; null for an ordinary command
  * @param privileged whether it passes the bounds in bytes, because it frees memory or repairs the
  *     cluster
+ * @param lagLimit null for an unconditional write
  * @param waiting the caller
  */
 @SuppressWarnings("ArrayRecordComponent") // only the sequence is written, and never compared
 record Proposal(
-    byte[] entry, @Nullable MembershipChange change, boolean privileged, Waiting waiting) {
+    byte[] entry,
+    @Nullable MembershipChange change,
+    boolean privileged,
+    @Nullable LagLimit lagLimit,
+    Waiting waiting) {
 
   /**
    * The same write, to be proposed once more. It gets another sequence, but entries are immutable:
    * the log or a message may still use the old bytes.
    */
   Proposal copy() {
-    return new Proposal(entry.clone(), change, privileged, waiting);
+    return new Proposal(entry.clone(), change, privileged, lagLimit, waiting);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.mooring.eventloop.Reply;
 import io.mooring.machine.CommandCodec;
 import io.mooring.machine.MembershipChange;
 import io.mooring.machine.Outcome;
+import io.mooring.raft.core.LagLimit;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ final class ProposalInbox {
       long remainingNs,
       Reply<Outcome> reply,
       @Nullable ClientWrite write,
+      @Nullable LagLimit lagLimit,
       long applyGap) {
     boolean isPrivileged = isPrivileged(command) || (write != null && write.isPrivileged());
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
@@ -86,7 +88,7 @@ final class ProposalInbox {
     byte[] entry = CommandEntry.encode(config.core().memberId(), config.processEpoch(), command);
     Proposal.Waiting waiting = new Proposal.Waiting(reply, nowNs, nowNs + timeoutNs, write);
     Mailbox<Proposal> queue = isPrivileged ? privileged : ordinary;
-    if (!queue.offer(new Proposal(entry, change, isPrivileged, waiting), reply.loop())) {
+    if (!queue.offer(new Proposal(entry, change, isPrivileged, lagLimit, waiting), reply.loop())) {
       memory.release(bytes);
       return BackPressure.Reason.WAITING_WRITES.exception();
     }

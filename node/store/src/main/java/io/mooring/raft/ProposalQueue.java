@@ -1,7 +1,6 @@
 package io.mooring.raft;
 
 import io.mooring.api.error.EtcdError;
-import io.mooring.api.error.EtcdException;
 import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
@@ -14,6 +13,7 @@ import io.mooring.raft.core.ConfigChange;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.Proposed;
+import io.mooring.raft.core.ProposedEntry;
 import io.mooring.raft.core.Raft;
 import io.mooring.raft.core.Refusal;
 import io.mooring.raft.core.Role;
@@ -143,7 +143,7 @@ final class ProposalQueue {
     inLogBytes += proposal.entry().length;
   }
 
-  private void refuse(Proposal proposal, EtcdException reason) {
+  private void refuse(Proposal proposal, RuntimeException reason) {
     replies.fail(proposal.waiting().reply(), reason);
   }
 
@@ -157,7 +157,7 @@ final class ProposalQueue {
     }
     SoftState soft = raft.softState();
     while (!held.isEmpty() && !paused) {
-      List<byte[]> entries = nextEntries(soft.role() == Role.Kind.LEADER, nowNs);
+      List<ProposedEntry> entries = nextEntries(soft.role() == Role.Kind.LEADER, nowNs);
       if (entries.isEmpty()) {
         if (dropEnded(held, nowNs)) {
           continue;
@@ -187,8 +187,8 @@ final class ProposalQueue {
    * has the bytes in its log, which is bounded. Another member keeps them only for this queue, and
    * therefore sends no more than a limited number of bytes before some of them are committed.
    */
-  private List<byte[]> nextEntries(boolean leads, long nowNs) {
-    List<byte[]> entries = new ArrayList<>(held.size());
+  private List<ProposedEntry> nextEntries(boolean leads, long nowNs) {
+    List<ProposedEntry> entries = new ArrayList<>(held.size());
     long bytes = inLogBytes;
     for (Proposal proposal : held) {
       bytes += proposal.entry().length;
@@ -197,7 +197,7 @@ final class ProposalQueue {
         break;
       }
       CommandEntry.setSequence(proposal.entry(), sequence + entries.size() + 1);
-      entries.add(proposal.entry());
+      entries.add(new ProposedEntry(Entry.Kind.COMMAND, proposal.entry(), proposal.lagLimit()));
     }
     return entries;
   }
@@ -244,13 +244,14 @@ final class ProposalQueue {
   private static boolean isTemporary(Refusal refusal) {
     return switch (refusal) {
       case NO_LEADER, NOT_LEADER, IN_TRANSFER, CHANGE_PENDING -> true;
-      case TOO_LARGE, FULL, CHANGE_INVALID, NOT_VOTER -> false;
+      case TOO_LARGE, FULL, CHANGE_INVALID, NOT_VOTER, STALE -> false;
     };
   }
 
-  private static EtcdException error(Refusal refusal) {
+  private static RuntimeException error(Refusal refusal) {
     return switch (refusal) {
       case TOO_LARGE -> EtcdError.REQUEST_TOO_LARGE.exception();
+      case STALE -> new StaleViewException();
       case FULL -> BackPressure.Reason.UNCOMMITTED.exception();
       case CHANGE_INVALID, NOT_VOTER -> EtcdError.NOT_ENOUGH_STARTED.exception();
       case NO_LEADER, NOT_LEADER, IN_TRANSFER, CHANGE_PENDING -> EtcdError.NO_LEADER.exception();

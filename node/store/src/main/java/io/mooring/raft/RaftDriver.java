@@ -20,6 +20,7 @@ import io.mooring.raft.core.Configuration;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
+import io.mooring.raft.core.LagLimit;
 import io.mooring.raft.core.LogRead;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.Persisted;
@@ -212,22 +213,27 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   @Override
   public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
-    return offer(caller, command, deadlineNs, null);
+    return propose(caller, command, deadlineNs, null, null);
   }
 
   @Override
   public Future<Outcome> propose(Loop caller, Command command, long deadlineNs, ClientWrite write) {
-    return offer(caller, command, deadlineNs, write);
+    return propose(caller, command, deadlineNs, write, null);
   }
 
-  private Future<Outcome> offer(
-      Loop caller, Command command, long deadlineNs, @Nullable ClientWrite write) {
+  @Override
+  public Future<Outcome> propose(
+      Loop caller,
+      Command command,
+      long deadlineNs,
+      @Nullable ClientWrite write,
+      @Nullable LagLimit lagLimit) {
     Reply<Outcome> reply = Reply.on(caller);
     EtcdException refusal =
         stopRequested
             ? EtcdError.STOPPED.exception()
             : proposalInbox.offer(
-                command, remainingNs(caller, deadlineNs), reply, write, applyGap());
+                command, remainingNs(caller, deadlineNs), reply, write, lagLimit, applyGap());
     if (refusal != null) {
       reply.promise().fail(refusal);
     }

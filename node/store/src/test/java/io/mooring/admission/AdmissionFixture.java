@@ -17,8 +17,11 @@ import io.mooring.machine.Machine;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.InlineReadBudget;
+import io.mooring.raft.ClientWrite;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
+import io.mooring.raft.StaleViewException;
+import io.mooring.raft.core.LagLimit;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -118,6 +121,14 @@ abstract class AdmissionFixture implements Consensus {
   @Override
   public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
     return Future.succeededFuture(apply(command));
+  }
+
+  @Override
+  public Future<Outcome> propose(
+      Loop caller, Command command, long deadlineNs, ClientWrite write, LagLimit limit) {
+    return unapplied.stream().mapToLong(Command::getSerializedSize).sum() > limit.maxBytes()
+        ? Future.failedFuture(new StaleViewException())
+        : propose(caller, command, deadlineNs);
   }
 
   @Override

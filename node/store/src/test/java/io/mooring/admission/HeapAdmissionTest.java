@@ -104,6 +104,39 @@ class HeapAdmissionTest extends AdmissionFixture {
 
   @Test
   @Covers("M16")
+  void aSmallDeleteOrRevokeWaitsForNoReadHoweverLargeTheStore() {
+    apply(grant(7, 60));
+    fill("a/", 10, 10, 7);
+    unapplied.add(put("a/new", ""));
+    for (int otherKeys : new int[] {0, 2 * LIMIT_KEYS}) {
+      fill("b/", otherKeys, 10, 0);
+      assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+      assertThat(check(revoke(7))).isEqualTo(ALLOWED);
+    }
+    assertThat(linearizableReads).isZero();
+  }
+
+  @Test
+  @Covers("M16")
+  void aStaleViewRejectsNothing() {
+    fill("a/", 2 * LIMIT_KEYS, 10, 0);
+    unapplied.add(deletePrefix("a/"));
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+  }
+
+  @Test
+  @Covers("M16")
+  void theEntriesThatAViewMayBeMissingFitTheOtherHalfOfTheLimit() {
+    TxnRequest tinyPut =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "").getPut()))
+            .build();
+    long puts = Estimate.logBytesWithin(LIMIT_BYTES / 2) / tinyPut.getSerializedSize();
+    assertThat(puts * Estimate.heapOfDelete(1, true)).isBetween(LIMIT_BYTES / 4, LIMIT_BYTES / 2);
+  }
+
+  @Test
+  @Covers("M16")
   void aMemberThatLagsCountsTheKeysThatItLacksAlsoThroughAChangeOfLeader() {
     for (int i = 0; i <= LIMIT_KEYS; i++) {
       unapplied.add(put(key("a/", i), ""));

@@ -75,7 +75,7 @@ final class Elections {
     if (message instanceof Message.VoteRequest request) {
       reply(raft, request, false);
     } else if (message instanceof Message.Propose propose) {
-      raft.refuse(propose, 0, Refusal.NOT_LEADER); // only the leader of its term may append it
+      raft.refuseAll(propose); // only the leader of its term may append it
     } else if (message instanceof Message.VoteReply reply && raft.role() instanceof Campaign) {
       learnCommitted(raft, reply); // a rejected pre-vote carries the voter's term, however old
     } else if (message.isFromLeader()) {

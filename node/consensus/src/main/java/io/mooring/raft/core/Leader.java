@@ -184,7 +184,7 @@ final class Leader implements Role {
     Progress from = progress.get(message.from());
     if (from == null) { // the member was removed, or is not known here yet (R17)
       if (message instanceof Message.Propose propose) {
-        raft.refuse(propose, 0, Refusal.NOT_LEADER);
+        raft.refuseAll(propose);
       }
       return;
     }
@@ -194,13 +194,7 @@ final class Leader implements Role {
       case APPEND_REFUSED -> refused((Message.AppendRefused) message, from);
       case HEARTBEAT_REPLY ->
           reads.acknowledged(message.from(), ((Message.HeartbeatReply) message).round());
-      case PROPOSE -> {
-        Message.Propose propose = (Message.Propose) message;
-        Proposed proposed = propose(propose.payloads());
-        if (proposed.refusal() != null) {
-          raft.refuse(propose, proposed.taken(), proposed.refusal());
-        }
-      }
+      case PROPOSE -> forwarded((Message.Propose) message);
       case READ_INDEX -> followerRead((Message.ReadIndex) message);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
@@ -249,6 +243,20 @@ final class Leader implements Role {
     return new Proposed(taken, null);
   }
 
+  /** Appends a follower's proposals. A refusal also applies to the rest, unless it is STALE. */
+  private void forwarded(Message.Propose message) {
+    List<ProposedEntry> payloads = message.payloads();
+    for (int i = 0; i < payloads.size(); i++) {
+      Refusal refusal = propose(payloads.get(i));
+      if (refusal == Refusal.STALE) {
+        raft.refuse(message, i, 1, refusal);
+      } else if (refusal != null) {
+        raft.refuse(message, i, payloads.size() - i, refusal);
+        return;
+      }
+    }
+  }
+
   private @Nullable Refusal propose(ProposedEntry payload) {
     if (transferee != 0) {
       return Refusal.IN_TRANSFER;
@@ -260,6 +268,10 @@ final class Leader implements Role {
     if (exceeds(log.uncommittedBytes(), size, raft.limits().maxUncommittedBytes())
         || exceeds(log.backlogBytes(), size, raft.limits().maxBacklogBytes())) {
       return Refusal.FULL;
+    }
+    LagLimit limit = payload.lagLimit();
+    if (limit != null && log.mostBytesAfter(limit.appliedIndex()) > limit.maxBytes()) {
+      return Refusal.STALE;
     }
     if (payload.kind() == Entry.Kind.CONFIG) {
       Refusal refusal = mayChange(ConfigChange.decode(payload.data()));

@@ -106,7 +106,7 @@ public final class Raft {
       becomeFollower(message.term(), 0);
     }
     if (message instanceof Message.Propose propose && !(role instanceof Leader)) {
-      refuse(propose, 0, Refusal.NOT_LEADER);
+      refuseAll(propose);
       return;
     }
     role.step(message);
@@ -130,15 +130,12 @@ public final class Raft {
    *
    * @param firstNumber number of the first command, above 0; the others have the next ones. They
    *     begin at random after each restart, so that a late answer to a former process matches none
-   * @param commands must not change afterwards
-   * @return how many were taken, from the first, and why the rest was refused
+   * @return how many were taken, from the first, and why the next one was refused
    */
-  public Proposed propose(long firstNumber, List<byte[]> commands) {
-    List<ProposedEntry> payloads = new ArrayList<>(commands.size());
-    for (byte[] command : commands) {
-      payloads.add(new ProposedEntry(Entry.Kind.COMMAND, command));
-    }
-    return proposeAll(firstNumber, payloads);
+  public Proposed propose(long firstNumber, List<ProposedEntry> payloads) {
+    return role instanceof Leader leader
+        ? leader.propose(payloads)
+        : forward(firstNumber, payloads);
   }
 
   /**
@@ -148,7 +145,7 @@ public final class Raft {
    * @return null when it was taken
    */
   public @Nullable Refusal proposeConfChange(long number, ConfigChange change) {
-    return proposeAll(number, List.of(new ProposedEntry(Entry.Kind.CONFIG, change.encode())))
+    return propose(number, List.of(new ProposedEntry(Entry.Kind.CONFIG, change.encode())))
         .refusal();
   }
 
@@ -325,12 +322,6 @@ public final class Raft {
     output.endInstall(snapshot);
   }
 
-  private Proposed proposeAll(long firstNumber, List<ProposedEntry> payloads) {
-    return role instanceof Leader leader
-        ? leader.propose(payloads)
-        : forward(firstNumber, payloads);
-  }
-
   /**
    * Sends proposals to the leader, in messages of bounded size. Each member learns the outcome of
    * its proposals when it applies them. Stops at the first proposal that is too large for any
@@ -378,21 +369,25 @@ public final class Raft {
    *
    * <p>A proposal that is lost on the way gets no answer.
    *
-   * @param taken how many were appended, from the first; the rest was refused
+   * @param first position of the first refused proposal in the message
    */
-  void refuse(Message.Propose propose, int taken, Refusal refusal) {
+  void refuse(Message.Propose propose, int first, int count, Refusal refusal) {
     long durableTerm = durableHardState().term(); // any term will do, but it must be a stored one
-    int count = propose.payloads().size() - taken;
     if (propose.firstNumber() > 0 && count > 0 && durableTerm > 0) {
       output.refuse(
           new Message.ProposalsRefused(
               memberId(),
               propose.from(),
               durableTerm,
-              propose.firstNumber() + taken,
+              propose.firstNumber() + first,
               count,
               refusal));
     }
+  }
+
+  /** Refuses a whole message, because this member is not the leader that its sender needs. */
+  void refuseAll(Message.Propose propose) {
+    refuse(propose, 0, propose.payloads().size(), Refusal.NOT_LEADER);
   }
 
   // Output.

@@ -101,6 +101,18 @@ final class RaftLog {
     return unappliedBytes - uncommittedBytes;
   }
 
+  /** Returns an upper bound on the size of the entries after an index. */
+  long mostBytesAfter(long index) {
+    if (index < window.base().index()) {
+      return Long.MAX_VALUE;
+    }
+    long bytes = unappliedBytes;
+    for (long i = appliedIndex; i > index; i--) {
+      bytes += window.get(i).sizeBytes();
+    }
+    return bytes;
+  }
+
   /** Term of an entry in memory, or of the one right before them. */
   long term(long index) {
     return index == window.base().index() ? window.base().term() : window.get(index).term();

@@ -17,7 +17,9 @@ public enum Refusal {
   /** The change does not fit the configuration in force (R19). */
   CHANGE_INVALID(7),
   /** The member is not a voter. */
-  NOT_VOTER(8);
+  NOT_VOTER(8),
+  /** The log is further ahead than the proposal's {@link LagLimit} allows. */
+  STALE(9);
 
   private final int id;
 

@@ -38,7 +38,8 @@ class CoreBoundsTest {
     }
     commands.add(new byte[101]);
     commands.add(new byte[1]);
-    assertThat(c.raft(2).propose(1, commands)).isEqualTo(new Proposed(10, Refusal.TOO_LARGE));
+    assertThat(c.raft(2).propose(1, PaperCluster.commands(commands.toArray(byte[][]::new))))
+        .isEqualTo(new Proposed(10, Refusal.TOO_LARGE));
     List<Message.Propose> sent = c.sent(2, Message.Propose.class);
     assertThat(sent).hasSize(5);
     assertThat(sent).allMatch(message -> message.to() == 1 && message.sizeBytes() <= 150 + 64);
@@ -50,7 +51,8 @@ class CoreBoundsTest {
   @Covers("R28")
   void aLeaderRefusesProposalsAboveItsBounds() {
     c.lead(1);
-    assertThat(c.raft(1).propose(1, List.of(new byte[101])).refusal()).isEqualTo(Refusal.TOO_LARGE);
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(new byte[101])).refusal())
+        .isEqualTo(Refusal.TOO_LARGE);
     for (long read = 1; read <= 3; read++) {
       assertThat(c.raft(1).readIndex(read)).isNull();
     }

@@ -277,7 +277,7 @@ class ElectionPaperTest {
     assertThat(c.role(1)).as("a quorum was active in this timeout").isEqualTo(Role.Kind.LEADER);
     c.tick(1, 10);
     assertThat(c.raft(1).softState()).isEqualTo(new SoftState(Role.Kind.FOLLOWER, 1, 0));
-    assertThat(c.raft(1).propose(1, List.of(PaperCluster.DATA)))
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)))
         .isEqualTo(new Proposed(0, Refusal.NO_LEADER));
   }
 

@@ -229,13 +229,13 @@ class MembershipPaperTest {
     assertThat(c.raft(1).transferLeadership(1)).isNull();
     assertThat(c.raft(1).transferee()).isZero();
     assertThat(c.raft(1).transferLeadership(2)).isNull();
-    assertThat(c.raft(1).propose(1, List.of(PaperCluster.DATA)))
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)))
         .isEqualTo(new Proposed(0, Refusal.IN_TRANSFER));
     c.work(1);
     c.sent(1);
     c.tick(1, 10);
     assertThat(c.raft(1).transferee()).isZero();
-    assertThat(c.raft(1).propose(1, List.of(PaperCluster.DATA)).taken()).isEqualTo(1);
+    assertThat(c.raft(1).propose(1, PaperCluster.commands(PaperCluster.DATA)).taken()).isEqualTo(1);
   }
 
   @Test
@@ -412,7 +412,7 @@ class MembershipPaperTest {
     Raft raft = c.raft(1);
     c.lead(1);
     raft.proposeConfChange(1, remove(3));
-    raft.propose(1, List.of(PaperCluster.DATA));
+    raft.propose(1, PaperCluster.commands(PaperCluster.DATA));
     c.turn(1);
     c.member(1).persist();
     raft.step(new Message.Appended(2, 1, 1, 3));

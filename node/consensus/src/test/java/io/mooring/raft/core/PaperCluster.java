@@ -113,7 +113,11 @@ final class PaperCluster {
   }
 
   void propose(long id) {
-    raft(id).propose(1, List.of(DATA));
+    raft(id).propose(1, commands(DATA));
+  }
+
+  static List<ProposedEntry> commands(byte[]... data) {
+    return Arrays.stream(data).map(each -> new ProposedEntry(Entry.Kind.COMMAND, each)).toList();
   }
 
   static Entry entry(long index, long term) {

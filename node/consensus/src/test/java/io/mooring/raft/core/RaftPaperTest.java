@@ -52,7 +52,7 @@ class RaftPaperTest {
   @Covers({"R9", "R10", "P5", "S1"})
   void commitsOnlyWhatThisDiskHolds() {
     lead();
-    raft.propose(1, List.of(DATA));
+    raft.propose(1, PaperCluster.commands(DATA));
     Ready ready = raft.ready();
     assertThat(ready.committed()).isEmpty();
     assertThat(raft.commitIndex()).isEqualTo(1);
@@ -82,7 +82,7 @@ class RaftPaperTest {
     lead();
     List<Entry> handed = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
-      raft.propose(1, List.of(DATA, DATA));
+      raft.propose(1, PaperCluster.commands(DATA, DATA));
       Ready ready = raft.ready();
       handed.addAll(ready.committed());
       if (ready.append() != null) {
@@ -113,7 +113,8 @@ class RaftPaperTest {
 
   @Test
   void onlyALeaderTakesProposalsAndReads() {
-    assertThat(raft.propose(1, List.of(DATA))).isEqualTo(new Proposed(0, Refusal.NO_LEADER));
+    assertThat(raft.propose(1, PaperCluster.commands(DATA)))
+        .isEqualTo(new Proposed(0, Refusal.NO_LEADER));
     assertThat(raft.readIndex(1)).isEqualTo(Refusal.NO_LEADER);
   }
 
@@ -121,7 +122,7 @@ class RaftPaperTest {
   @Covers("R11")
   void refusesTheCompletionOfAnotherAppend() {
     lead();
-    raft.propose(1, List.of(DATA));
+    raft.propose(1, PaperCluster.commands(DATA));
     raft.ready();
     Persisted other = new Persisted(new HardState(1, 7), new EntryId(2, 9));
     assertThatThrownBy(() -> raft.persisted(other)).isInstanceOf(CheckFailedException.class);
@@ -131,7 +132,7 @@ class RaftPaperTest {
   @Covers("R9")
   void refusesAnAppliedIndexAboveTheEntriesHandedOut() {
     lead();
-    raft.propose(1, List.of(DATA));
+    raft.propose(1, PaperCluster.commands(DATA));
     assertThatThrownBy(() -> raft.applied(2)).hasMessageContaining("(R26)");
   }
 

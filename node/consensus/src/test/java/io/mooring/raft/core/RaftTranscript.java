@@ -150,7 +150,8 @@ final class RaftTranscript {
     for (int i = 2; i < words.length; i++) {
       commands.add(words[i].getBytes(StandardCharsets.UTF_8));
     }
-    Proposed proposed = raft.propose(nextNumber, commands);
+    Proposed proposed =
+        raft.propose(nextNumber, PaperCluster.commands(commands.toArray(byte[][]::new)));
     nextNumber += commands.size();
     if (proposed.refusal() != null) {
       out.append("took " + proposed.taken() + " of " + commands.size() + ": ");

@@ -124,7 +124,7 @@ final class SimMember {
   void propose(byte[] data) {
     byte[] own = data.clone(); // the checker tells commands apart by their identity
     long term = raft.hardState().term();
-    if (raft.propose(++number, List.of(own)).taken() == 1) {
+    if (raft.propose(++number, PaperCluster.commands(own)).taken() == 1) {
       proposed.put(number, new SimChecker.Command(term, own));
     }
     turn();
