@@ -232,7 +232,7 @@ final class PeerReceiver implements FrameChannel.Listener {
     RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
     network
         .requests()
-        .renew(network.raftLoop(), request.getLeases())
+        .renew(network.raftLoop(), memberId, request.getLeases())
         .onComplete(
             answer -> {
               if (answer.succeeded()) {

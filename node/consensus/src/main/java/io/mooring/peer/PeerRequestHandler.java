@@ -34,8 +34,9 @@ public interface PeerRequestHandler {
    * Renews leases as {@link #answer} does. Any thread.
    *
    * @param caller the loop on which the future completes
+   * @param memberId the member that forwarded the renewals
    */
-  default Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+  default Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
     return Future.failedFuture("this member does not renew leases");
   }
 

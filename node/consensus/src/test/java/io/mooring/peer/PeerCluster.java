@@ -235,7 +235,7 @@ public final class PeerCluster implements AutoCloseable {
     final BlockingQueue<Promise<LeaderAnswer>> renewals = new LinkedBlockingQueue<>();
 
     @Override
-    public Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+    public Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
       Promise<LeaderAnswer> answer = caller.promise();
       renewals.add(answer);
       return answer.future();

@@ -164,7 +164,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
   }
 
   @Override
-  public Future<LeaderAnswer> renew(Loop caller, LeaderAsk.RenewLeases leases) {
+  public Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
     Services leader = asLeader();
     if (leader == null) {
       return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
@@ -173,7 +173,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
     Arrays.setAll(ids, leases::getIds);
     return leader
         .leases
-        .renew(caller, ids)
+        .renewForwarded(caller, ids, memberId, leases.getTerm())
         .map(LeaderRequestHandler::renewed)
         .recover(LeaderRequestHandler::refuse);
   }
@@ -186,7 +186,7 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
 
   private Future<LeaderAnswer> answer(Services leader, LeaderAsk request, long deadlineNs) {
     return switch (request.getBodyCase()) {
-      case RENEW_LEASES -> renew(loop, request.getRenewLeases());
+      case RENEW_LEASES -> renew(loop, request.getGreeting().getFrom(), request.getRenewLeases());
       case REST_OF_LEASE ->
           leader
               .leases

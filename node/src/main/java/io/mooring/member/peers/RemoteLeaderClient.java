@@ -31,8 +31,8 @@ final class RemoteLeaderClient implements LeaderClient {
   }
 
   @Override
-  public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
-    LeaderAsk.RenewLeases.Builder renew = LeaderAsk.RenewLeases.newBuilder();
+  public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
+    LeaderAsk.RenewLeases.Builder renew = LeaderAsk.RenewLeases.newBuilder().setTerm(term);
     for (long id : ids) {
       renew.addIds(id);
     }

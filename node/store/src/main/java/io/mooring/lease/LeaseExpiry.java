@@ -26,7 +26,6 @@ import io.vertx.core.Promise;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -49,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A proof waits until the machine has applied all that is committed, and a delete of a million
  * keys occupies the machine for seconds. After one tick, renewals therefore bypass the machine: see
  * {@link #bypassMachine}.
+ *
+ * <p>Renewals that a follower forwards usually {@linkplain #renewForwarded carry their own proof},
+ * and are served on arrival. The package comment has a diagram.
  *
  * <p>Runs on one event loop. The public methods may be called on any thread.
  */
@@ -77,11 +79,24 @@ public final class LeaseExpiry implements LeaseSink {
    * @param ids the leases; frozen
    * @param requestedNs when it was made, on the clock of the deadlines
    * @param timeoutNs when it stops waiting for a leader, on the event loop's clock
+   * @param confirmation null unless the request needs no further proof
    * @param reply gets one result per id
    */
   @SuppressWarnings("ArrayRecordComponent") // frozen, and identity is never compared
   private record Request(
-      Kind kind, long[] ids, long requestedNs, long timeoutNs, Reply<long[]> reply) {}
+      Kind kind,
+      long[] ids,
+      long requestedNs,
+      long timeoutNs,
+      @Nullable Confirmation confirmation,
+      Reply<long[]> reply) {}
+
+  /**
+   * A proof of leadership for a single request.
+   *
+   * @param unapplied see {@link Consensus#unappliedCommands}
+   */
+  private record Confirmation(long term, List<byte[]> unapplied) {}
 
   private final Loop loop;
   private final Clock clock;
@@ -237,7 +252,21 @@ public final class LeaseExpiry implements LeaseSink {
    * @return for each lease its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
    */
   public Future<long[]> renew(Loop caller, long[] ids) {
-    return submit(caller, Kind.RENEW, ids);
+    return submit(caller, Kind.RENEW, ids, null);
+  }
+
+  /**
+   * Renews leases for a follower, like {@link #renew}. If the follower and this leader form a
+   * quorum, its message proves the leadership (R13). The message may have been delayed, so it
+   * proves nothing for other renewals, and it never allows an expiry.
+   *
+   * @param term the follower's, after the renewals arrived there
+   */
+  public Future<long[]> renewForwarded(Loop caller, long[] ids, long followerId, long term) {
+    return consensus
+        .unappliedCommands(caller, followerId, term)
+        .map(unapplied -> unapplied == null ? null : new Confirmation(term, unapplied))
+        .compose(confirmation -> submit(caller, Kind.RENEW, ids, confirmation));
   }
 
   /**
@@ -247,13 +276,14 @@ public final class LeaseExpiry implements LeaseSink {
    * @return nanoseconds, negative after the deadline; {@link #UNKNOWN} if the lease does not exist
    */
   public Future<Long> remainingNs(Loop caller, long leaseId) {
-    return submit(caller, Kind.REMAINING, new long[] {leaseId}).map(results -> results[0]);
+    return submit(caller, Kind.REMAINING, new long[] {leaseId}, null).map(results -> results[0]);
   }
 
-  private Future<long[]> submit(Loop caller, Kind kind, long[] ids) {
+  private Future<long[]> submit(
+      Loop caller, Kind kind, long[] ids, @Nullable Confirmation confirmation) {
     Reply<long[]> reply = Reply.on(caller);
     long timeoutNs = loop.nowNs() + timing.requestTimeoutNs();
-    if (!requests.offer(new Request(kind, ids, clock.nowNs(), timeoutNs, reply))) {
+    if (!requests.offer(new Request(kind, ids, clock.nowNs(), timeoutNs, confirmation, reply))) {
       reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
     }
     return reply.promise().future();
@@ -496,12 +526,31 @@ public final class LeaseExpiry implements LeaseSink {
   }
 
   private void onRequests(List<Request> turn) {
-    waiting.addAll(turn);
+    int leases = 0;
+    for (Request request : turn) {
+      leases += request.ids.length;
+      if (leases - request.ids.length >= timing.turnLeases() || !tryServeConfirmed(request)) {
+        waiting.add(request);
+      }
+    }
     while (waiting.size() > timing.maxWaiting()) {
       replies.fail(waiting.removeLast().reply, BackPressure.Reason.RENEWALS.exception());
     }
     replies.flush();
     proveIfRequestsWait();
+  }
+
+  private boolean tryServeConfirmed(Request request) {
+    Confirmation confirmation = request.confirmation;
+    if (confirmation == null || !leadsIn(confirmation.term)) {
+      return false;
+    }
+    observeTime();
+    return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));
+  }
+
+  private boolean leadsIn(long term) {
+    return term == lessor.term() && term == consensus.status().term();
   }
 
   private void proveIfRequestsWait() {
@@ -658,7 +707,7 @@ public final class LeaseExpiry implements LeaseSink {
 
   /** Serves the renewals from before a confirmation that need nothing from the machine. */
   private void serveUnaffected(Set<Long> affected, long term, long requestedNs) {
-    if (term != lessor.term() || term != consensus.status().term()) {
+    if (!leadsIn(term)) {
       return;
     }
     observeTime();
@@ -667,15 +716,8 @@ public final class LeaseExpiry implements LeaseSink {
       for (Iterator<Request> rest = queue.iterator();
           rest.hasNext() && leases < timing.turnLeases(); ) {
         Request request = rest.next();
-        if (request.kind != Kind.RENEW
-            || request.requestedNs - requestedNs >= 0
-            || Arrays.stream(request.ids).anyMatch(affected::contains)) {
-          continue;
-        }
-        int[] slots = lessor.slots(request.ids);
-        if (Arrays.stream(slots).noneMatch(lessor::hasCheckpoint)) {
+        if (request.requestedNs - requestedNs < 0 && tryServeUnaffected(request, affected)) {
           rest.remove();
-          serve(request, slots);
           leases += request.ids.length;
         }
       }
@@ -684,6 +726,21 @@ public final class LeaseExpiry implements LeaseSink {
     if (leases >= timing.turnLeases()) {
       loop.execute(() -> serveUnaffected(affected, term, requestedNs));
     }
+  }
+
+  /** Serves a renewal unless one of its leases is affected or has a checkpoint to clear. */
+  private boolean tryServeUnaffected(Request request, Set<Long> affected) {
+    if (request.kind != Kind.RENEW) {
+      return false;
+    }
+    int[] slots = lessor.slots(request.ids);
+    for (int i = 0; i < slots.length; i++) {
+      if (affected.contains(request.ids[i]) || lessor.hasCheckpoint(slots[i])) {
+        return false;
+      }
+    }
+    serve(request, slots);
+    return true;
   }
 
   private void serve(Request request, int[] slots) {

@@ -60,10 +60,25 @@ public interface Consensus extends Proposals {
     return linearizable(loop, deadlineNs).map(List.of());
   }
 
+  /**
+   * Like {@link #unappliedCommands}, for requests that a follower has forwarded, and without a
+   * round of heartbeats.
+   *
+   * @param term the follower's, read from its {@link #status} after the requests arrived there
+   * @return null if the follower's message is not enough to confirm this leader, or if there are
+   *     too many commands to search; never fails
+   */
+  default Future<@Nullable List<byte[]>> unappliedCommands(Loop loop, long followerId, long term) {
+    return Future.succeededFuture(null);
+  }
+
   /** The newest view of this member. Never blocks. */
   View view();
 
-  /** Term, leader and log positions of this member. Never blocks. */
+  /**
+   * Term, leader and log positions of this member. A new term appears here before this member votes
+   * or acknowledges an entry in it. Never blocks.
+   */
   RaftStatus status();
 
   /** For how long this member has known no leader; 0 exactly while it knows one. Never blocks. */

@@ -72,6 +72,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private static final int MAX_MESSAGE_INBOX_BATCHES = 16_384;
 
+  /** Beyond this, a shared round of heartbeats is cheaper than a search for each request. */
+  private static final int MAX_SEARCHED_ENTRIES = 256;
+
   private final DriverConfig config;
   private final Loop loop;
   private final LogWriter log;
@@ -285,6 +288,22 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     } else if (!readInbox.offer(read)) {
       promise.fail(BackPressure.Reason.READ_INDEX.exception());
     }
+    return promise.future();
+  }
+
+  @Override
+  public Future<@Nullable List<byte[]>> unappliedCommands(Loop caller, long followerId, long term) {
+    Promise<@Nullable List<byte[]>> promise = caller.promise();
+    inTurn(
+        () -> {
+          View view = view();
+          boolean usable =
+              raft != null
+                  && raft.isConfirmedBy(followerId, term)
+                  && raft.lastIndex() - view.appliedIndex() <= MAX_SEARCHED_ENTRIES;
+          promise.complete(usable ? commandsAfter(view) : null);
+        },
+        () -> promise.complete(null));
     return promise.future();
   }
 

@@ -12,6 +12,7 @@ import io.mooring.apply.LeaseDelta;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
+import io.mooring.machine.CommandCodec;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Effects;
 import io.mooring.machine.Machine;
@@ -28,6 +29,7 @@ import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,6 +78,9 @@ public final class LeaseWorld {
   public final Map<Long, Long> promisedUntilNs = new HashMap<>();
 
   public final List<Command> proposals = new ArrayList<>();
+
+  /** Commands that a follower may have acknowledged, but that the leader has not applied. */
+  public final List<Command> unapplied = new ArrayList<>();
 
   /** Leases that have been revoked by expiry. */
   public final Set<Long> expired = new HashSet<>();
@@ -330,6 +335,14 @@ public final class LeaseWorld {
     }
 
     @Override
+    public Future<List<byte[]>> unappliedCommands(Loop loop, long followerId, long followerTerm) {
+      return Future.succeededFuture(
+          followerTerm == term && leader == id
+              ? unapplied.stream().map(LeaseWorld::encode).toList()
+              : null);
+    }
+
+    @Override
     public View view() {
       View old = lagging;
       return old == null ? view : old;
@@ -339,6 +352,11 @@ public final class LeaseWorld {
     public RaftStatus status() {
       return new RaftStatus(term, leader, 0, 0, 0, 0);
     }
+  }
+
+  private static byte[] encode(Command command) {
+    ByteBuffer entry = ByteBuffer.allocate(CommandCodec.HEADER_BYTES + command.getSerializedSize());
+    return entry.put(CommandCodec.HEADER_BYTES, command.toByteArray()).array();
   }
 
   private boolean fault() {

@@ -467,6 +467,17 @@ public final class Raft {
     return log.unappliedUpTo(role instanceof Leader leader ? leader.readIndex() : commitIndex());
   }
 
+  /**
+   * Whether this member leads in a term, and forms a quorum with a follower. A message that the
+   * follower sent in that term then replaces a round of heartbeats, for the requests that it
+   * carries and no others (R13).
+   */
+  public boolean isConfirmedBy(long followerId, long followerTerm) {
+    return role instanceof Leader leader
+        && followerTerm == term()
+        && leader.completesQuorum(followerId);
+  }
+
   /** Whether this member leads, and another one receives a snapshot or has not caught up since. */
   public boolean hasSnapshotRecipient() {
     return role instanceof Leader leader && leader.hasSnapshotRecipient();

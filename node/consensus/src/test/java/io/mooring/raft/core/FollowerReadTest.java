@@ -136,6 +136,20 @@ class FollowerReadTest {
     assertThat(replies()).isEmpty();
   }
 
+  @Test
+  @Covers({"R13", "R22"})
+  void aForwardedRenewalConfirmsOnlyTheLeaderOfItsTermAndOnlyWithAQuorum() {
+    lead(new Configuration(List.of(1L, 2L, 3L), List.of(), List.of(4L)));
+
+    assertThat(c.raft(1).isConfirmedBy(2, 1)).isTrue();
+    assertThat(c.raft(1).isConfirmedBy(2, 0)).as("no term").isFalse();
+    assertThat(c.raft(1).isConfirmedBy(2, 2)).as("a later term").isFalse();
+    assertThat(c.raft(1).isConfirmedBy(4, 1)).as("a learner").isFalse();
+    assertThat(c.raft(1).isConfirmedBy(1, 1)).as("the leader itself").isFalse();
+    assertThat(c.raft(3).isConfirmedBy(2, 1)).as("not the leader").isFalse();
+    assertThat(new PaperCluster(1, 2, 3, 4, 5).lead(1).raft(1).isConfirmedBy(2, 1)).isFalse();
+  }
+
   private void lead(Configuration configuration) {
     c = new PaperCluster(configuration, RaftLimits.DEFAULT, false).lead(1);
   }

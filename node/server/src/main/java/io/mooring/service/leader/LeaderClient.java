@@ -19,9 +19,10 @@ public interface LeaderClient {
    * Renews leases.
    *
    * @param loop the future completes there
+   * @param term this member's, read after the renewals arrived
    * @return as {@link io.mooring.lease.LeaseExpiry#renew}
    */
-  Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs);
+  Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs);
 
   /**
    * Returns the remaining time of a lease.

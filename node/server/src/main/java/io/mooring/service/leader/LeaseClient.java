@@ -125,7 +125,7 @@ public final class LeaseClient {
             loop,
             Long.MAX_VALUE,
             () -> local.renew(loop, ids),
-            (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, ids, timeoutNs))
+            (leader, leaderId, timeoutNs) -> leader.renew(loop, leaderId, term, ids, timeoutNs))
         .onComplete(
             done -> {
               messagesInFlight--;

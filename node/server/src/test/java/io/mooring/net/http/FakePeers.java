@@ -63,7 +63,7 @@ public final class FakePeers implements MemberLinks, Leadership, LeaderClient {
   }
 
   @Override
-  public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+  public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
     return renewals.apply(loop, ids);
   }
 

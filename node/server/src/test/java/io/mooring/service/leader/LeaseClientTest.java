@@ -129,7 +129,7 @@ class LeaseClientTest {
   /** Notes the number of renewals in each message. */
   private record Members(LeaseWorld world, List<Integer> messages) implements LeaderClient {
     @Override
-    public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+    public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
       messages.add(ids.length);
       return world.members.get((int) leaderId - 1).expiry.renew(loop, ids);
     }

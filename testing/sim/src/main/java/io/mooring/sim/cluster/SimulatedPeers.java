@@ -132,7 +132,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   }
 
   @Override
-  public Future<long[]> renew(Loop loop, long leaderId, long[] ids, long timeoutNs) {
+  public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
     return world.network.call(
         member,
         loop,
@@ -140,7 +140,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
         timeoutNs,
         leader ->
             leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
-                ? leader.leases.renew(leader.peerLoop, ids)
+                ? leader.leases.renewForwarded(leader.peerLoop, ids, member.id, term)
                 : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
   }
 
