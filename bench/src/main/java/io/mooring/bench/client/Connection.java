@@ -149,11 +149,6 @@ public final class Connection extends ByteToMessageDecoder {
     pingsAfterData = true;
   }
 
-  /** Gives renewals the lowest priority, as Mooring's Java client does. Before the first call. */
-  public void renewInBackground() {
-    headers.renewsInBackground = true;
-  }
-
   /** Tells the server this timeout with each call. Before the first call. */
   public void setTimeout(int seconds) {
     headers.timeoutSeconds = seconds;

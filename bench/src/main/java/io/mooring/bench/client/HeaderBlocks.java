@@ -49,9 +49,6 @@ final class HeaderBlocks {
   private int tableBytes;
   private int nextForgotten;
 
-  /** See {@link Connection#renewInBackground}. */
-  boolean renewsInBackground;
-
   /** See {@link Connection#setTimeout}; 0 for none. */
   int timeoutSeconds;
 
@@ -87,9 +84,6 @@ final class HeaderBlocks {
     field(out, "te", "trailers");
     if (path.endsWith("/LeaseKeepAlive")) {
       field(out, "hasleader", "true"); // as the clients for Go and Java
-      if (renewsInBackground) {
-        field(out, "priority", "u=7");
-      }
     }
     if (timeoutSeconds > 0) {
       field(out, "grpc-timeout", timeoutSeconds + "S");

@@ -72,8 +72,6 @@ final class Link {
                       opened.close();
                     } else if (style == Style.GO) {
                       opened.pingAfterData();
-                    } else if (style == Style.JAVA) {
-                      opened.renewInBackground();
                     }
                     result.complete(opened);
                   },

@@ -27,7 +27,6 @@ import io.mooring.service.call.LeaderWatchdog;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.service.leader.LeaseClient;
-import io.mooring.service.leader.RenewalStream;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -210,7 +209,6 @@ public final class LeaseService {
 
     private final CallContext context;
     private final ReplyStream replies;
-    private final RenewalStream renewals;
     private final ArrayDeque<Renewal> waiting = new ArrayDeque<>();
     private boolean paused;
     private boolean halfClosed;
@@ -218,7 +216,6 @@ public final class LeaseService {
     KeepAliveStream(CallContext context, ReplyStream replies) {
       this.context = context;
       this.replies = replies;
-      this.renewals = new RenewalStream(client, context);
       replies.onDrain(this::pauseOrResume);
       LeaderWatchdog.beginForRenewals(context, replies, consensus, client.electionTimeoutNs());
     }
@@ -229,12 +226,11 @@ public final class LeaseService {
       waiting.add(renewal);
       access
           .renewing(context, request.getID())
-          .compose(view -> renewals.renew(request.getID()))
+          .compose(view -> client.renew(request.getID()))
           .onSuccess(
               ttlSeconds -> {
                 renewal.ttlSeconds = ttlSeconds;
                 renewal.answered = true;
-                renewals.answered();
                 sendAnswered();
               })
           .onFailure(replies::fail);

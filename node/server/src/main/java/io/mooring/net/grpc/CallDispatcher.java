@@ -84,9 +84,7 @@ public final class CallDispatcher {
     stats.clientCall(metadata.clientVersion(), method.kind() == GrpcMethod.Kind.UNARY);
     long deadlineNs =
         metadata.timeoutNs() < 0 ? CallContext.NO_DEADLINE : loop.nowNs() + metadata.timeoutNs();
-    CallContext context =
-        new CallContext(
-            loop, deadlineNs, credentials, metadata.requireLeader(), metadata.background());
+    CallContext context = new CallContext(loop, deadlineNs, credentials, metadata.requireLeader());
     Call<?> call = create(route, transport, context, refusal(metadata));
     call.setGoClient(metadata.clientVersion() != null);
     return call;

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param token the auth token without {@code Bearer }, or null
  * @param requireLeader whether the call must fail while no leader is known
- * @param background whether it has the lowest priority of RFC 9218, {@code priority: u=7}
  * @param clientVersion as sent, or null
  * @param clientVersionValid whether the version is UTF-8
  * @param timeoutNs how long the client waits; negative if it has not said so validly
@@ -21,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 public record CallMetadata(
     @Nullable String token,
     boolean requireLeader,
-    boolean background,
     @Nullable String clientVersion,
     boolean clientVersionValid,
     long timeoutNs) {
@@ -38,7 +36,6 @@ public record CallMetadata(
   private static final CharSequence AUTHORIZATION = AsciiString.cached("authorization");
   private static final CharSequence CLIENT_VERSION = AsciiString.cached("client-api-version");
   private static final CharSequence HAS_LEADER = AsciiString.cached("hasleader");
-  private static final CharSequence PRIORITY = AsciiString.cached("priority");
 
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
@@ -73,7 +70,6 @@ public record CallMetadata(
     return new CallMetadata(
         token,
         "true".equals(values.apply(HAS_LEADER)),
-        "u=7".equals(values.apply(PRIORITY)),
         version,
         version == null || isUtf8(version),
         timeoutNs(values.apply(TIMEOUT)));

@@ -15,23 +15,11 @@ public sealed class CallContext {
   private final long deadlineNs;
   private final Credentials credentials;
   private final boolean requireLeader;
-  private final boolean background;
   private volatile boolean abandoned;
   private @Nullable Origin origin;
 
   /** Creates the context of a call that has just arrived. */
   public CallContext(Loop loop, long deadlineNs, Credentials credentials, boolean requireLeader) {
-    this(loop, deadlineNs, credentials, requireLeader, false);
-  }
-
-  /** Creates the context of a call that may be {@link #isBackground in the background}. */
-  public CallContext(
-      Loop loop,
-      long deadlineNs,
-      Credentials credentials,
-      boolean requireLeader,
-      boolean background) {
-    this.background = background;
     this.loop = loop;
     this.deadlineNs = deadlineNs;
     this.credentials = credentials;
@@ -63,11 +51,6 @@ public sealed class CallContext {
    */
   public final boolean requireLeader() {
     return requireLeader;
-  }
-
-  /** Whether the client has said that nobody waits for this call. */
-  public final boolean isBackground() {
-    return background;
   }
 
   /** The client's call that has caused this request; null for the member's own work. */
@@ -135,7 +118,7 @@ public sealed class CallContext {
     private final Reserve.Claim claim;
 
     OnReserve(CallContext call, Reserve.Claim claim) {
-      super(call.loop, call.deadlineNs, call.credentials, call.requireLeader, call.background);
+      super(call.loop, call.deadlineNs, call.credentials, call.requireLeader);
       this.call = call;
       this.claim = claim;
     }

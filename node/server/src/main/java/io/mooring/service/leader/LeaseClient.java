@@ -14,13 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Gives the Lease service access to the deadlines of leases, which only the leader keeps: those of
  * this member while it leads, those of another member otherwise.
  *
- * <p>Clients renew each lease several times during its TTL, tens of thousands of times a second in
- * a large cluster. All renewals that arrive in one turn of the client loop, on whatever streams,
- * therefore travel as one message. While a message to another member is under way, the next one
- * waits for its answer, so a leader gets few messages however many renewals there are.
- *
- * <p>Most renewals come from timers, and nobody waits for their answers. One that travels alone
- * wakes about ten threads on three members. So these {@link #renewInBackground wait for others}.
+ * <p>Clients renew each lease several times during its TTL, tens of thousands of times per second
+ * in a large cluster. All renewals that arrive in one turn of the client loop, on whatever streams,
+ * therefore travel as one message. The {@link io.mooring.lease} package comment shows its path.
  *
  * <p>One for each client loop, and confined to it.
  */
@@ -29,14 +25,11 @@ public final class LeaseClient {
   /** Renewals in one message. The leader serves a message at once, while others wait. */
   private static final int MAX_RENEWALS = 1_000;
 
-  /** The longest that renewals wait for an earlier message, whose leader may have died. */
+  /** With this many messages unanswered, the leader is busy or down, and renewals accumulate. */
+  private static final int MAX_MESSAGES_IN_FLIGHT = 8;
+
+  /** The longest that they then wait for a response, since their leader may have died. */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(5);
-
-  /** The longest that renewals in the background wait for others. */
-  private static final long BACKGROUND_NS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  /** They also wait no longer than this part of an election timeout, on which the TTLs depend. */
-  private static final int BACKGROUND_TIMEOUT_PART = 10;
 
   private final Loop loop;
   private final LeaderRouter leaderRouter;
@@ -44,9 +37,6 @@ public final class LeaseClient {
   private LongArrayList renewals = new LongArrayList();
   private List<Promise<Long>> renewing = new ArrayList<>();
   private int messagesInFlight;
-
-  /** Whether a caller waits for one of the {@link #renewals}. */
-  private boolean urgent;
 
   /** Sends the {@link #renewals}; null if there are none, or they leave in this turn. */
   private Loop.@Nullable Timer gathering;
@@ -64,56 +54,29 @@ public final class LeaseClient {
    * @return its TTL in seconds; 0 when the lease does not exist or has expired
    */
   public Future<Long> renew(long leaseId) {
-    Future<Long> renewed = add(leaseId);
-    if (!urgent && !renewals.isEmpty()) {
-      urgent = true;
-      stopGathering();
-      if (messagesInFlight > 0 && !isLeader()) {
-        gathering = loop.timer(GATHER_NS, this::sendRenewals);
-      } else {
-        loop.execute(this::sendRenewals);
-      }
-    }
-    return renewed;
-  }
-
-  /** Renews a lease like {@link #renew}, up to {@link #backgroundNs} later. */
-  Future<Long> renewInBackground(long leaseId) {
-    Future<Long> renewed = add(leaseId);
-    if (renewals.size() == 1) {
-      gathering = loop.alignedTimer(backgroundNs(), this::sendRenewals);
-    }
-    return renewed;
-  }
-
-  /** Returns the longest time for which a renewal in the background waits for others. */
-  long backgroundNs() {
-    return Math.min(BACKGROUND_NS, electionTimeoutNs() / BACKGROUND_TIMEOUT_PART);
-  }
-
-  private Future<Long> add(long leaseId) {
     Promise<Long> promise = loop.promise();
     renewals.add(leaseId);
     renewing.add(promise);
     if (renewals.size() == MAX_RENEWALS) {
       sendRenewals();
+    } else if (renewals.size() == 1) {
+      if (messagesInFlight < MAX_MESSAGES_IN_FLIGHT || isLeader()) {
+        loop.execute(this::sendRenewals);
+      } else {
+        gathering = loop.timer(GATHER_NS, this::sendRenewals);
+      }
     }
     return promise.future();
-  }
-
-  private void stopGathering() {
-    if (gathering != null) {
-      gathering.cancel();
-      gathering = null;
-    }
   }
 
   private void sendRenewals() {
     if (renewals.isEmpty()) {
       return;
     }
-    stopGathering();
-    urgent = false;
+    if (gathering != null) {
+      gathering.cancel();
+      gathering = null;
+    }
     messagesInFlight++;
     long term = leaderRouter.term();
     long[] ids = renewals.toLongArray();
@@ -129,7 +92,7 @@ public final class LeaseClient {
         .onComplete(
             done -> {
               messagesInFlight--;
-              if (urgent && gathering != null) {
+              if (gathering != null) {
                 sendRenewals();
               }
               for (int i = 0; i < ids.length; i++) {

@@ -11,12 +11,11 @@ import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseWorld;
 import io.mooring.machine.auth.Caller;
-import io.mooring.service.call.CallContext;
-import io.mooring.service.call.Credentials;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,59 +52,40 @@ class LeaseClientTest {
   }
 
   @Test
-  void renewalsFromTimersTravelTogether(@TempDir Path directory) {
+  void theRenewalsOfOneTurnTravelTogether(@TempDir Path directory) {
     Follower follower = new Follower(directory);
-    List<RenewalStream> streams = new ArrayList<>();
-    for (int id = 1; id <= 10; id++) {
-      streams.add(follower.stream(id % 2 == 0));
-      streams.get(id - 1).answered();
-    }
-    follower.world.sim.advance(500 * MS);
-
-    List<Future<Long>> renewed = new ArrayList<>();
-    for (int id = 1; id <= 10; id++) {
-      renewed.add(streams.get(id - 1).renew(id));
-      follower.world.sim.advance(5 * MS);
-    }
-    follower.world.sim.advance(200 * MS);
+    List<Future<Long>> renewed =
+        LongStream.rangeClosed(1, 10).mapToObj(follower.client::renew).toList();
+    follower.world.sim.advance(100 * MS);
 
     assertThat(renewed).extracting(Future::result).containsOnly(60L);
-    assertThat(follower.messages).as("one period may end in between").hasSizeBetween(1, 2);
+    assertThat(follower.messages).containsExactly(10);
   }
 
   @Test
-  void aClientThatWaitsForItsAnswersIsNotDelayed(@TempDir Path directory) {
+  void renewalsWaitOnlyOnceManyMessagesAreUnanswered(@TempDir Path directory) {
     Follower follower = new Follower(directory);
-    RenewalStream open = follower.stream(false);
+    follower.world.holdProofs(true);
+    List<Future<Long>> renewed = new ArrayList<>();
     for (int id = 1; id <= 10; id++) {
-      Future<Long> renewed = (id % 2 == 0 ? open : follower.stream(false)).renew(id);
+      renewed.add(follower.client.renew(id));
       follower.world.sim.advance(MS);
-      assertThat(follower.messages).hasSize(id);
-      follower.world.sim.runUntil(renewed::isComplete, 100_000);
-      if (id % 2 == 0) {
-        open.answered();
-      }
     }
-  }
+    assertThat(follower.messages).hasSize(8).containsOnly(1);
 
-  @Test
-  void anUrgentRenewalTakesTheWaitingOnesAlong(@TempDir Path directory) {
-    Follower follower = new Follower(directory);
-    Future<Long> waiting = follower.stream(true).renew(1);
-    Future<Long> urgent = follower.stream(false).renew(2);
-    follower.world.sim.advance(MS);
-    assertThat(follower.messages).containsExactly(2);
+    follower.world.sim.advance(5 * MS);
+    assertThat(follower.messages).hasSize(9).endsWith(2);
 
-    follower.world.sim.advance(SECOND);
-    assertThat(follower.messages).containsExactly(2);
-    assertThat(List.of(waiting.result(), urgent.result())).containsOnly(60L);
+    follower.world.holdProofs(false);
+    follower.world.sim.advance(100 * MS);
+    assertThat(renewed).extracting(Future::result).containsOnly(60L);
   }
 
   /** The client loop of a member that does not lead, in a cluster with ten leases. */
   private static final class Follower {
     final LeaseWorld world;
     final List<Integer> messages = new ArrayList<>();
-    private final LeaseClient client;
+    final LeaseClient client;
 
     Follower(Path directory) {
       world = new LeaseWorld(1, directory);
@@ -116,13 +96,6 @@ class LeaseClientTest {
       world.sim.advance(SECOND);
       LeaderRouter router = new LeaderRouter(asked, new Members(world, messages), asked.id, SECOND);
       client = new LeaseClient(world.client, router, asked.expiry);
-    }
-
-    RenewalStream stream(boolean background) {
-      return new RenewalStream(
-          client,
-          new CallContext(
-              world.client, CallContext.NO_DEADLINE, Credentials.NONE, false, background));
     }
   }
 
