@@ -159,6 +159,11 @@ public final class ControlledMember implements AutoCloseable {
     return core().raft().status().term();
   }
 
+  /** Returns the index of the last entry in the Raft log. */
+  public long lastIndex() {
+    return core().raft().status().lastIndex();
+  }
+
   public long appliedIndex() {
     return core().apply().view().appliedIndex();
   }

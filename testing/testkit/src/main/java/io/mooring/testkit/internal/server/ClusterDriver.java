@@ -219,7 +219,7 @@ public final class ClusterDriver implements ClusterControl {
           "a cluster cannot advance by more than 100 years in total");
     }
     log.note("advance by " + time);
-    MemberSlot leader = members.awaitLeader();
+    MemberSlot leader = members.awaitCurrentLeader();
     List<CompletableFuture<Integer>> prepared =
         members.all().stream().map(MemberSlot::prepareAdvance).toList();
     int jumps = 1;

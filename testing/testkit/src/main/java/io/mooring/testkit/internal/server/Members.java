@@ -99,6 +99,25 @@ final class Members {
     return leader.get(0);
   }
 
+  /**
+   * Like {@link #awaitLeader}, but also waits until the leader has applied every acknowledged
+   * write. A follower can acknowledge one before the leader knows that it is committed.
+   */
+  MemberSlot awaitCurrentLeader() {
+    while (true) {
+      MemberSlot leader = awaitLeader();
+      ControlledMember member = leader.member();
+      long term = member.term();
+      long lastIndex = member.lastIndex();
+      await(
+          "the leader to apply its log",
+          () -> member.appliedIndex() >= lastIndex || member.term() != term);
+      if (member.term() == term) {
+        return leader;
+      }
+    }
+  }
+
   private List<MemberSlot> requireMajority() {
     List<MemberSlot> majority = majority();
     if (majority.isEmpty()) {
@@ -107,7 +126,7 @@ final class Members {
     return majority;
   }
 
-  /** A leader knows all that is committed once it has applied an entry of its own term. */
+  /** A leader has applied all entries of earlier terms once it has applied one of its own. */
   private static boolean isFollowed(MemberSlot leader, List<MemberSlot> majority) {
     long term = leader.member().term();
     return leader.view().appliedTerm() == term

@@ -36,7 +36,7 @@ final class Proposals {
     members.await(
         what,
         () -> {
-          MemberSlot leader = members.awaitLeader();
+          MemberSlot leader = members.awaitCurrentLeader();
           try {
             change.accept(new Proposals(members, leader));
           } catch (CompletionException e) {
