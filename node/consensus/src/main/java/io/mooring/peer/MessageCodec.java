@@ -54,7 +54,8 @@ public final class MessageCodec {
         out.setHeartbeat(
             PeerMessage.Heartbeat.newBuilder()
                 .setCommitIndex(heartbeat.commitIndex())
-                .setRound(heartbeat.round()));
+                .setRound(heartbeat.round())
+                .setChecksLagLimits(heartbeat.checksLagLimits()));
       }
       case HEARTBEAT_REPLY ->
           out.setHeartbeatReply(
@@ -74,10 +75,13 @@ public final class MessageCodec {
                 .setCount(refused.count())
                 .setRefusal(refused.refusal().id()));
       }
-      case READ_INDEX ->
-          out.setReadIndex(
-              PeerMessage.ReadIndex.newBuilder()
-                  .setContext(((Message.ReadIndex) message).context()));
+      case READ_INDEX -> {
+        Message.ReadIndex read = (Message.ReadIndex) message;
+        out.setReadIndex(
+            PeerMessage.ReadIndex.newBuilder()
+                .setContext(read.context())
+                .setAcceptsAnnouncements(read.acceptsAnnouncements()));
+      }
       case READ_INDEX_REPLY -> {
         Message.ReadIndexReply reply = (Message.ReadIndexReply) message;
         out.setReadIndexReply(
@@ -120,7 +124,12 @@ public final class MessageCodec {
               position(in.getAppendRefused().getHint()));
       case HEARTBEAT ->
           new Message.Heartbeat(
-              from, to, term, in.getHeartbeat().getCommitIndex(), in.getHeartbeat().getRound());
+              from,
+              to,
+              term,
+              in.getHeartbeat().getCommitIndex(),
+              in.getHeartbeat().getRound(),
+              in.getHeartbeat().getChecksLagLimits());
       case HEARTBEAT_REPLY ->
           new Message.HeartbeatReply(from, to, term, in.getHeartbeatReply().getRound());
       case VOTE_REQUEST ->
@@ -146,7 +155,13 @@ public final class MessageCodec {
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case PROPOSE -> propose(in, in.getPropose());
       case PROPOSALS_REFUSED -> refused(in, in.getProposalsRefused());
-      case READ_INDEX -> new Message.ReadIndex(from, to, term, in.getReadIndex().getContext());
+      case READ_INDEX ->
+          new Message.ReadIndex(
+              from,
+              to,
+              term,
+              in.getReadIndex().getContext(),
+              in.getReadIndex().getAcceptsAnnouncements());
       case READ_INDEX_REPLY ->
           new Message.ReadIndexReply(
               from,

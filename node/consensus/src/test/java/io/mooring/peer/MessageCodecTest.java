@@ -115,7 +115,7 @@ class MessageCodecTest {
         append(from, to, term),
         new Message.Appended(from, to, term, index(), random.nextBoolean()),
         new Message.AppendRefused(from, to, term, index(), position()),
-        new Message.Heartbeat(from, to, term, index(), index()),
+        new Message.Heartbeat(from, to, term, index(), index(), random.nextBoolean()),
         new Message.HeartbeatReply(from, to, term, index()),
         new Message.VoteRequest(
             from, to, term, position(), random.nextBoolean(), random.nextBoolean()),
@@ -144,7 +144,7 @@ class MessageCodecTest {
             index(),
             1 + random.nextInt(9),
             Refusal.values()[random.nextInt(Refusal.values().length)]),
-        new Message.ReadIndex(from, to, term, id()),
+        new Message.ReadIndex(from, to, term, id(), random.nextBoolean()),
         new Message.ReadIndexReply(from, to, term, id(), index() + 1, 1));
   }
 

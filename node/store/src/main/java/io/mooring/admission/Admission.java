@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A revoke or range delete that is far from every limit skips the first step, which would cost a
  * round trip. It is checked against the local view and half of each limit. The other half is for
- * the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}.
- * The local view never causes a rejection: if anything doesn't fit, all the steps follow.
+ * the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}. A
+ * command that doesn't fit the local view goes through all the steps before it is rejected.
  *
  * <p>Before that, the memory for transactions and the {@link LeaseWindow} bound a burst of writes,
  * and a put above the default size of a request reserves disk space, since the floors of {@link
@@ -184,6 +184,14 @@ public final class Admission implements Proposals {
         : new Candidate(loop, command, deadlineNs, write, claim).begin();
   }
 
+  /** Returns the limits, after measuring this member's heap again if it is short. */
+  private Smallest currentCapacity() {
+    if (capacity.smallest().heapShort()) {
+      capacity.measureHeap();
+    }
+    return capacity.smallest();
+  }
+
   private Future<View> currentView(Loop loop, long deadlineNs, int retries) {
     return consensus
         .linearizable(loop, deadlineNs)
@@ -275,14 +283,15 @@ public final class Admission implements Proposals {
           || ((smallest.countsEachDelete() || isVeryLarge()) && !footprint.deletes().isEmpty())) {
         return checkCurrentView();
       }
-      return footprint.isUnbounded() ? checkLocalView(smallest) : send();
+      return footprint.isUnbounded() ? checkLocalView() : send();
     }
 
     private Future<Outcome> checkCurrentView() {
       return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);
     }
 
-    private Future<Outcome> checkLocalView(Smallest smallest) {
+    private Future<Outcome> checkLocalView() {
+      Smallest smallest = currentCapacity();
       View view = consensus.view();
       EngineState state = view.engine().base().state();
       long heapBytes = smallest.deleteBytes() / 2;
@@ -345,10 +354,7 @@ public final class Admission implements Proposals {
     }
 
     private Future<Outcome> judge(View view) {
-      if (capacity.smallest().heapShort()) {
-        capacity.measureHeap();
-      }
-      Smallest smallest = capacity.smallest();
+      Smallest smallest = currentCapacity();
       EngineState state = view.engine().base().state();
       long leaseBytes =
           leasesDue ? FullLeases.largeBytes(smallest) : FullLeases.limitBytes(smallest);

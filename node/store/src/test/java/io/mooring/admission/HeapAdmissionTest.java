@@ -173,6 +173,19 @@ class HeapAdmissionTest extends AdmissionFixture {
     capacity.measured(ClusterCapacity.UNLIMITED, false, 0);
   }
 
+  @Test
+  @Covers("M16")
+  void aShortHeapIsMeasuredAgainForEachDelete() {
+    close();
+    open(heapEngine(), 16 << 20);
+    fill("a/", 8_000, 10, 0);
+    lendAllBut(8 << 20);
+    assertThat(check(deletePrefix("a/"))).isEqualTo(ALLOWED);
+
+    unlentBytes = 1 << 20;
+    assertThat(check(deletePrefix("a/"))).contains("too many keys");
+  }
+
   /** The clients of the other member have left a quarter of its memory for a revision. */
   private void reportBorrowed() {
     capacity.reported(

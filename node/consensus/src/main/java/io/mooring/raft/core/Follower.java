@@ -31,6 +31,9 @@ final class Follower implements Role {
   /** The highest index that this term's leader has announced. A new term gets a new follower. */
   private long announcedIndex;
 
+  /** False until a heartbeat has shown that the leader enforces a {@link LagLimit}. */
+  private boolean leaderChecksLagLimits;
+
   /** Whether an append was taken and not acknowledged yet. */
   private boolean ackDue;
 
@@ -54,6 +57,10 @@ final class Follower implements Role {
   @Override
   public boolean hasLiveLeader() {
     return leaderId != 0 && !leaderSeemsDown && elapsedTicks < raft.config().electionTicks();
+  }
+
+  boolean leaderChecksLagLimits() {
+    return leaderChecksLagLimits;
   }
 
   /** Stops protecting the leader against other candidates, until it sends a message. */
@@ -170,6 +177,7 @@ final class Follower implements Role {
   }
 
   private void heartbeat(Message.Heartbeat heartbeat) {
+    leaderChecksLagLimits = heartbeat.checksLagLimits();
     raft.send(
         new Message.HeartbeatReply(raft.memberId(), leaderId, raft.term(), heartbeat.round()));
     if (!raft.isInstalling()) {

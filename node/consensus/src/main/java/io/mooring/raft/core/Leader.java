@@ -195,7 +195,7 @@ final class Leader implements Role {
       case HEARTBEAT_REPLY ->
           reads.acknowledged(message.from(), ((Message.HeartbeatReply) message).round());
       case PROPOSE -> forwarded((Message.Propose) message);
-      case READ_INDEX -> followerRead((Message.ReadIndex) message);
+      case READ_INDEX -> followerRead((Message.ReadIndex) message, from);
       case VOTE_REPLY -> {} // the election is over
       case APPEND_ENTRIES,
           HEARTBEAT,
@@ -270,7 +270,7 @@ final class Leader implements Role {
       return Refusal.FULL;
     }
     LagLimit limit = payload.lagLimit();
-    if (limit != null && log.mostBytesAfter(limit.appliedIndex()) > limit.maxBytes()) {
+    if (limit != null && !log.isWithin(limit)) {
       return Refusal.STALE;
     }
     if (payload.kind() == Entry.Kind.CONFIG) {
@@ -338,7 +338,11 @@ final class Leader implements Role {
    * the request proves what its response to a heartbeat would. It proves nothing about any other
    * read, because it may have been delayed.
    */
-  private void followerRead(Message.ReadIndex request) {
+  private void followerRead(Message.ReadIndex request, Progress from) {
+    from.setAcceptsAnnouncements(request.acceptsAnnouncements());
+    if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {
+      return; // it will ask again, and nothing more is announced until then
+    }
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
     if (completesQuorum(request.from())) {
       confirm(read, readIndex());

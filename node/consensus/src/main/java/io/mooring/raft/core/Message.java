@@ -191,8 +191,17 @@ public sealed interface Message {
    *
    * @param commitIndex committed, and known to be in the receiver's log
    * @param round rises with each heartbeat of a term and is never reused (R13)
+   * @param checksLagLimits false if the sender's release ignores a proposal's {@link LagLimit}
    */
-  record Heartbeat(long from, long to, long term, long commitIndex, long round) implements Message {
+  record Heartbeat(
+      long from, long to, long term, long commitIndex, long round, boolean checksLagLimits)
+      implements Message {
+
+    /** A heartbeat from this release. */
+    public Heartbeat(long from, long to, long term, long commitIndex, long round) {
+      this(from, to, term, commitIndex, round, true);
+    }
+
     @Override
     public Kind kind() {
       return Kind.HEARTBEAT;
@@ -370,8 +379,16 @@ public sealed interface Message {
    * Asks the leader for the lowest index at which a follower's reads are linearizable.
    *
    * @param context chosen by the follower; see {@link Raft#readIndex}
+   * @param acceptsAnnouncements as in {@link Appended}
    */
-  record ReadIndex(long from, long to, long term, long context) implements Message {
+  record ReadIndex(long from, long to, long term, long context, boolean acceptsAnnouncements)
+      implements Message {
+
+    /** A request from this release. */
+    public ReadIndex(long from, long to, long term, long context) {
+      this(from, to, term, context, true);
+    }
+
     @Override
     public Kind kind() {
       return Kind.READ_INDEX;

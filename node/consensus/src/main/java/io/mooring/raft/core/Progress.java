@@ -40,7 +40,7 @@ final class Progress {
   /** Highest index that the member can commit once everything sent has arrived and is durable. */
   private long commitSent;
 
-  /** False only if the member's last acknowledgement said so. */
+  /** False only if the member's last acknowledgement or read request said so. */
   private boolean acceptsAnnouncements = true;
 
   /** The member was sent a snapshot, and since then has neither caught up nor gone silent. */

@@ -325,7 +325,7 @@ public final class Raft {
   /**
    * Sends proposals to the leader, in messages of bounded size. Each member learns the outcome of
    * its proposals when it applies them. Stops at the first proposal that is too large for any
-   * leader.
+   * leader, or has a limit that this leader might ignore.
    */
   private Proposed forward(long firstNumber, List<ProposedEntry> payloads) {
     if (role.leaderId() == 0) {
@@ -338,6 +338,11 @@ public final class Raft {
     for (ProposedEntry payload : payloads) {
       if (payload.data().length > limits().maxEntryBytes()) {
         refusal = Refusal.TOO_LARGE;
+        break;
+      }
+      if (payload.lagLimit() != null
+          && !(role instanceof Follower follower && follower.leaderChecksLagLimits())) {
+        refusal = Refusal.STALE;
         break;
       }
       if (!part.isEmpty() && bytes + payload.sizeBytes() > limits().maxMessageBytes()) {

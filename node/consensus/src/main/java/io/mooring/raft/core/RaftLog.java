@@ -20,6 +20,9 @@ import java.util.List;
  */
 final class RaftLog {
 
+  /** Bounds the applied entries that one {@link LagLimit} check has to add up. */
+  private static final int MAX_LAG_ENTRIES = 2_048;
+
   private final RaftLimits limits;
   private EntryWindow window;
   private long appliedIndex;
@@ -101,16 +104,17 @@ final class RaftLog {
     return unappliedBytes - uncommittedBytes;
   }
 
-  /** Returns an upper bound on the size of the entries after an index. */
-  long mostBytesAfter(long index) {
-    if (index < window.base().index()) {
-      return Long.MAX_VALUE;
+  /** Whether the entries after the limit's index are known to fit it. */
+  boolean isWithin(LagLimit limit) {
+    long index = limit.appliedIndex();
+    if (index < window.base().index() || appliedIndex - index > MAX_LAG_ENTRIES) {
+      return false;
     }
     long bytes = unappliedBytes;
     for (long i = appliedIndex; i > index; i--) {
       bytes += window.get(i).sizeBytes();
     }
-    return bytes;
+    return bytes <= limit.maxBytes();
   }
 
   /** Term of an entry in memory, or of the one right before them. */

@@ -18,7 +18,7 @@ public enum Refusal {
   CHANGE_INVALID(7),
   /** The member is not a voter. */
   NOT_VOTER(8),
-  /** The log is further ahead than the proposal's {@link LagLimit} allows. */
+  /** The log may be further ahead than the proposal's {@link LagLimit} allows. */
   STALE(9);
 
   private final int id;

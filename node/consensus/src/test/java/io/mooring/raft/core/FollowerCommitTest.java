@@ -145,6 +145,24 @@ class FollowerCommitTest {
   }
 
   @Test
+  @Covers({"R34", "R13"})
+  void aMemberThatIgnoresAnnouncementsGetsOnlyCommittedReadIndexes() {
+    c.propose(1);
+    assertThat(recipientsOfAnnouncements()).isNotEmpty();
+
+    c.raft(1).step(new Message.ReadIndex(3, 1, 1, 7, false));
+    assertThat(c.sent(1, Message.ReadIndexReply.class)).isEmpty();
+
+    c.propose(1);
+    c.work(1);
+    c.raft(1).step(new Message.Appended(2, 1, 1, 2));
+    c.raft(1).step(new Message.ReadIndex(3, 1, 1, 8, false));
+    assertThat(c.sent(1, Message.ReadIndexReply.class))
+        .extracting(Message.ReadIndexReply::index)
+        .containsExactly(c.raft(1).commitIndex());
+  }
+
+  @Test
   @Covers("R34")
   void aFollowerThatNeverRespondsDoesNotStopTheAnnouncements() {
     c = new PaperCluster(1, 2, 3);
