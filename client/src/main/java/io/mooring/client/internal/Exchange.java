@@ -113,9 +113,6 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
         // A member that is cut off then refuses at once, before it has proposed anything.
         request.headers().set("hasleader", "true");
       }
-      if (rpc.kind == Rpc.Kind.BACKGROUND) {
-        request.headers().set("priority", "u=7"); // RFC 9218
-      }
       if (only != null) {
         request.end(only);
       } else {

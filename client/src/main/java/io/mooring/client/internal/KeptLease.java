@@ -35,9 +35,6 @@ public final class KeptLease {
 
   private static final int MAX_UNHEARD_STATES = 16;
 
-  /** A member delays a renewal in the background by up to 100 ms, which must not look overdue. */
-  private static final long BACKGROUND_PATIENCE_NS = 1_000_000_000;
-
   private final LeaseKeeper keeper;
   private final Transport transport;
   private final long id;
@@ -197,10 +194,8 @@ public final class KeptLease {
   }
 
   private void renew() {
-    var rpc =
-        patienceNs < BACKGROUND_PATIENCE_NS ? Rpc.LEASE_KEEP_ALIVE : Rpc.BACKGROUND_KEEP_ALIVE;
     var request = LeaseKeepAliveRequest.newBuilder().setID(id).build();
-    var call = Call.of(rpc, request).until(lossNs()).resendAfter(patienceNs);
+    var call = Call.of(Rpc.LEASE_KEEP_ALIVE, request).until(lossNs()).resendAfter(patienceNs);
     call.maxBackoffNs = patienceNs / 2;
     renewal = call;
     var unused =

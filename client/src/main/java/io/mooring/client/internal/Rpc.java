@@ -110,8 +110,6 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   enum Kind {
     /** Changes nothing, and needs a leader. */
     READ,
-    /** Like {@link #READ}, but no caller waits for it. */
-    BACKGROUND,
     /** Changes nothing, and is served without a leader. */
     LOCAL,
     /** Like {@link #LOCAL}, but a healthy member may take minutes. */
@@ -240,10 +238,6 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
 
   /** A transaction whose comparison fails once it has been applied. */
   static final Rpc<TxnRequest, TxnResponse> GUARDED_TXN = TXN.as(Kind.IDEMPOTENT);
-
-  /** The renewal of a session, which a member may delay a little to serve it with others. */
-  static final Rpc<LeaseKeepAliveRequest, LeaseKeepAliveResponse> BACKGROUND_KEEP_ALIVE =
-      LEASE_KEEP_ALIVE.as(Kind.BACKGROUND);
 
   static final Rpc<HealthCheckRequest, HealthCheckResponse> HEALTH =
       of("grpc.health.v1", "Health", "Check", Kind.LOCAL, HealthCheckResponse.parser());

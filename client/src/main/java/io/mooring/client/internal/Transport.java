@@ -397,7 +397,7 @@ public final class Transport {
   }
 
   private static boolean isRenewal(Operation operation) {
-    return operation.rpc == Rpc.LEASE_KEEP_ALIVE || operation.rpc == Rpc.BACKGROUND_KEEP_ALIVE;
+    return operation.rpc == Rpc.LEASE_KEEP_ALIVE;
   }
 
   private void stopWaitingFor(Operation renewal) {
