@@ -81,10 +81,11 @@ class SlowStartupTest {
     try (TestCluster cluster = new TestCluster(directory)) {
       cluster.flags().put("lease-expiry-guard", "15");
       cluster.found("a", "b", "c");
-      cluster.lead("a");
-      MemberCore a = cluster.leader().core();
+      // The first leader has recorded an outage of unknown length, which would hide a new one.
+      cluster.lead(cluster.leader().memberId() == cluster.id("a") ? "b" : "a");
+      MemberCore leader = cluster.leader().core();
       long slowId = cluster.id("c");
-      BooleanSupplier ongoing = () -> a.replica().outages().sinceReturnNs(0) == 0;
+      BooleanSupplier ongoing = () -> leader.replica().outages().sinceReturnNs(0) == 0;
       until(() -> !ongoing.getAsBoolean());
 
       CompletableFuture<Void> stopped;
@@ -98,15 +99,15 @@ class SlowStartupTest {
         call.await("100 Continue");
         stopped = CompletableFuture.runAsync(() -> cluster.stop("c"));
         until(ongoing::getAsBoolean);
-        assertThat(a.network().connectedNs(slowId)).isNotNegative();
+        assertThat(leader.network().connectedNs(slowId)).isNotNegative();
       }
       stopped.join();
 
       try (SlowMember slow = new SlowMember(cluster, "c")) {
-        until(() -> a.network().connectedNs(slowId) >= 0);
-        assertThat(a.raft().links().servesClients(slowId)).isFalse();
+        until(() -> leader.network().connectedNs(slowId) >= 0);
+        assertThat(leader.raft().links().servesClients(slowId)).isFalse();
         slow.openPorts();
-        until(() -> a.raft().links().servesClients(slowId));
+        until(() -> leader.raft().links().servesClients(slowId));
       }
     }
   }
