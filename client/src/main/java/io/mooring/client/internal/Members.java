@@ -385,8 +385,11 @@ final class Members {
     if (isDifferentCluster(opened)) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "cluster %x is unavailable; switching to cluster %x at %s, which may be a restore of it"
-              .formatted(clusterId, opened.clusterId(), opened.endpoint));
+          "cluster %s is unavailable; switching to cluster %s at %s, which may be a restore of it"
+              .formatted(
+                  Long.toHexString(clusterId),
+                  Long.toHexString(opened.clusterId()),
+                  opened.endpoint));
       clusterId = opened.clusterId();
       endFailover(System.nanoTime());
     } else if (clusterId == 0 && !settings.discoverMembers && !settings.failFast) {

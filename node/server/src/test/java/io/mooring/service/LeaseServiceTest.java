@@ -40,7 +40,6 @@ class LeaseServiceTest {
     assertThat(LeaseService.minTtlSeconds(heartbeatMs, electionMs)).isEqualTo(seconds);
   }
 
-  /** Two connections are on two loops, which choose their ids before either grant is applied. */
   @Test
   void listingLeasesCountsAsAReplyButOneListAlwaysFits(@TempDir Path directory) throws Exception {
     int budgetBytes = 8 << 10; // less than one list needs
@@ -48,7 +47,8 @@ class LeaseServiceTest {
         LockClient grants = new LockClient(member.wire.port());
         RawClient client = new RawClient(member.wire.port())) {
       List<Long> ids = LongStream.rangeClosed(-100, 100).filter(id -> id != 0).boxed().toList();
-      ids.stream().map(id -> propose(grants, id)).toList().forEach(LongSupplier::getAsLong);
+      List<LongSupplier> granted = ids.stream().map(id -> propose(grants, id)).toList();
+      assertThat(granted).map(LongSupplier::getAsLong).hasSameSizeAs(ids);
       Supplier<RawClient.Reply<LeaseLeasesResponse>> list =
           () ->
               client.call(
@@ -65,6 +65,7 @@ class LeaseServiceTest {
     }
   }
 
+  /** Two connections are on two loops, which choose their ids before either grant is applied. */
   @Test
   void twoLoopsChooseDifferentIds(@TempDir Path directory) throws Exception {
     try (MemberFixture member = new MemberFixture(directory)) {
