@@ -33,6 +33,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * etcd's Watch service. It decodes requests and checks permissions. {@link WatchQueues} limits the
@@ -211,8 +212,8 @@ public final class WatchService {
             if (done.succeeded()) {
               user = done.result().user();
               createOrRefuse(spec);
-            } else if (!failForRetry(done.cause())) {
-              session.reject(refusalText(done.cause()));
+            } else {
+              rejectOrRetry(done.cause());
             }
             if (waits && !paused && !replies.isClosed()) {
               replies.resumeRequests();
@@ -220,15 +221,23 @@ public final class WatchService {
           });
     }
 
-    /** Fails the stream and returns true if reopening it can cure a failed permission check. */
-    private boolean failForRetry(Throwable cause) {
-      if (cause instanceof EtcdException failure
-          && (StreamRetries.isTransient(failure.error())
-              || retries.curedByNewToken(context, failure.error(), served))) {
-        replies.fail(StreamRetries.retryable(failure.error()));
-        return true;
+    /** Rejects only the new watcher if a retry would lose an existing one to compaction. */
+    private void rejectOrRetry(Throwable cause) {
+      WireError retry = retryError(cause);
+      if (retry != null && session.isResumable()) {
+        replies.fail(retry);
+      } else {
+        session.reject(refusalText(cause));
       }
-      return false;
+    }
+
+    /** Returns an error that makes the client reopen the stream, or null if that cannot help. */
+    private @Nullable WireError retryError(Throwable cause) {
+      return cause instanceof EtcdException failure
+              && (StreamRetries.isTransient(failure.error())
+                  || retries.curedByNewToken(context, failure.error(), served))
+          ? StreamRetries.retryable(failure.error())
+          : null;
     }
 
     /**
@@ -262,7 +271,10 @@ public final class WatchService {
               done -> {
                 user = done.succeeded() ? done.result().user() : "";
                 Throwable cause = done.failed() ? done.cause() : EtcdError.USER_EMPTY.exception();
-                if (!user.isEmpty() || !failForRetry(cause)) {
+                WireError retry = user.isEmpty() ? retryError(cause) : null;
+                if (retry != null) {
+                  replies.fail(retry);
+                } else {
                   cancelDenied(consensus.view().auth());
                 }
               });

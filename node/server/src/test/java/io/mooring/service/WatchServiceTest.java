@@ -10,6 +10,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.WatchCreateRequest;
+import io.mooring.api.etcdserverpb.WatchProgressRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.internalpb.AuthState;
@@ -69,6 +70,7 @@ class WatchServiceTest {
   private final MemoryAccount memory = new MemoryAccount(8 << 20);
   private AuthTable auth = AuthTable.OFF;
   private boolean goClients;
+  private @Nullable Caller tokenUser;
 
   private record Sender(Credentials credentials, boolean isGoClient) implements Origin {
     @Override
@@ -439,6 +441,38 @@ class WatchServiceTest {
     assertThat(withoutPassword.read.get(0).getCancelReason()).endsWith("user name is empty");
   }
 
+  @Test
+  void aStaleTokenDoesNotFailAStreamWhoseWatchersCouldNotResume() {
+    goClients = true;
+    WatchService service = serviceWhoseTokenChecks(Future.succeededFuture(null));
+    tokenUser = new Caller("root", auth.revision());
+    Client busy = watchWithToken(service, "busy");
+    Client quiet = client(service, false, Credentials.of("quiet", null));
+    WatchCreateRequest.Builder unusedKey =
+        WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("never written"));
+    quiet.send(WatchRequest.newBuilder().setCreateRequest(unusedKey).build());
+    write(3);
+    world.apply.execute(world::compactDespitePins);
+    world.sim.advance(CHECK_NS);
+    tokenUser = null;
+
+    busy.watchAll(0);
+    quiet.watchAll(0);
+
+    assertRetried(busy);
+    quiet.readAll();
+    assertThat(quiet.failure).isNull();
+    assertThat(quiet.read).hasSize(2);
+    assertThat(quiet.read.get(1).getCancelReason()).endsWith("invalid auth token");
+
+    quiet.send(
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build());
+    quiet.watchAll(0);
+    assertThat(quiet.failure).as("after a progress notification").isNotNull();
+  }
+
   /** The Go client gives up its watches after any of etcd's own messages. */
   @Test
   void anOverloadedLoginIsRetriedByAGoClientAfterABackoff() {
@@ -477,7 +511,7 @@ class WatchServiceTest {
         new Tokens() {
           @Override
           public @Nullable Caller verify(String token, View view) {
-            return null;
+            return tokenUser;
           }
 
           @Override

@@ -169,7 +169,7 @@ final class LargeResponse implements RevisionReads.Read<LargeResponse.Part> {
     nextSub = afterSub;
     if (last) {
       whole = null;
-      watcher.setIdle(false);
+      watcher.eventsSent(share.revision);
       hub.meter().eventsSent(share.eventCount, hub.loop().nowNs() - startedNs);
       continueAt(share.revision + 1);
       return;

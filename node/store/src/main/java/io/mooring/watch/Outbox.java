@@ -80,7 +80,7 @@ final class Outbox {
     if (!stream.admits(bytes)) {
       return false;
     }
-    watcher.setIdle(false);
+    watcher.eventsSent(events.get(count - 1).revision());
     if (watcher.spec().fragment()
         && splits(watcher, count, responses.headBytes(headerRevision, watcher.id()) + bytes)) {
       writeFragments(watcher, headerRevision);

@@ -75,6 +75,7 @@ public final class WatchSession {
     long current = hub.currentRevision();
     long start = spec.startRevision();
     Watcher watcher = new Watcher(this, id, spec, holder, start == 0 ? current + 1 : start);
+    watcher.setResumeRevision(start == 0 ? current : start);
     watchers.put(id, watcher);
     hub.watcherCreated(watcher);
     long startedNs = hub.loop().nowNs();
@@ -182,6 +183,7 @@ public final class WatchSession {
       for (int i = 0; i < count; i++) {
         writeProgress(WatchResponses.NO_WATCH);
       }
+      watchers.values().forEach(watcher -> watcher.setResumeRevision(hub.revision()));
     }
     return true;
   }
@@ -221,8 +223,9 @@ public final class WatchSession {
       if (watcher.spec().progressNotify()) {
         if (watcher.isIdle() && isUpToDate(watcher) && !outbox.full()) {
           writeProgress(watcher.id());
+          watcher.setResumeRevision(hub.revision());
         }
-        watcher.setIdle(true);
+        watcher.markIdle();
       }
     }
     progressTimer = hub.loop().timer(progressIntervalNs, this::notifyProgress);
@@ -261,6 +264,14 @@ public final class WatchSession {
   /** Number of watchers that are not closed. */
   public int watcherCount() {
     return watchers.size();
+  }
+
+  /** Returns whether compaction has left the history that every watcher needs on a new stream. */
+  public boolean isResumable() {
+    long compactRevision = hub.compactRevision();
+    return watchers.values().stream()
+        .filter(watcher -> watcher.state() != Watcher.State.COMPACTED)
+        .allMatch(watcher -> watcher.resumeRevision() >= compactRevision);
   }
 
   Iterable<Watcher> watchers() {

@@ -50,6 +50,7 @@ final class Watcher {
   private final ArrayList<SharedEvent> pending = new ArrayList<>(1);
   private State state = State.CLOSED;
   private long minRevision;
+  private long resumeRevision;
   private boolean idle = true;
   private KeyRangeTree.@Nullable Entry<Watcher> treeEntry;
   private CatchUp.@Nullable Group group;
@@ -94,6 +95,24 @@ final class Watcher {
   void raiseMinRevision(long revision) {
     Check.that(revision >= minRevision, "a watcher's position fell (W1)", minRevision, revision);
     minRevision = revision;
+  }
+
+  /**
+   * The revision at which the client would recreate this watcher on a new stream. The client knows
+   * only what it was sent, so for a quiet watcher this can be far below {@link #minRevision}.
+   */
+  long resumeRevision() {
+    return resumeRevision;
+  }
+
+  void setResumeRevision(long revision) {
+    resumeRevision = revision;
+  }
+
+  /** Records that the client has been sent events up to a revision. */
+  void eventsSent(long lastRevision) {
+    idle = false;
+    resumeRevision = lastRevision + 1;
   }
 
   /** Returns whether the watcher's filters accept a change. */
@@ -146,8 +165,8 @@ final class Watcher {
     return idle;
   }
 
-  void setIdle(boolean value) {
-    idle = value;
+  void markIdle() {
+    idle = true;
   }
 
   void becomeSynced(KeyRangeTree<Watcher> tree) {

@@ -11,7 +11,7 @@ import it.unimi.dsi.fastutil.ints.Int2LongLinkedOpenHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses errors after which a client resumes its watches, if a retry can cure their cause.
+ * Chooses errors after which a client resumes its watches, if a retry can succeed.
  *
  * <p>etcd's Go client never recreates a canceled watcher. It does reopen a stream that fails with
  * {@code UNAVAILABLE} or {@code INTERNAL}, except for "no leader", and resumes every watcher on it.
@@ -28,7 +28,7 @@ public final class StreamRetries {
   /** The backoff that the Go client lacks. */
   private static final long LOGIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Streams that share a token all retry within this time. A later use means it is fixed. */
+  /** Streams that share a token all retry within this time. A later use means it is static. */
   private static final long TOKEN_RETRY_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int MAX_REJECTED_TOKENS = 4096;
