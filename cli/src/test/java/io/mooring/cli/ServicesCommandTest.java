@@ -202,6 +202,10 @@ class ServicesCommandTest {
         .containsPattern("db +10.0.0.7:5432 +UP .*eu-1");
     assertThat(listed("services --user root:p", "name")).isEmpty();
     assertThatThrownBy(() -> terminal.run("drain db 10.0.0.7:5432")).hasMessageContaining("--user");
+    for (String command : List.of("drain db a", "deregister db a", "register db http://h:1")) {
+      assertThatThrownBy(() -> terminal.run(command + " --user ann:wrong"))
+          .hasMessageEndingWith("authentication failed, invalid user ID or password");
+    }
     assertThat(terminal.output("drain db 10.0.0.7:5432 -n test --user ann:p -w json"))
         .contains("\"by\":\"ann\"");
     assertThat(terminal.run("deregister db 10.0.0.7:5432 -n test --user ann:p")).isZero();

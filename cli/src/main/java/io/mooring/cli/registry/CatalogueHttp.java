@@ -119,7 +119,7 @@ final class CatalogueHttp {
     try {
       Answer answer = call(cluster, route + query, body, timeout);
       if (answer.status() != HttpURLConnection.HTTP_OK) {
-        throw new StartException(subject + SafeText.message(reason(answer)));
+        throw new StartException(subject + SafeText.message(reason(answer, cluster)));
       }
       return answer.body();
     } catch (IOException e) {
@@ -129,8 +129,8 @@ final class CatalogueHttp {
     }
   }
 
-  private static String reason(Answer refusal) {
-    if (refusal.status() == HttpURLConnection.HTTP_UNAUTHORIZED) {
+  private static String reason(Answer refusal, RemoteCluster cluster) {
+    if (refusal.status() == HttpURLConnection.HTTP_UNAUTHORIZED && cluster.login() == null) {
       return "this command requires --user and a password; the catalog API does not accept client"
           + " certificates as credentials";
     }
