@@ -218,8 +218,8 @@ public final class CatalogueJson {
         ? answer
         : answer.put(
             "warning",
-            "This applies only to the catalog and DNS. The instance's key is unchanged, so clients"
-                + " that read keys directly, such as "
+            "The instance's key is unchanged, so clients that read keys directly and ignore"
+                + " overrides, such as "
                 + String.join(" and ", foreign)
                 + " clients, still send it traffic.");
   }

@@ -149,8 +149,8 @@ export function undrain(target) {
 export function weigh(instance) {
   const { service, id, address, weight, control, ownerObeys } = instance;
   const name = address || id;
-  const limits = `A change applies only to DNS and the catalog. Clients that read the instance’s
-    key directly ignore it.`;
+  const limits = `A change applies to DNS, the catalog and Mooring’s Java clients. Other clients
+    that read the instance’s key directly ignore it.`;
   return write('Could not change the weight', () => ({
     question: {
       title: `Weight of ${name}`,
