@@ -124,7 +124,7 @@ class AcceptanceIT {
               "! One round",
               "Highest throughput",
               "Lowest latency",
-              "No recommendation on speed or latency: only one round was run",
+              "No recommendation on speed, latency or disk: only one round was run",
               "storage-engine: lmdb")
           .doesNotContain("failed");
     }
