@@ -22,6 +22,13 @@ final class FaultInjector {
   /** Enough for an election, if the other members are able to hold one. */
   private static final long DEPOSE_NS = 2_500 * Settings.MS;
 
+  /**
+   * Without appends, announced entries stay uncommitted. Without acknowledgements, followers commit
+   * long before the leader. Without heartbeat replies, only their requests can confirm the leader.
+   */
+  private static final List<Message.Kind> DROPPED_KINDS =
+      List.of(Message.Kind.APPEND_ENTRIES, Message.Kind.APPENDED, Message.Kind.HEARTBEAT_REPLY);
+
   private final World world;
   private final SplittableRandom random;
   private final SimLoop loop;
@@ -94,7 +101,7 @@ final class FaultInjector {
   private void one() {
     Settings settings = world.settings;
     Member victim = world.anyMember();
-    switch (random.nextInt(14)) {
+    switch (random.nextInt(15)) {
       case 0, 1 -> {
         if (settings.crashes()) {
           crash(victim);
@@ -144,6 +151,11 @@ final class FaultInjector {
       case 12 -> {
         if (settings.partitions() && random.nextBoolean()) {
           depose();
+        }
+      }
+      case 13 -> {
+        if (settings.partitions()) {
+          dropOneKind();
         }
       }
       default -> {
@@ -198,6 +210,12 @@ final class FaultInjector {
       world.network.part();
     }
     loop.timer(random.nextLong(6 * Settings.SECOND), world.network::heal);
+  }
+
+  private void dropOneKind() {
+    world.fault("one kind of message lost");
+    world.network.drop(DROPPED_KINDS.get(random.nextInt(DROPPED_KINDS.size())));
+    loop.timer(random.nextLong(2 * Settings.SECOND), world.network::heal);
   }
 
   private @Nullable Member leader() {

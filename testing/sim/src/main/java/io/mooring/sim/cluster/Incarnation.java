@@ -81,6 +81,9 @@ final class Incarnation {
   final World world;
   final PinRegistry pins = new PinRegistry();
 
+  /** Whether this process behaves like the {@link PreviousRelease}. */
+  final boolean previousRelease;
+
   /**
    * Equal on every host, so that a seed has one outcome. Runs reach the limit of watchers, and
    * about twenty writes are applied during a large delete.
@@ -143,6 +146,7 @@ final class Incarnation {
     this.member = member;
     this.world = member.world;
     this.clockOriginNs = member.nextClockOriginNs();
+    this.previousRelease = world.settings.switches().mixedReleases() && member.random.nextBoolean();
     raftLoop = loop("raft");
     logLoop = loop("log");
     filesLoop = loop("files");
@@ -164,7 +168,12 @@ final class Incarnation {
    * here.
    */
   void open() {
-    world.trace.note("member %d starts", member.id);
+    world.trace.note(
+        previousRelease ? "member %d starts with the previous release" : "member %d starts",
+        member.id);
+    if (previousRelease) {
+      world.count("previous release");
+    }
     usualDisk();
     MvccEngine engine = openStores();
     restored = new RestoredReplica(environment(engine), config());
@@ -455,7 +464,7 @@ final class Incarnation {
       world.committed(this, batch.entries().get(i));
       var reply = batch.replies().get(i);
       if (reply != null) {
-        reply.promise().future().onSuccess(outcome -> answered(index, outcome));
+        reply.promise().future().onSuccess(world.checked(outcome -> answered(index, outcome)));
       }
     }
     apply.apply(altersNextPut ? withAlteredPut(batch) : batch);

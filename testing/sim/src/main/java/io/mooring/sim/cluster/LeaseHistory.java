@@ -90,6 +90,15 @@ final class LeaseHistory {
     return expired;
   }
 
+  /** Returns the earliest end of a lease that its responses allow; 0 if there was none. */
+  long earliestEndNs(long leaseId) {
+    return all.stream()
+        .filter(lease -> lease.id == leaseId)
+        .mapToLong(lease -> lease.guaranteedNs)
+        .findFirst()
+        .orElse(0);
+  }
+
   /** Returns the earliest end of a lease that a renewal allows, on the fastest clock. */
   private long guaranteedNs(Renewal renewal) {
     long ttlNs = renewal.ttlSeconds * Settings.SECOND;

@@ -49,6 +49,7 @@ final class LeaseHolder {
     for (int key = random.nextInt(3); key >= 0; key--) {
       lease.attach(PREFIX + lease.id + "/" + key);
     }
+    lease.renew(world.anyMember()); // the leader may not have applied the grant yet
     if (random.nextInt(4) == 0) {
       world.transport.loop.timer(300 * Settings.MS, () -> deleteAllKeys(() -> revoke(lease)));
     } else {

@@ -10,6 +10,7 @@ import io.mooring.simulated.SimScheduler.SimLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -42,6 +43,8 @@ final class Network {
   private final Map<Link, Long> lastArrivalNs = new HashMap<>();
   private final List<Transmission> transmissions = new ArrayList<>();
 
+  private final Set<Message.Kind> dropped = EnumSet.noneOf(Message.Kind.class);
+
   private boolean calm;
 
   /** Whether the receiver of a link accepts its sender. */
@@ -57,6 +60,9 @@ final class Network {
   }
 
   void send(Message message) {
+    if (dropped.contains(message.kind())) {
+      return;
+    }
     if (percent(world.settings.lossPercent())) {
       world.fault("lost");
       unreachable(message);
@@ -138,8 +144,10 @@ final class Network {
       return;
     }
     world.trace.detail(TEXTS.get(message.kind().ordinal()), link.from(), link.to(), message.term());
-    world.invariants.arrives(message);
-    boolean ignored = life.raft.received(List.of(message), message.sizeBytes());
+    Message read = PreviousRelease.filter(life, message);
+    if (life.raft.received(List.of(read), read.sizeBytes())) {
+      world.invariants.arrived(life, read);
+    }
   }
 
   private void unreachable(Message message) {
@@ -334,9 +342,16 @@ final class Network {
     }
   }
 
+  /** Loses every message of one kind, until {@link #heal}. */
+  void drop(Message.Kind kind) {
+    world.trace.note("all " + kind + " messages are lost");
+    dropped.add(kind);
+  }
+
   void heal() {
     world.trace.note("all links work again");
     cut.clear();
+    dropped.clear();
   }
 
   /**
@@ -345,6 +360,7 @@ final class Network {
   void calm() {
     calm = true;
     cut.clear();
+    dropped.clear();
   }
 
   boolean isCut(long from, long to) {

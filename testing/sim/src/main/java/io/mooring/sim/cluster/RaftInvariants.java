@@ -24,6 +24,8 @@ import java.util.function.Predicate;
  */
 final class RaftInvariants {
 
+  final AnnouncementInvariants announcements = new AnnouncementInvariants(this);
+
   private final World world;
   private final Map<Long, Long> leaderOfTerm = new HashMap<>();
   private final Map<EntryId, Integer> written = new HashMap<>();
@@ -49,13 +51,21 @@ final class RaftInvariants {
   /** When a member's request for a read index arrived at a leader. */
   private final Map<Round, Long> readNs = new HashMap<>();
 
-  /** The highest index that any member had applied when that request was sent. */
-  private final Map<Round, Long> appliedAtRequest = new HashMap<>();
+  /** The highest index that had been applied or announced when that request was sent. */
+  private final Map<Round, Long> visibleAtRequest = new HashMap<>();
+
+  /** The requests for a read index that came from the {@link PreviousRelease}. */
+  private final Set<Round> needsCommittedIndex = new HashSet<>();
+
+  private final Set<Long> termsOfPreviousRelease = new HashSet<>();
 
   private final Map<Member, RaftStatus> before = new HashMap<>();
 
   /** What the Raft core of each member knew to be applied before the current step. */
   private final Map<Member, Long> coreApplied = new HashMap<>();
+
+  /** The highest commit index of any member. */
+  private long commitIndex;
 
   private long recoveries;
 
@@ -91,20 +101,36 @@ final class RaftInvariants {
       acknowledges(life, ack);
     } else if (message instanceof Message.AppendEntries append) {
       leads(member, append.term());
-      append.entries().forEach(this::stands);
+      for (Entry entry : append.entries()) {
+        if (stands(entry)) {
+          RenewalInvariants.checkExpiry(life, entry);
+        }
+      }
+      announcements.sends(life, append);
     } else if (message instanceof Message.Heartbeat heartbeat) {
       leads(member, message.term());
       roundNs.putIfAbsent(new Round(member.id, heartbeat.term(), heartbeat.round()), world.nowNs());
     } else if (message instanceof Message.ReadIndex read) {
-      appliedAtRequest.put(
-          new Round(member.id, read.term(), read.context()), world.reference.last().index());
+      Round request = new Round(member.id, read.term(), read.context());
+      visibleAtRequest.put(
+          request,
+          Math.max(world.reference.last().index(), announcements.announcedIndex(read.term())));
+      if (life.previousRelease) {
+        needsCommittedIndex.add(request);
+      }
     } else if (message instanceof Message.ReadIndexReply reply) {
       confirmsRead(life, reply);
+    } else if (message instanceof Message.Propose propose) {
+      that(
+          !termsOfPreviousRelease.contains(propose.term())
+              || propose.payloads().stream().allMatch(payload -> payload.lagLimit() == null),
+          () -> "M16 " + member + " sends a lag limit to a leader that ignores it");
     }
   }
 
-  /** Observes a message that reaches a member. */
-  void arrives(Message message) {
+  /** Observes a message that has just been added to a member's inbox. */
+  void arrived(Incarnation life, Message message) {
+    announcements.arrived(life, message);
     if (message instanceof Message.HeartbeatReply reply) {
       Long beganNs = roundNs.get(new Round(reply.to(), reply.term(), reply.round()));
       if (beganNs != null) {
@@ -116,26 +142,50 @@ final class RaftInvariants {
   }
 
   /**
-   * Checks a confirmed read (R13). Its index must cover everything that any member had applied when
-   * it was requested. And a quorum must vouch for the leader: the leader itself, the requester, and
-   * members that responded to a heartbeat sent after the request had arrived.
+   * Checks a confirmed read (R13). Its index must cover everything that any member had applied or
+   * the leader had announced when it was requested. And a quorum must vouch for the leader: the
+   * leader itself, the requester, and members that responded to a heartbeat sent after the request
+   * had arrived.
    */
   private void confirmsRead(Incarnation life, Message.ReadIndexReply reply) {
     Round request = new Round(reply.to(), reply.term(), reply.context());
     Long arrivedNs = readNs.get(request);
     that(arrivedNs != null, () -> "R13 " + reply + " has no request");
     that(
-        reply.index() >= appliedAtRequest.getOrDefault(request, 0L),
+        reply.index() >= visibleAtRequest.getOrDefault(request, 0L),
         () -> "R13 " + reply + " is stale");
+    if (needsCommittedIndex.contains(request)) {
+      life.raftLoop.execute( // the status is published at the end of this turn
+          () ->
+              that(
+                  reply.index() <= life.raft.status().commitIndex(),
+                  () -> "R34 " + reply + " gives the previous release an uncommitted index"));
+    }
     quorum(
         life,
         "R13 %s confirms a read",
         voter ->
             voter == life.member.id
                 || voter == reply.to()
-                || (arrivedNs != null
-                    && answeredNs.getOrDefault(new EntryId(reply.term(), voter), -1L)
-                        >= arrivedNs));
+                || (arrivedNs != null && hasAnswered(voter, reply.term(), arrivedNs)));
+  }
+
+  /**
+   * Returns whether a quorum was in a leader's term at or after some time (R13).
+   *
+   * @param fromIndex the voters at this or any later applied index count
+   * @param requester a member that has shown this by its request; 0 for none
+   */
+  boolean isConfirmed(Incarnation leader, long term, long fromIndex, long sinceNs, long requester) {
+    long id = leader.member.id;
+    return leaderOfTerm.getOrDefault(term, id) == id
+        && hasMajority(
+            world.reference.voters(fromIndex, leader.apply.view().appliedIndex()),
+            voter -> voter == id || voter == requester || hasAnswered(voter, term, sinceNs));
+  }
+
+  private boolean hasAnswered(long voter, long term, long sinceNs) {
+    return answeredNs.getOrDefault(new EntryId(term, voter), -1L) >= sinceNs;
   }
 
   /** Returns whether a message relies on a durable term, vote or entry. */
@@ -196,6 +246,9 @@ final class RaftInvariants {
     world.count("leader");
     world.trace.note("member %s leads in term %s", member.id, term);
     Incarnation life = java.util.Objects.requireNonNull(member.life());
+    if (life.previousRelease) {
+      termsOfPreviousRelease.add(term);
+    }
     Set<Long> voted = new HashSet<>(votes.getOrDefault(new EntryId(term, member.id), Set.of()));
     if (life.log.hardState().equals(new HardState(term, member.id))) {
       voted.add(member.id); // a single voter sends no request, so only its disk shows its vote
@@ -214,16 +267,25 @@ final class RaftInvariants {
    *
    * @param decision the beginning of the message, with {@code %s} for the leader
    */
-  private void quorum(Incarnation life, String decision, Predicate<Long> supports) {
+  void quorum(Incarnation life, String decision, Predicate<Long> supports) {
     RaftStatus status = before.getOrDefault(life.member, life.raft.status());
     long knownIndex = coreApplied.getOrDefault(life.member, life.raft.coreAppliedIndex());
     Collection<List<Long>> possible =
         world.reference.voters(knownIndex, life.apply.view().appliedIndex());
     that(
-        possible.stream()
-            .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size()),
+        hasMajority(possible, supports),
         () ->
             decision.formatted(life.member) + " without a majority of " + possible + ": " + status);
+  }
+
+  private static boolean hasMajority(Collection<List<Long>> possible, Predicate<Long> supports) {
+    return possible.stream()
+        .anyMatch(voters -> 2 * voters.stream().filter(supports).count() > voters.size());
+  }
+
+  /** Returns whether the leader of a term has appended the entry at an index of its log itself. */
+  boolean isOfTerm(long index, long term) {
+    return index >= beginningOfTerm.getOrDefault(term, Long.MAX_VALUE);
   }
 
   /** Checks that a member loads only a snapshot that is newer than its state (R24). */
@@ -233,11 +295,16 @@ final class RaftInvariants {
         () -> "R24 " + life.member + " loads the old snapshot of " + snapshot);
   }
 
-  /** Checks that all members have the same entry at an index and term (R5). */
-  private void stands(Entry entry) {
+  /**
+   * Checks that all members have the same entry at an index and term (R5).
+   *
+   * @return true if the entry has not been seen before
+   */
+  private boolean stands(Entry entry) {
     int hash = Arrays.hashCode(entry.data()) * 31 + entry.kind().id();
     Integer known = written.putIfAbsent(EntryId.of(entry), hash);
     that(known == null || known == hash, () -> "R5 two entries as " + EntryId.of(entry));
+    return known == null;
   }
 
   // Steps.
@@ -253,6 +320,8 @@ final class RaftInvariants {
       }
       RaftStatus now = life.raft.status();
       RaftStatus old = before.putIfAbsent(member, now);
+      boolean commitsFirst = now.commitIndex() > commitIndex;
+      commitIndex = Math.max(commitIndex, now.commitIndex());
       if (old == null || old == now) {
         continue;
       }
@@ -272,6 +341,8 @@ final class RaftInvariants {
       }
       if (led && now.commitIndex() > old.commitIndex()) {
         commits(life, now);
+      } else if (commitsFirst && old.leaderId() != member.id) {
+        announcements.commitsFirst(life, now);
       }
       before.put(member, now);
       coreApplied.put(member, life.raft.coreAppliedIndex());
@@ -283,9 +354,8 @@ final class RaftInvariants {
    * only together with one of its own (R10).
    */
   private void commits(Incarnation life, RaftStatus status) {
-    Long beginning = beginningOfTerm.get(status.term());
     that(
-        beginning != null && status.commitIndex() >= beginning,
+        isOfTerm(status.commitIndex(), status.term()),
         () -> "R10 " + life.member + " commits only older terms: " + status);
     quorum(
         life,

@@ -173,8 +173,17 @@ final class Run {
     world.registry.stop();
     world.clients.forEach(Client::stop);
     settle();
+    if (world.reference.noSpace()
+        && world.reference.hasHistoryToDrop()
+        && world.settings.switches().compactionBySpace()) {
+      world.count("alarm outlasts history");
+    }
     if (world.settings.guard() != Settings.Guard.OFF) {
       new OutageCheck(world).run();
+      settle();
+    }
+    if (world.settings.partitions() && world.reference.members().voters().size() == 3) {
+      new IdleScenarios(world).runOne();
       settle();
     }
     // Time stands still from here to judge(), which reports a watcher that still lags as P11.

@@ -49,7 +49,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
   public void send(List<Message> messages) {
     for (Message message : messages) {
       world.invariants.sends(life, message);
-      world.network.send(message);
+      world.network.send(PreviousRelease.filter(life, message));
       world.injector.sends(life, message);
     }
   }
@@ -133,6 +133,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
 
   @Override
   public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
+    long sentNs = world.nowNs();
     return world.network.call(
         member,
         loop,
@@ -140,8 +141,14 @@ final class SimulatedPeers implements Peers, LeaderClient {
         timeoutNs,
         leader ->
             leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
-                ? leader.leases.renewForwarded(leader.peerLoop, ids, member.id, term)
+                ? renewAt(leader, term, ids, sentNs)
                 : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
+  }
+
+  private Future<long[]> renewAt(Incarnation leader, long sentTerm, long[] ids, long sentNs) {
+    long term = life.previousRelease || leader.previousRelease ? 0 : sentTerm;
+    return RenewalInvariants.serve(
+        leader, new RenewalInvariants.Forwarded(member.id, term, ids, sentNs));
   }
 
   @Override

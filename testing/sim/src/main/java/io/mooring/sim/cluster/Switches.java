@@ -11,18 +11,20 @@ import java.util.SplittableRandom;
  * @param compactionBySpace whether the leader drops history that does not fit
  * @param cleanRestarts whether the operator stops members, and starts them again
  * @param exitOnRemoval whether a member stops when it finds itself removed
+ * @param mixedReleases whether half of the processes behave like the {@link PreviousRelease}
  */
 record Switches(
     long quotaBytes,
     long retentionNs,
     boolean compactionBySpace,
     boolean cleanRestarts,
-    boolean exitOnRemoval) {
+    boolean exitOnRemoval,
+    boolean mixedReleases) {
 
-  static final Switches OFF = new Switches(0, 0, false, false, false);
+  static final Switches OFF = new Switches(0, 0, false, false, false, false);
 
   /** The history of a run reaches such a quota within seconds. */
-  private static final long MIN_QUOTA_BYTES = 16 << 10;
+  static final long MIN_QUOTA_BYTES = 16 << 10;
 
   static Switches random(SplittableRandom random) {
     boolean hasQuota = random.nextInt(3) == 0;
@@ -31,6 +33,7 @@ record Switches(
         random.nextInt(4) == 0 ? (1 + random.nextInt(5)) * Settings.SECOND : 0,
         hasQuota && random.nextInt(4) > 0,
         random.nextInt(4) == 0,
-        random.nextBoolean());
+        random.nextBoolean(),
+        random.nextInt(6) == 0);
   }
 }

@@ -98,17 +98,18 @@ final class Transport {
         new CallContext(life.clientLoop, deadlineNs, PermissionClient.ROOT, false);
     ask.apply(life, context)
         .onComplete(
-            result -> {
-              if (life.flaw != Flaw.NONE) { // damage can be served until it is found
-                pass(() -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
-                return;
-              }
-              Answer<R> answer =
-                  result.succeeded()
-                      ? new Answer<>(Outcome.DONE, result.result())
-                      : new Answer<>(outcome(result.cause()), null);
-              pass(() -> once.settle(answer));
-            });
+            world.checked(
+                result -> {
+                  if (life.flaw != Flaw.NONE) { // damage can be served until it is found
+                    pass(() -> once.settle(new Answer<>(Outcome.UNKNOWN, null)));
+                    return;
+                  }
+                  Answer<R> answer =
+                      result.succeeded()
+                          ? new Answer<>(Outcome.DONE, result.result())
+                          : new Answer<>(outcome(result.cause()), null);
+                  pass(() -> once.settle(answer));
+                }));
   }
 
   private void pass(Runnable task) {

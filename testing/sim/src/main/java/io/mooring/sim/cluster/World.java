@@ -12,6 +12,7 @@ import io.mooring.sim.KeySpace;
 import io.mooring.simulated.SimCrash;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
+import io.vertx.core.Handler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -266,6 +267,22 @@ final class World implements AutoCloseable {
       String what = proven == null ? " ended in " : " is wrongly called damaged in ";
       fault = new AssertionError(member + what + where + ": " + cause, cause);
     }
+  }
+
+  /**
+   * Wraps a future's listener so that its exception fails the run. Vert.x would discard it, because
+   * a simulated future has no context to report it to.
+   */
+  <T> Handler<T> checked(Handler<T> listener) {
+    return value -> {
+      try {
+        listener.handle(value);
+      } catch (RuntimeException | AssertionError thrown) {
+        if (fault == null) {
+          fault = thrown instanceof AssertionError broken ? broken : new AssertionError(thrown);
+        }
+      }
+    };
   }
 
   // Time.

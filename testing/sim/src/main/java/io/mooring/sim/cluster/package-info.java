@@ -21,8 +21,10 @@
  *
  *   Network          carries messages between members; loses, duplicates and delays them
  *   Transmission     sends one snapshot from member to member
+ *   PreviousRelease  removes the message fields that the previous release doesn't know
  *   Transport        carries requests from clients to members, and the replies back
  *   FaultInjector    causes crashes, power failures, partitions, pauses and disk faults
+ *   IdleScenarios    scripted faults around announcements and expiries, after the workload
  *   Trace            the events of a run, which a failure prints
  *
  *   Client           reads and writes keys and records each call
@@ -38,6 +40,9 @@
  *   LeaseHistory     records the lease calls, and checks that no lease ends early
  *   OutageCheck      checks that no lease ends late, and the limits of the expiry guard
  *   RaftInvariants   checks the rules of Raft on each message, step and restart
+ *   AnnouncementInvariants   checks when leaders announce an index and followers commit it
+ *   ReadProbe        checks that a leader's reads include what it has announced
+ *   RenewalInvariants   checks the proof of leadership behind forwarded renewals and expiries
  *   DamageInvariants checks that each mark, and the alarm CORRUPT, has a cause
  * </pre>
  *

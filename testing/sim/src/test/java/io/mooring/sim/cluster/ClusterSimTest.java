@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,12 @@ class ClusterSimTest {
           "lease renewed without faults",
           "large delete",
           "delete at a lagging member",
+          "commit by a follower",
+          "announcement never committed",
+          "announcement durable after its term",
+          "deadline without heartbeats",
+          "one kind of message lost",
+          "previous release",
           "lost",
           "doubled",
           "power loss",
@@ -82,7 +89,7 @@ class ClusterSimTest {
   @Test
   @Covers({
     "C1", "C2", "C3", "C4", "C5", "C6", "C7", "C8", "C9", "C10", "C11", "P1", "P2", "P3", "R8",
-    "R24", "R25", "R26", "F5", "F11", "F12"
+    "R24", "R25", "R26", "R34", "F5", "F11", "F12"
   })
   void promisesHoldWhateverGoesWrong() {
     simulate(FIRST_SEED, SEEDS, List.of());
@@ -95,12 +102,24 @@ class ClusterSimTest {
         .isPositive();
   }
 
-  /** This run ends with history, and with live data that exceeds half of the quota. */
+  /**
+   * Finds a run that ends with history, and with live data that exceeds half of the quota. The
+   * first seed had one when this was written, but most changes to a member alter all runs.
+   */
   @Test
   @Tag("gate")
   void anAlarmMayOutlastHistoryThatCannotClearIt() {
-    Run.Result result = Run.of(20_270_314, 15_000_000_000L, null, directory, () -> false);
-    assertThat(result.report().count(Linearizability.JUDGED)).isGreaterThan(100);
+    assertThat(
+            LongStream.range(170, 2_000)
+                .filter(ClusterSimTest::compactsUnderSmallestQuota)
+                .mapToObj(seed -> Run.of(seed, 15 * Settings.SECOND, null, directory, () -> false))
+                .anyMatch(result -> result.counts().containsKey("alarm outlasts history")))
+        .isTrue();
+  }
+
+  private static boolean compactsUnderSmallestQuota(long seed) {
+    Switches switches = Settings.random(new SplittableRandom(seed), null).switches();
+    return switches.compactionBySpace() && switches.quotaBytes() == Switches.MIN_QUOTA_BYTES;
   }
 
   /** Runs some seeds, and more until the demanded events have occurred. Returns what was judged. */

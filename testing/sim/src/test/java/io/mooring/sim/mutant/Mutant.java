@@ -29,16 +29,16 @@ enum Mutant {
       "a follower's request confirms its read although it and the leader are not a quorum",
       "R13|P1|P3",
       "raft.core.Leader",
-      "if (isQuorum && hasCommittedInTerm()) {",
+      "if (completesQuorum(request.from())) {",
       "if (hasCommittedInTerm()) {"),
   READ_CONFIRMED_BY_OTHER_REQUEST(
       "a follower's request also confirms the reads that are waiting at the leader",
       "R13|P1|P3",
       "raft.core.Leader",
-      "confirm(read, log.committedIndex());",
+      "confirm(read, readIndex());",
       """
-      confirm(read, log.committedIndex());
-      reads.acknowledged(request.from(), reads.begin(log.committedIndex(), true));
+      confirm(read, readIndex());
+      reads.acknowledged(request.from(), reads.begin(readIndex(), true));
       """),
   READ_BEFORE_FIRST_COMMIT(
       "a new leader answers reads before it has committed an entry of its term",
@@ -48,10 +48,10 @@ enum Mutant {
       "return true;"),
   READ_BEFORE_APPLY(
       "a read does not wait until the confirmed index is applied",
-      "P1|P3",
+      "R13|P1|P3",
       "raft.ReadQueue",
-      "first.index <= view.appliedIndex()",
-      "first.index <= view.appliedIndex() + 3"),
+      "index <= view.appliedIndex()",
+      "index <= view.appliedIndex() + 3"),
   LOCAL_READ(
       "default reads are answered as serializable ones",
       "P1|P3",
@@ -64,6 +64,18 @@ enum Mutant {
       "admission.Admission",
       "return currentView(loop, deadlineNs, LEADER_CHANGES).compose(this::judge);",
       "return judge(consensus.view());"),
+  LAG_LIMIT_IGNORED(
+      "a leader appends a delete that was checked against a view that is missing too much",
+      "M16",
+      "raft.core.Leader",
+      "return Refusal.STALE;",
+      ""),
+  LAG_LIMIT_SENT_DURING_UPGRADE(
+      "a follower relies on a lag limit that its leader of the previous release ignores",
+      "M16",
+      "raft.core.Follower",
+      "leaderChecksLagLimits = heartbeat.checksLagLimits();",
+      "leaderChecksLagLimits = true;"),
 
   // Votes and commits.
 
@@ -108,7 +120,7 @@ enum Mutant {
       "long durable = agreedIndex;"),
   HALF_QUORUM(
       "half of an even number of voters decide",
-      "R1|R7|R10",
+      "R1|R7|R10|R34",
       "raft.core.Quorum",
       "return members.length / 2 + 1;",
       "return (members.length + 1) / 2;"),
@@ -137,11 +149,110 @@ enum Mutant {
       "Math.min(append.commitIndex(), agreedIndex)",
       "Math.min(append.commitIndex(), log.lastIndex())"),
 
+  // Announcements.
+
+  ANNOUNCED_TO_LEARNER(
+      "a leader of three voters announces its durable index to a learner",
+      "R34",
+      "raft.core.Leader",
+      "&& completesQuorum(member)",
+      "&& hasCommittedInTerm() && raft.configuration().voters().size() == 3"),
+  ANNOUNCED_TO_MINORITY(
+      "a leader of four or more voters announces its durable index",
+      "R34",
+      "raft.core.Leader",
+      "&& completesQuorum(member)",
+      "&& hasCommittedInTerm() && raft.configuration().isVoter(member)"),
+  ANNOUNCED_BEFORE_FIRST_COMMIT(
+      "a new leader announces an index before it has committed an entry of its term",
+      "R34",
+      "raft.core.Leader",
+      "&& completesQuorum(member)",
+      "&& raft.quorum().reached(id -> id == raft.memberId() || id == member)"),
+  ANNOUNCED_DURING_CHANGE(
+      "a leader announces an index while a membership change is pending",
+      "R34",
+      "raft.core.Leader",
+      "&& !changeIsPending()",
+      ""),
+  ANNOUNCED_BEFORE_SYNC(
+      "a leader announces entries that are not durable on its disk",
+      "R34",
+      "raft.core.Leader",
+      "return announces ? log.persistedIndex() : 0;",
+      "return announces ? log.lastIndex() : 0;"),
+  ANNOUNCED_DURING_UPGRADE(
+      "a leader announces an index although a member does not accept announcements",
+      "R34",
+      "raft.core.Leader",
+      "&& allAcceptAnnouncements();",
+      "&& progress.get(member).acceptsAnnouncements();"),
+  ANNOUNCED_READ_INDEX_DURING_UPGRADE(
+      "a member of the previous release gets a read index that may never be committed",
+      "R34",
+      "raft.core.Leader",
+      "if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {",
+      "if (false) {"),
+  ANNOUNCEMENT_COMMITTED_BEFORE_SYNC(
+      "a follower commits announced entries that are not durable on its disk",
+      "R34",
+      "raft.core.Follower",
+      "raft.commit(Math.min(announcedIndex, durable));",
+      "raft.commit(Math.min(announcedIndex, agreedIndex));"),
+  ANNOUNCEMENT_COMMITTED_WITHOUT_COMPARING(
+      "a follower commits its own entries up to an announced index, although they may not match",
+      "R34|R7|R8|R9",
+      "raft.core.Follower",
+      "boolean held = log.holds(previous);",
+      """
+      raft.commit(Math.min(append.announcedIndex(), log.persistedIndex()));
+      boolean held = log.holds(previous);
+      """),
+  ANNOUNCEMENT_OUTLIVES_TERM(
+      "a follower keeps an announced index when its term changes",
+      "R34",
+      "raft.core.Follower",
+      """
+      @Override
+      public void endTurn() {
+      """,
+      """
+      private static final java.util.Map<Raft, Long> KEPT = new java.util.WeakHashMap<>();
+
+      @Override
+      public void endTurn() {
+        announcedIndex = KEPT.merge(raft, announcedIndex, Math::max);
+      """),
+  FOLLOWER_READ_IGNORES_ANNOUNCEMENT(
+      "a follower's read is confirmed at the commit index, below an announced index",
+      "R13|P1|P3",
+      "raft.core.Leader",
+      "confirm(read, readIndex());",
+      "confirm(read, log.committedIndex());"),
+  READ_ROUND_IGNORES_ANNOUNCEMENT(
+      "a round of heartbeats confirms reads at the commit index, below an announced index",
+      "R13|P1|P3",
+      "raft.core.Leader",
+      "reads.begin(readIndex(),",
+      "reads.begin(log.committedIndex(),"),
+  UNAPPLIED_IGNORES_ANNOUNCEMENT(
+      "a leader's unapplied entries omit those that it has only announced",
+      "R34|P20|L6",
+      "raft.core.Raft",
+      "role instanceof Leader leader ? leader.readIndex() : commitIndex()",
+      "commitIndex()"),
+  READ_BLOCKED_BY_LOST_ANNOUNCEMENT(
+      "a read keeps waiting for an announced index that is never committed",
+      "R34",
+      "raft.ReadQueue",
+      "|| term < view.appliedTerm()",
+      ""),
+
   // Members and snapshots.
 
   CONFIGURATION_APPLIED_LATE(
       "a change of the members counts for quorums only after the next change",
-      "R1|R10|R13",
+      "R1|R10|R13|R34",
       "raft.core.Raft",
       """
       configuration = next;
@@ -372,6 +483,47 @@ enum Mutant {
       """
       if (slot == DeadlineQueue.NOT_FOUND) {
         return 1;
+      """),
+  FORWARDED_RENEWAL_WITHOUT_QUORUM(
+      "a forwarded renewal confirms the leader although its sender and the leader are no quorum",
+      "R13",
+      "raft.core.Raft",
+      "&& leader.completesQuorum(followerId);",
+      "&& leader.hasCommittedInTerm();"),
+  FORWARDED_RENEWAL_OF_OTHER_TERM(
+      "a forwarded renewal confirms the leader whatever its term is",
+      "R13",
+      "lease.LeaseExpiry",
+      "long followerId, long term) {",
+      "long followerId, long ignored) { long term = consensus.status().term();"),
+  FORWARDED_RENEWAL_OVERLOOKS_GRANT(
+      "a forwarded renewal returns a TTL of 0 for a lease whose grant the leader has not applied",
+      "L6",
+      "lease.LeaseExpiry",
+      "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
+      """
+      Set<Long> affected = grantedOrRevoked(confirmation.unapplied);
+      affected.removeIf(id -> !consensus.view().leases().contains(id));
+      return tryServeUnaffected(request, affected);
+      """),
+  FORWARDED_RENEWAL_OVERLOOKS_REVOKE(
+      "a forwarded renewal succeeds for a lease whose revocation the leader has not applied",
+      "P20",
+      "lease.LeaseExpiry",
+      "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
+      """
+      Set<Long> affected = grantedOrRevoked(confirmation.unapplied);
+      affected.removeIf(id -> consensus.view().leases().contains(id));
+      return tryServeUnaffected(request, affected);
+      """),
+  FORWARDED_RENEWAL_ALLOWS_EXPIRY(
+      "a forwarded renewal counts as the proof of leadership that an expiry needs",
+      "R13|P18",
+      "lease.LeaseExpiry",
+      "return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));",
+      """
+      lessor.proven(request.requestedNs);
+      return tryServeUnaffected(request, grantedOrRevoked(confirmation.unapplied));
       """),
   LOCK_HELD(
       "the expiry guard holds the lease of a lock",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.testing.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,9 +44,15 @@ class MutantTest {
         .containsPattern("Repeat it: ./mooring sim --seed \\d+ --seeds 1 --seconds 15\\n$");
   }
 
-  /** All bugs, or only the first with {@code -Dvolume=short}. */
+  /**
+   * The bugs whose names contain a match of {@code -Dsim.bugs}, by default all. With {@code
+   * -Dvolume=short}, only the first of them.
+   */
   static Stream<Mutant> planted() {
-    return Stream.of(Mutant.values()).limit(Volume.of(1, Mutant.values().length));
+    Pattern names = Pattern.compile(System.getProperty("sim.bugs", ""));
+    return Stream.of(Mutant.values())
+        .filter(mutant -> names.matcher(mutant.name()).find())
+        .limit(Volume.of(1, Mutant.values().length));
   }
 
   @ParameterizedTest

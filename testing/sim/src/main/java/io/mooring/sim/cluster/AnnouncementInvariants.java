@@ -1,0 +1,142 @@
+package io.mooring.sim.cluster;
+
+import static io.mooring.sim.cluster.ReferenceStore.that;
+
+import io.mooring.machine.cluster.MemberTable;
+import io.mooring.raft.RaftStatus;
+import io.mooring.raft.core.Entry;
+import io.mooring.raft.core.EntryId;
+import io.mooring.raft.core.Message;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Checks each condition of R34: when a leader may announce an index, and when a follower may be the
+ * first to commit an entry. {@link RaftInvariants} passes on its observations.
+ */
+final class AnnouncementInvariants {
+
+  /** One in this many announced indexes gets a {@link ReadProbe}. */
+  private static final int PROBE_INTERVAL = 16;
+
+  private final RaftInvariants raft;
+  private final Map<Long, Term> terms = new HashMap<>();
+
+  /** What the leader of one term has sent and received. */
+  private static final class Term {
+    final Map<Long, Entry> commands = new HashMap<>();
+    long lastChangeIndex;
+    long announcedIndex;
+
+    /** The highest announced index that has reached each member. */
+    final Map<Long, Long> received = new HashMap<>();
+
+    /** Members that don't accept announcements, and whether the leader has read that yet. */
+    final Map<Long, Boolean> declined = new TreeMap<>();
+  }
+
+  AnnouncementInvariants(RaftInvariants raft) {
+    this.raft = raft;
+  }
+
+  private Term term(long number) {
+    return terms.computeIfAbsent(number, key -> new Term());
+  }
+
+  /** Returns the highest index that the leader of a term has announced to anyone. */
+  long announcedIndex(long term) {
+    return term(term).announcedIndex;
+  }
+
+  void sends(Incarnation leader, Message.AppendEntries append) {
+    Term term = term(append.term());
+    for (Entry entry : append.entries()) {
+      if (entry.kind() == Entry.Kind.CONFIG) {
+        term.lastChangeIndex = Math.max(term.lastChangeIndex, entry.index());
+      } else if (entry.kind() == Entry.Kind.COMMAND) {
+        term.commands.put(entry.index(), entry);
+      }
+    }
+    long index = append.announcedIndex();
+    if (index > 0) {
+      checkConditions(leader, append, term);
+    }
+    if (index > term.announcedIndex) {
+      leader.world.count("announcement");
+      term.announcedIndex = index;
+      Entry command = term.commands.get(index);
+      if (command != null && index % PROBE_INTERVAL == 0) {
+        new ReadProbe(leader, command).start();
+      }
+    }
+  }
+
+  private void checkConditions(Incarnation leader, Message.AppendEntries append, Term term) {
+    long index = append.announcedIndex();
+    that(
+        raft.isOfTerm(append.commitIndex(), append.term()),
+        () -> violation(append, "before the first commit of its term (R12)"));
+    that(
+        isDurable(leader, index, append.term()),
+        () -> violation(append, "although its disk ends at " + leader.log.last()));
+    that(
+        term.lastChangeIndex <= leader.apply.view().appliedIndex(),
+        () -> violation(append, "while the change at " + term.lastChangeIndex + " is pending"));
+    raft.quorum(
+        leader,
+        "R34 %s announces to member " + append.to(),
+        voter -> voter == append.from() || voter == append.to());
+    MemberTable members = leader.apply.view().members();
+    term.declined.forEach(
+        (member, known) ->
+            that(
+                !known || members.get(member) == null,
+                () -> violation(append, "although member " + member + " accepts none")));
+  }
+
+  private static String violation(Message.AppendEntries append, String reason) {
+    return "R34 member %d announces index %d to member %d %s"
+        .formatted(append.from(), append.announcedIndex(), append.to(), reason);
+  }
+
+  /** Observes a message that has just been added to a member's inbox. */
+  void arrived(Incarnation life, Message message) {
+    if (message instanceof Message.AppendEntries append) {
+      term(append.term()).received.merge(append.to(), append.announcedIndex(), Math::max);
+    } else if (message instanceof Message.Appended ack) {
+      recordSupport(life, ack, ack.acceptsAnnouncements());
+    } else if (message instanceof Message.ReadIndex read) {
+      recordSupport(life, read, read.acceptsAnnouncements());
+    }
+  }
+
+  private void recordSupport(Incarnation leader, Message message, boolean accepts) {
+    Map<Long, Boolean> declined = term(message.term()).declined;
+    if (accepts) {
+      declined.remove(message.from());
+    } else if (declined.putIfAbsent(message.from(), false) == null) {
+      leader.raftLoop.execute(() -> declined.replace(message.from(), true)); // after the inbox
+    }
+  }
+
+  /** Checks a follower that has committed an index before any other member. */
+  void commitsFirst(Incarnation follower, RaftStatus status) {
+    follower.world.count("commit by a follower");
+    long index = status.commitIndex();
+    that(
+        index <= term(status.term()).received.getOrDefault(follower.member.id, 0L),
+        () -> "R34 " + follower.member + " commits what its leader has not announced: " + status);
+    that(
+        isDurable(follower, index, status.term()),
+        () ->
+            "R34 %s commits index %d of term %d although its disk ends at %s"
+                .formatted(follower.member, index, status.term(), follower.log.last()));
+  }
+
+  /** Whether a disk matches the log of a term's leader up to an index, by log matching (R5). */
+  private static boolean isDurable(Incarnation life, long index, long term) {
+    EntryId last = life.log.last();
+    return last.term() == term && last.index() >= index;
+  }
+}

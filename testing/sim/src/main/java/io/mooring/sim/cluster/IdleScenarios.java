@@ -1,0 +1,138 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.ExpireLeases;
+import io.mooring.machine.View;
+import io.mooring.raft.core.Message;
+import io.mooring.sim.cluster.LeaseHistory.Granted;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Scripted faults for an idle cluster of three voters. Random faults rarely produce these
+ * schedules, and a workload hides their effects.
+ */
+final class IdleScenarios {
+
+  /** More than background tasks write during a scenario. */
+  private static final int ENTRIES = 30;
+
+  private static final int TTL_SECONDS = 2;
+
+  /** Enough for a write to the log, or a round of heartbeats. */
+  private static final long STEP_NS = 300 * Settings.MS;
+
+  private static final long TIMEOUT_NS = 30 * Settings.SECOND;
+
+  /** Has no effect (L5), and is accepted by a full store. */
+  private static final Command NO_OP =
+      Command.newBuilder().setExpireLeases(ExpireLeases.getDefaultInstance()).build();
+
+  private final World world;
+
+  IdleScenarios(World world) {
+    this.world = world;
+  }
+
+  void runOne() {
+    world.await("a leader", TIMEOUT_NS, () -> world.leader() != null);
+    Incarnation leader = life(Objects.requireNonNull(world.leader()));
+    switch (world.random.nextInt(3)) {
+      case 0 -> loseAnnouncedEntries(leader);
+      case 1 -> syncAnnouncedEntriesLate(leader);
+      default -> runOutWithoutHeartbeats();
+    }
+  }
+
+  /**
+   * Confirms reads at an announced index that is never committed, and checks that they don't block
+   * later reads (R34). Under load, the next leader's log would soon reach that index.
+   */
+  private void loseAnnouncedEntries(Incarnation leader) {
+    long term = leader.raft.status().term();
+    world.network.drop(Message.Kind.APPEND_ENTRIES);
+    propose(leader, ENTRIES);
+    var unused = readEverywhere();
+    world.run(STEP_NS);
+    depose(leader);
+    if (world.invariants.announcements.announcedIndex(term) > world.reference.last().index()) {
+      world.count("announcement never committed");
+    }
+    List<Future<View>> reads = readEverywhere();
+    world.await(
+        "reads resume after an announced index was lost (R34)",
+        TIMEOUT_NS,
+        () -> reads.stream().allMatch(Future::succeeded));
+  }
+
+  /**
+   * Lets announced entries become durable on the followers only after they have given up on the
+   * leader. The announcement must not count in the next term (R34).
+   */
+  private void syncAnnouncedEntriesLate(Incarnation leader) {
+    world.count("announcement durable after its term");
+    world.members().stream()
+        .filter(member -> member != leader.member)
+        .forEach(member -> life(member).hangDisk(3 * Settings.SECOND));
+    propose(leader, ENTRIES);
+    depose(leader);
+  }
+
+  /**
+   * Lets one lease run out while only the forwarded renewals of another confirm the leader. {@link
+   * RenewalInvariants} checks that it doesn't expire meanwhile.
+   */
+  private void runOutWithoutHeartbeats() {
+    List<Granted> leases = new ArrayList<>();
+    world.leases.grant(TTL_SECONDS, leases::add);
+    world.leases.grant(TTL_SECONDS, leases::add);
+    world.await("every call ends", TIMEOUT_NS, world.transport::isIdle);
+    if (leases.size() < 2) {
+      return; // the store is full
+    }
+    world.count("deadline without heartbeats");
+    world.network.drop(Message.Kind.HEARTBEAT_REPLY);
+    for (long ns = 0; ns < (TTL_SECONDS + 1) * Settings.SECOND; ns += STEP_NS) {
+      world.members().forEach(leases.get(0)::renew);
+      propose(life(world.anyMember()), 1); // its acknowledgements keep the quorum active
+    }
+    world.network.heal();
+  }
+
+  /** Proposes entries, and waits until the leader has announced them. */
+  private void propose(Incarnation through, int entries) {
+    for (int i = 0; i < entries; i++) {
+      // They time out before an election, or they would be proposed again.
+      var unused =
+          through.raft.propose(through.peerLoop, NO_OP, through.peerLoop.nowNs() + STEP_NS);
+    }
+    world.run(STEP_NS);
+  }
+
+  /** Partitions the leader until another has committed, and waits for all members to follow. */
+  private void depose(Incarnation leader) {
+    long term = leader.raft.status().term();
+    world.network.heal();
+    world.network.isolate(leader.member);
+    world.await("another leader", TIMEOUT_NS, () -> world.reference.last().term() > term);
+    world.network.heal();
+    world.await(
+        "members follow the new leader",
+        TIMEOUT_NS,
+        () ->
+            world.members().stream().allMatch(each -> life(each).raft.view().appliedTerm() > term));
+  }
+
+  private List<Future<View>> readEverywhere() {
+    return world.members().stream()
+        .map(IdleScenarios::life)
+        .map(life -> life.raft.linearizable(life.peerLoop, Long.MAX_VALUE))
+        .toList();
+  }
+
+  private static Incarnation life(Member member) {
+    return Objects.requireNonNull(member.life());
+  }
+}

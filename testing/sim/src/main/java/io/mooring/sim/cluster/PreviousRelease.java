@@ -1,0 +1,59 @@
+package io.mooring.sim.cluster;
+
+import io.mooring.raft.core.Message;
+import io.mooring.raft.core.ProposedEntry;
+
+/**
+ * Makes a process behave like one of the previous release, by clearing the fields that this release
+ * added, both in the messages that it sends and in those that it receives. It then neither
+ * announces nor commits an announced index (R34), and neither sends nor enforces a lag limit (M16).
+ * {@link SimulatedPeers} clears the term of its renewals.
+ *
+ * <p>The process still runs the current code, so its reads would survive an index that is never
+ * committed. {@link RaftInvariants} checks instead that it gets no such index.
+ */
+final class PreviousRelease {
+
+  private PreviousRelease() {}
+
+  /** Returns a message that a process sends or receives, without the fields it doesn't know. */
+  static Message filter(Incarnation life, Message message) {
+    if (!life.previousRelease) {
+      return message;
+    }
+    long from = message.from();
+    long to = message.to();
+    long term = message.term();
+    if (message instanceof Message.Appended ack) {
+      return new Message.Appended(from, to, term, ack.matchIndex(), false);
+    }
+    if (message instanceof Message.ReadIndex read) {
+      return new Message.ReadIndex(from, to, term, read.context(), false);
+    }
+    if (message instanceof Message.Heartbeat beat) {
+      return new Message.Heartbeat(from, to, term, beat.commitIndex(), beat.round(), false);
+    }
+    if (message instanceof Message.AppendEntries append) {
+      return new Message.AppendEntries(
+          from,
+          to,
+          term,
+          append.previous(),
+          append.entries(),
+          append.commitIndex(),
+          0,
+          append.commitOnly());
+    }
+    if (message instanceof Message.Propose propose) {
+      return new Message.Propose(
+          from,
+          to,
+          term,
+          propose.firstNumber(),
+          propose.payloads().stream()
+              .map(payload -> new ProposedEntry(payload.kind(), payload.data()))
+              .toList());
+    }
+    return message;
+  }
+}
