@@ -524,7 +524,7 @@ public final class InstanceRegistrar {
         leases.isLeader() && consensus.view().appliedIndex() >= status.lastIndex();
     Future<Boolean> renewed = renewLease(requester, leaseId);
     if (!hasAppliedAll) {
-      return catchUp(requester).compose(caughtUp -> renewed);
+      return Future.all(renewed, catchUp(requester)).compose(both -> renewed);
     }
     return renewed.compose(
         alive ->

@@ -15,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -270,6 +271,18 @@ class RoundTripsIT {
 
     assertThat(registry.call(JSON_REGISTER, json("2", "1h")).body())
         .contains(EtcdError.TIMEOUT.text());
+  }
+
+  @Test
+  void aHeartbeatWhoseRenewalFailsDoesNotWaitForItsRead() {
+    ok(JSON_REGISTER, json("1", "1h"));
+    registry.renewalsFail = true;
+    var heartbeat = registry.begin(JSON_RENEW, NAME);
+    registry.expect("renew read");
+    registry.release("renew");
+
+    assertThat(heartbeat.orTimeout(20, TimeUnit.SECONDS).join().body())
+        .contains(EtcdError.TOO_MANY_REQUESTS.text());
   }
 
   @Test
