@@ -24,16 +24,19 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The checks whose latest probe was silent, and what the {@link HoldPolicy} must know of them (G2).
+ * Tracks the checks whose latest probe got no response, and provides the input for {@link
+ * HoldPolicy} (G2).
  *
- * <p>A silent check <em>threatens</em> its instance, and that of a node each instance on the node.
- * A threatened instance is part of the {@link Loss} of its service, also for a while after it has
- * gone down. So no more than the share of a service goes down, through whichever checks. Confined
- * to the loop of the checks.
+ * <p>An unresponsive check puts its instance at risk; a node check puts every instance on the node
+ * at risk. Such an instance counts toward its service's {@link Loss}, and keeps counting for a
+ * while after it is marked down. This caps the fraction of a service that can be marked down,
+ * across all of its checks.
+ *
+ * <p>Confined to the health checks' event loop.
  */
 final class SilentChecks {
 
-  /** A service is counted again after this time, and not for each of its probes. */
+  /** Minimum interval between recounts of a service, which avoids recounting on every probe. */
   private static final long RECOUNT_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** The instances of nodes are looked up again after this time. */
