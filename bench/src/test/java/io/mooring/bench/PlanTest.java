@@ -80,7 +80,9 @@ class PlanTest {
 
     @Override
     public Duration duration(String text) {
-      return Duration.parse("PT" + text);
+      return text.endsWith("ms")
+          ? Duration.ofMillis(Long.parseLong(text.replace("ms", "")))
+          : Duration.parse("PT" + text);
     }
 
     @Override
