@@ -1,6 +1,6 @@
 package io.mooring.api.error;
 
-/** gRPC's status codes, by their numbers on the wire. */
+/** The gRPC status codes and their wire values. */
 public enum Code {
   CANCELLED(1),
   UNKNOWN(2),
@@ -25,7 +25,6 @@ public enum Code {
     this.number = number;
   }
 
-  /** The number on the wire. */
   public int number() {
     return number;
   }

@@ -1,8 +1,8 @@
 package io.mooring.api.error;
 
 /**
- * Every error with which etcd refuses a request, with its exact text and gRPC status
- * (api/v3rpc/rpctypes/error.go). Clients compare the whole text, so no character of it may change.
+ * Every error with which etcd rejects a request, with its exact text and gRPC status
+ * (api/v3rpc/rpctypes/error.go). Clients compare the whole text, so it must never change.
  */
 public enum EtcdError implements WireError {
   // Keys, ranges and transactions.
@@ -79,7 +79,7 @@ public enum EtcdError implements WireError {
       Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
   TRANSFER_TIMEOUT(Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
 
-  // Limits, timeouts and the state of the member.
+  // Limits, timeouts and member state.
   INVALID_CLIENT_VERSION(Code.INVALID_ARGUMENT, "etcdserver: invalid client api version"),
   REQUEST_TOO_LARGE(Code.INVALID_ARGUMENT, "etcdserver: request is too large"),
   NOT_CAPABLE(Code.FAILED_PRECONDITION, "etcdserver: not capable"),

@@ -6,19 +6,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Removes secrets from user input before an error, the log or a report repeats it. Input that may
- * be malformed goes through {@link #plainPart}, which keeps only what it recognizes as harmless.
+ * Redacts secrets from user input before it is echoed in an error, the server log or a report.
+ * Input that may be malformed goes through {@link #plainPart}, which keeps only what it recognizes
+ * as harmless.
  */
 public final class Secrets {
 
-  /** What stands in the place of a secret. */
+  /** The placeholder for a redacted secret. */
   public static final String HIDDEN = "...";
 
   private static final String SECRET_NAME =
       "(?:password|passwd|passphrase|secret|credentials?"
           + "|(?<!auth[-_])token|(?:secret|access|api)[-_.]?key)";
 
-  /** What a secret follows. A key in PEM form is often given in the place of its file. */
+  /**
+   * Matches the text that precedes a secret. This includes the PEM header, because users often pass
+   * a key's contents instead of its path.
+   */
   private static final Pattern BEFORE_SECRET =
       Pattern.compile("(?i)" + SECRET_NAME + " ?=|-user=[^:]{0,256}+:|-----BEGIN ");
 
@@ -37,7 +41,7 @@ public final class Secrets {
               + ("|:\\d{1,5}+(?=[/,]|\\z|" + BEFORE_NEXT_URL + ")|" + BEFORE_NEXT_URL)
               + ")*+");
 
-  /** A text that contains no flag, assignment, credentials or key. */
+  /** Matches text that contains no flag, assignment, credentials or key. */
   private static final Pattern SINGLE_VALUE =
       Pattern.compile(
           "(?!-\\D|.*(?: -\\S|---|BEGIN |\\p{Alnum}{65}))(?:[A-Za-z]:[\\\\/])?[^:=\\p{C}]*+");
@@ -47,8 +51,9 @@ public final class Secrets {
   private Secrets() {}
 
   /**
-   * Returns the start of a text as far as it consists of words, paths and addresses. Anything after
-   * the first other separator, such as a colon, an equals sign or a space, becomes {@link #HIDDEN}.
+   * Returns the leading part of {@code text} that consists of words, paths and addresses.
+   * Everything after the first other separator, such as a colon, an equals sign or a space, is
+   * replaced with {@link #HIDDEN}.
    */
   public static String plainPart(String text) {
     if (ABSOLUTE.matcher(text).lookingAt() && SINGLE_VALUE.matcher(text).matches()) {
@@ -78,8 +83,8 @@ public final class Secrets {
   }
 
   /**
-   * Removes URL credentials, keys, and everything after a name such as "password=". This is for
-   * valid options that a report must repeat in full; errors use {@link #plainPart}.
+   * Redacts URL credentials, keys, and everything after a name such as "password=". Use this for
+   * valid options that a report must show in full; errors use {@link #plainPart}.
    */
   public static String hide(String value) {
     Matcher secret = BEFORE_SECRET.matcher(value);
@@ -89,14 +94,14 @@ public final class Secrets {
     if (value.lastIndexOf(':', Math.min(at, end - 2)) < 0) {
       return value.substring(0, end) + rest;
     }
-    // A password may have any character, so the login ends only at the last @.
+    // A password may contain any character, so the credentials extend to the last @.
     Matcher scheme = BEFORE_LOGIN.matcher(value).region(0, end);
     return (scheme.lookingAt() ? scheme.group() : "")
         + HIDDEN
         + (at < end ? value.substring(at, end) + rest : "");
   }
 
-  /** Joins the words of a command line, without their secrets. */
+  /** Joins the arguments of a command line, with secrets redacted. */
   public static String hideInCommand(List<String> words) {
     StringJoiner line = new StringJoiner(" ");
     String previous = "";
@@ -115,8 +120,8 @@ public final class Secrets {
   }
 
   /**
-   * Whether a command line has an option for a user or a secret. A stray word in it may then be a
-   * password, or the part of one after a space.
+   * Returns whether a command line has a user or secret option. If so, a stray argument may be a
+   * password, or the part of a password that follows a space.
    */
   public static boolean hasLogin(List<String> words) {
     return words.stream()
@@ -125,9 +130,7 @@ public final class Secrets {
             name -> SECRET_OPTION.matcher(name).matches() || USER_OPTION.matcher(name).matches());
   }
 
-  /**
-   * Returns a whole message without keys and the logins of URLs, and keeps what it says of them.
-   */
+  /** Redacts PEM keys and URL credentials from a message and keeps the surrounding text. */
   public static String hideInMessage(String message) {
     return message
         .replaceAll("-----BEGIN [^:\"]*+", "-----BEGIN " + HIDDEN)

@@ -1,8 +1,8 @@
 package io.mooring.api.error;
 
 /**
- * An error as a client sees it: a text and a gRPC status. Nearly all errors are those of etcd
- * ({@link EtcdError}). The others contain details of one request ({@link TransportError}).
+ * An error as a client sees it: a text and a gRPC status. Nearly all errors are etcd's ({@link
+ * EtcdError}). The rest contain request-specific details ({@link TransportError}).
  */
 public sealed interface WireError permits EtcdError, TransportError {
 

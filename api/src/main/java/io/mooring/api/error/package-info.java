@@ -1,9 +1,10 @@
 /**
- * All errors that a client can receive, with their exact texts, and the exception that carries them
- * through futures. {@link io.mooring.api.error.Secrets} keeps passwords out of the texts.
+ * Defines every error that a client can receive, with its exact text, and the exception that
+ * carries it through futures. Start with {@link io.mooring.api.error.WireError}. {@link
+ * io.mooring.api.error.Secrets} keeps passwords out of error messages.
  *
- * <p>All types are immutable and safe on any thread. This package does not map errors to gRPC or
- * HTTP statuses; {@code io.mooring.net.grpc.StatusMapper} does.
+ * <p>All types are immutable and thread-safe. The mapping to gRPC and HTTP statuses is in {@code
+ * io.mooring.net.grpc.StatusMapper}.
  *
  * <p>Internal: not a supported API.
  */

@@ -4,8 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The invisible character with which programs on Windows begin a text file: editors in UTF-8, and
- * Windows PowerShell in UTF-16. It names the encoding, and is no part of the text.
+ * Handles the byte order mark (BOM) that Windows programs put at the start of a text file: editors
+ * in UTF-8, and Windows PowerShell in UTF-16. The BOM identifies the encoding and is not part of
+ * the text.
  */
 public final class ByteOrderMark {
 
@@ -14,13 +15,15 @@ public final class ByteOrderMark {
 
   private ByteOrderMark() {}
 
-  /** Returns whether bytes begin with the mark of UTF-16, in either byte order. */
+  /** Returns whether {@code bytes} starts with a UTF-16 BOM of either byte order. */
   public static boolean isUtf16(byte[] bytes) {
     int first = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
     return first == 0xfeff || first == 0xfffe;
   }
 
-  /** Returns a marked text in UTF-8 and without its mark, and any other bytes as they are. */
+  /**
+   * Converts text that has a BOM to UTF-8 without the BOM. Any other input is returned unchanged.
+   */
   public static byte[] remove(byte[] bytes) {
     if (isUtf16(bytes)) {
       return new String(bytes, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8);
@@ -31,9 +34,9 @@ public final class ByteOrderMark {
   }
 
   /**
-   * Returns the line that a shell has taken from a marked file, as with {@code $(cat FILE)}:
-   * without the mark, and without the carriage return that the shell leaves of the line's end. A
-   * text without a mark is returned as it is.
+   * Cleans up a line that a shell read from a file with a BOM, as in {@code $(cat FILE)}. Strips
+   * the BOM and the trailing carriage return that the shell leaves behind. Text without a BOM is
+   * returned unchanged.
    */
   public static String removeFromLine(String text) {
     if (!text.startsWith(MARK)) {

@@ -8,19 +8,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The user, file descriptors and terminal of this process. {@link ProcFs} is asked first: the JVM's
- * management classes take a tenth of the time of a start to load.
+ * Provides the user, file descriptors and terminal of this process. {@link ProcFs} is tried first,
+ * because loading the JVM's management classes takes a tenth of the startup time.
  */
 public final class CurrentProcess {
 
-  /** The bits of a file's mode that hold its type, and the type of a character device. */
+  /** The file type mask of a file mode, followed by the type value for a character device. */
   private static final int S_IFMT = 0xf000;
 
   private static final int S_IFCHR = 0x2000;
 
   private CurrentProcess() {}
 
-  /** Returns the user's id; {@link FileModes#NO_USER} on a system without such numbers. */
+  /** Returns the user ID, or {@link FileModes#NO_USER} on a system without numeric user IDs. */
   public static int userId() throws IOException {
     if (ProcFs.AVAILABLE) {
       return FileModes.ownerId(ProcFs.path("self"));
@@ -28,7 +28,7 @@ public final class CurrentProcess {
     return OperatingSystem.WINDOWS ? FileModes.NO_USER : (int) new UnixSystem().getUid();
   }
 
-  /** How many files and sockets it may open; {@link Integer#MAX_VALUE} without a known limit. */
+  /** Returns the limit on open files and sockets, or {@link Integer#MAX_VALUE} if none is known. */
   public static int descriptorLimit() {
     String name = "Max open files";
     for (String line : ProcFs.lines("self/limits")) {
@@ -46,7 +46,7 @@ public final class CurrentProcess {
     return count > 0 && count < Integer.MAX_VALUE ? (int) count : Integer.MAX_VALUE;
   }
 
-  /** Counts the open files and sockets; 0 if the system does not tell. */
+  /** Returns the number of open files and sockets, or 0 if the system does not report it. */
   public static int descriptorCount() {
     if (OperatingSystem.LINUX) {
       return ProcFs.list("self/fd").size();
@@ -57,10 +57,10 @@ public final class CurrentProcess {
   }
 
   /**
-   * Whether the standard input (0), output (1) or error (2) is a terminal. The JDK only tells
-   * whether both the input and the output are.
+   * Returns whether stdin (0), stdout (1) or stderr (2) is a terminal. The JDK only reports whether
+   * stdin and stdout both are.
    */
-  @SuppressWarnings("SystemConsoleNull") // where it is never null, the type of the file decides
+  @SuppressWarnings("SystemConsoleNull") // if it is never null, the file type decides
   public static boolean isTerminal(int descriptor) {
     try {
       String device = Files.readSymbolicLink(ProcFs.path("self/fd/" + descriptor)).toString();
@@ -70,7 +70,7 @@ public final class CurrentProcess {
     }
   }
 
-  /** On macOS: false for a file, a pipe or a socket. */
+  /** The macOS fallback: returns false for a regular file, a pipe or a socket. */
   private static boolean mayBeDevice(int descriptor) {
     try {
       int mode = (Integer) Files.getAttribute(Path.of("/dev/fd/" + descriptor), "unix:mode");

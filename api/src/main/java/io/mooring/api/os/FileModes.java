@@ -12,15 +12,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The permissions and owners of files. Windows has no modes: there a new file inherits the access
- * list of its directory, and no file counts as shared.
+ * Reads and sets file permissions and ownership. Windows has no file modes: a new file inherits its
+ * directory's ACL, and no file is considered shared.
  */
 public final class FileModes {
 
-  /** The id of the superuser. */
+  /** The superuser's ID. */
   public static final int ROOT = 0;
 
-  /** The id of every user on a system that does not number them. */
+  /** The ID of every user on a system without numeric user IDs. */
   public static final int NO_USER = -1;
 
   private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
@@ -29,33 +29,36 @@ public final class FileModes {
 
   private FileModes() {}
 
-  /** For a new file that only its owner may use. */
+  /** Returns the attributes for a new file that only its owner can access. */
   public static FileAttribute<?>[] privateFile() {
     return attributes(FILE);
   }
 
-  /** For a new directory that only its owner may use. */
+  /** Returns the attributes for a new directory that only its owner can access. */
   public static FileAttribute<?>[] privateDirectory() {
     return attributes(DIRECTORY);
   }
 
-  /** For a new file that its group may read, too. */
+  /** Returns the attributes for a new file that its group can also read. */
   public static FileAttribute<?>[] groupReadableFile() {
     return attributes(PosixFilePermissions.fromString("rw-r-----"));
   }
 
-  /** Makes a file private. One of another owner, used through its group, keeps its mode. */
+  /**
+   * Restricts a file to its owner. A file that belongs to another user and is accessed through its
+   * group keeps its mode.
+   */
   public static void makePrivate(Path file) throws IOException {
     if (!FILE.containsAll(mode(file))) {
       try {
         Files.setPosixFilePermissions(file, FILE);
       } catch (FileSystemException notOwner) {
-        // Opening the file fails if that matters.
+        // If this matters, opening the file will fail.
       }
     }
   }
 
-  /** Returns the mode of a directory, such as {@code rwxr-x---}, if it lets other users in. */
+  /** Returns a directory's mode, such as {@code rwxr-x---}, if it grants other users any access. */
   public static Optional<String> sharedMode(Path directory) throws IOException {
     Set<PosixFilePermission> mode = mode(directory);
     return DIRECTORY.containsAll(mode)
@@ -63,14 +66,14 @@ public final class FileModes {
         : Optional.of(PosixFilePermissions.toString(mode));
   }
 
-  /** Whether its group or all users may write to a file or directory. */
+  /** Returns whether a file or directory is group-writable or world-writable. */
   public static boolean isWritableByOthers(Path path) throws IOException {
     Set<PosixFilePermission> mode = mode(path);
     return mode.contains(PosixFilePermission.GROUP_WRITE)
         || mode.contains(PosixFilePermission.OTHERS_WRITE);
   }
 
-  /** Returns the id of the owner, or {@link #NO_USER}. */
+  /** Returns the owner's user ID, or {@link #NO_USER}. */
   public static int ownerId(Path path, LinkOption... options) throws IOException {
     return OperatingSystem.WINDOWS
         ? NO_USER

@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Renames, deletes and syncs. Callers keep to the rules of Windows, which are the strictest:
+ * Renames, deletes and syncs files. Callers follow the Windows rules, which are the strictest:
  *
  * <pre>
  *                                     rename it   replace it   delete it
@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  *   a directory with an open file     no          no           no
  * </pre>
  *
- * <p>There, virus scanners and indexers also open files for a moment, so a refusal is retried.
+ * <p>On Windows, virus scanners and indexers also open files briefly, so failed operations are
+ * retried.
  */
 public final class FileOps {
 
@@ -44,8 +45,8 @@ public final class FileOps {
   private FileOps() {}
 
   /**
-   * Makes creations, renames and deletions in a directory durable. Java cannot open a directory on
-   * Windows, where that is left to the journal of the file system.
+   * Makes file creations, renames and deletions in a directory durable. Java cannot open a
+   * directory on Windows, so there we rely on the file system's journal.
    */
   public static void syncDirectory(Path directory) throws IOException {
     if (hasView(directory, "posix")) {
@@ -55,7 +56,7 @@ public final class FileOps {
     }
   }
 
-  /** Renames atomically. A file that has the new name is replaced, and must not be open. */
+  /** Renames atomically. An existing target is replaced, and must not be open. */
   public static void rename(Path from, Path to) throws IOException {
     retry(RETRIES, () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
   }
@@ -65,12 +66,14 @@ public final class FileOps {
     retry(RETRIES, () -> Files.deleteIfExists(path));
   }
 
-  /** Deletes a directory and its content, without following links. */
+  /** Deletes a directory and its contents, without following links. */
   public static void deleteTree(Path directory) throws IOException {
     deleteTree(directory, () -> {});
   }
 
-  /** Deletes a directory with its lock file, which is held until the content is gone. */
+  /**
+   * Deletes a directory that contains a lock file, holding the lock until the contents are gone.
+   */
   public static void deleteTree(Path directory, Closeable lock) throws IOException {
     try (lock) {
       for (Path path : contentDeepestFirst(directory)) {
@@ -88,7 +91,10 @@ public final class FileOps {
     }
   }
 
-  /** Whether this user may create symbolic links in a directory; on Windows that is a privilege. */
+  /**
+   * Returns whether this user can create symbolic links in a directory, which requires a privilege
+   * on Windows.
+   */
   public static boolean canLinkIn(Path directory) throws IOException {
     if (!OperatingSystem.WINDOWS) {
       return true;
@@ -104,22 +110,22 @@ public final class FileOps {
     }
   }
 
-  /** Whether a file is known to have no other hard link. */
+  /** Returns whether a file is known to have exactly one hard link. */
   public static boolean hasOneName(Path file) throws IOException {
     return stat(file, "nlink").orElse(0) == 1;
   }
 
-  /** Returns the number of the device that holds a file, on a system that has such numbers. */
+  /** Returns a file's device number, if the system has device numbers. */
   public static OptionalLong device(Path path) throws IOException {
     return stat(path, "dev");
   }
 
-  /** Returns the number of a file on its device, on a system that has such numbers. */
+  /** Returns a file's inode number, if the system has inodes. */
   public static OptionalLong inode(Path path) throws IOException {
     return stat(path, "ino");
   }
 
-  /** Returns when a file's inode has last changed, since 1970, on a system that records it. */
+  /** Returns a file's inode change time (ctime) since the epoch, if the system records it. */
   public static OptionalLong changeTimeNs(Path path) throws IOException {
     return hasView(path, "unix")
         ? OptionalLong.of(

@@ -5,28 +5,33 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
-/** The system on which this process runs, described by what it does. */
+/** Describes the current operating system in terms of its capabilities. */
 public final class OperatingSystem {
 
-  /** For messages and reports, such as {@code Linux} or {@code Windows 11}. */
+  /** The name to show in messages and reports, such as {@code Linux} or {@code Windows 11}. */
   public static final String NAME = System.getProperty("os.name");
 
   static final boolean LINUX = NAME.equals("Linux");
   static final boolean WINDOWS = NAME.startsWith("Windows");
 
-  /** Whether a file becomes as large as its memory map. */
+  /** Whether mapping a file extends it to the size of the mapping. */
   public static final boolean EXTENDS_MAPPED_FILES = WINDOWS;
 
-  /** Whether the file of a native library can be deleted while the library is loaded. */
+  /** Whether a native library's file can be deleted while the library is loaded. */
   public static final boolean DELETES_LOADED_LIBRARIES = !WINDOWS;
 
-  /** Whether a socket may listen on a port that another has bound, if both have SO_REUSEADDR. */
+  /**
+   * Whether a socket can listen on a port that another socket has bound, if both set SO_REUSEADDR.
+   */
   public static final boolean SHARES_BOUND_PORTS = LINUX;
 
-  /** The input of a child process that gets none. */
+  /** The stdin for a child process that takes no input. */
   public static final File NULL_DEVICE = new File(WINDOWS ? "NUL" : "/dev/null");
 
-  /** The charset of file names in native code. On Windows it is what a library converts from. */
+  /**
+   * The charset for file names passed to native code. On Windows, this is the charset that native
+   * libraries convert from.
+   */
   public static final Charset PATH_CHARSET =
       WINDOWS
           ? StandardCharsets.UTF_8
@@ -37,18 +42,18 @@ public final class OperatingSystem {
   private static final int ERROR_HANDLE_DISK_FULL = 39;
   private static final int ERROR_DISK_FULL = 112;
 
-  /** The error numbers of a full disk, and of a user's full quota on it. */
+  /** The error numbers for a full disk and for an exceeded disk quota. */
   public static final Set<Integer> DISK_FULL_ERRORS =
       WINDOWS ? Set.of(ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL) : Set.of(ENOSPC, EDQUOT);
 
   private OperatingSystem() {}
 
-  /** Whether the C library of this process is musl, as in Alpine. Blocks. */
+  /** Returns whether this process uses musl as its C library, as on Alpine. Blocks. */
   public static boolean hasMusl() {
     return ProcFs.lines("self/maps").stream().anyMatch(line -> line.contains("/ld-musl-"));
   }
 
-  /** Returns the name of a program's file. */
+  /** Returns the file name of a program's executable. */
   public static String executable(String program) {
     return WINDOWS ? program + ".exe" : program;
   }

@@ -7,12 +7,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Linux's {@code /proc}. On other systems each of its files is missing. */
+/** Reads Linux's {@code /proc}. On other systems, every file appears to be missing. */
 public final class ProcFs {
 
   private static final Path ROOT = Path.of("/proc");
 
-  /** Whether there is one. On Windows that path would be a directory like any other. */
+  /** Whether procfs is available. On Windows, {@code /proc} could be an ordinary directory. */
   public static final boolean AVAILABLE =
       OperatingSystem.LINUX && Files.exists(ROOT.resolve("self"));
 
@@ -27,12 +27,12 @@ public final class ProcFs {
     return path;
   }
 
-  /** Reads a file. The names of threads and files in it may be any bytes. */
+  /** Reads a file as ISO 8859-1, because the thread and file names in it may be arbitrary bytes. */
   public static String read(String file) throws IOException {
     return Files.readString(path(file), StandardCharsets.ISO_8859_1);
   }
 
-  /** Returns the lines of a file; none if it cannot be read. */
+  /** Returns the lines of a file, or an empty list if it cannot be read. */
   public static List<String> lines(String file) {
     try {
       return read(file).lines().toList();
@@ -41,7 +41,7 @@ public final class ProcFs {
     }
   }
 
-  /** Returns the names in a directory; none if it cannot be read. */
+  /** Returns the names in a directory, or an empty list if it cannot be read. */
   public static List<String> list(String directory) {
     String[] names = AVAILABLE ? ROOT.resolve(directory).toFile().list() : null;
     return names == null ? List.of() : List.of(names);

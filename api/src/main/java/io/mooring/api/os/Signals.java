@@ -5,15 +5,15 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 
-/** What the process does at the signals that stop it. */
+/** Installs handlers for termination signals. */
 public final class Signals {
 
   private Signals() {}
 
   /**
-   * Lets these signals end the process with status 0. The JVM itself ends with 128 and the number
-   * of the signal, such as 143; systemd takes that for a failure, sends its alerts and may start
-   * the service again. Shutdown hooks run in both cases.
+   * Makes SIGTERM, SIGINT and SIGHUP exit the process with status 0. By default the JVM exits with
+   * 128 plus the signal number, such as 143, which systemd treats as a failure: it sends alerts and
+   * may restart the service. Shutdown hooks run either way.
    */
   public static void exitWithStatusZero() {
     for (String name : List.of("TERM", "INT", "HUP")) {
@@ -22,15 +22,18 @@ public final class Signals {
   }
 
   /**
-   * Runs an action at each Ctrl-C, in place of the exit. A shell starts the background jobs of a
-   * script without INT, so TERM does that, too.
+   * Runs {@code action} on every Ctrl-C instead of exiting. SIGTERM is handled the same way,
+   * because a shell starts a script's background jobs with SIGINT ignored.
    */
   public static void onStop(Runnable action) {
     handle("INT", action);
     handle("TERM", action);
   }
 
-  /** Only {@code sun.misc.Signal} can. No option of javac silences its warning about that class. */
+  /**
+   * Signal handling requires {@code sun.misc.Signal}. This uses reflection because no javac option
+   * suppresses the warning about that class.
+   */
   private static void handle(String name, Runnable action) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
@@ -48,7 +51,8 @@ public final class Signals {
               Proxy.newProxyInstance(
                   Signals.class.getClassLoader(), new Class<?>[] {handler}, run));
     } catch (InvocationTargetException e) {
-      // Windows has no HUP. With -Xrs the JVM handles no signals: they end the process at once.
+      // Windows has no SIGHUP. With -Xrs the JVM handles no signals, and they terminate the process
+      // immediately.
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the module jdk.unsupported is missing", e);
     }

@@ -16,19 +16,24 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A private directory that is deleted with its process. A process that is killed leaves its
- * directory behind; the next one that uses the same prefix deletes it. A directory in use has a
- * lock on its file {@code LOCK}. Process ids would not do, since containers can share a temporary
- * directory without sharing process ids.
+ * A private directory that is deleted when its process is done with it. A killed process leaves its
+ * directory behind, and the next process that uses the same prefix deletes it. A lock on the file
+ * {@code LOCK} marks a directory as in use. Process IDs would not work for this, because containers
+ * can share a temporary directory without sharing a PID namespace.
  */
 public final class TemporaryDirectory implements AutoCloseable {
 
   private static final String LOCK = "LOCK";
 
-  /** A younger directory without LOCK is still being created by another process. */
+  /**
+   * A directory without LOCK that is younger than this is still being created by another process.
+   */
   private static final Duration CREATION = Duration.ofMinutes(1);
 
-  /** The names that this process holds. Closing any channel of a LOCK would release its lock. */
+  /**
+   * The names of the directories that this process owns. Cleanup skips them, because closing any
+   * channel to a LOCK file would release its lock.
+   */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
   private final Path path;
@@ -39,14 +44,14 @@ public final class TemporaryDirectory implements AutoCloseable {
     this.lock = lock;
   }
 
-  /** Creates a directory below {@code java.io.tmpdir}, as {@link #create(Path, String)} does. */
+  /** Creates a directory under {@code java.io.tmpdir}; see {@link #create(Path, String)}. */
   public static TemporaryDirectory create(String prefix) throws IOException {
     return create(Path.of(System.getProperty("java.io.tmpdir")), prefix);
   }
 
   /**
-   * Creates an empty directory of mode 0700 with a random name, and deletes the directories with
-   * the same prefix that killed processes of this user have left.
+   * Creates an empty directory with mode 0700 and a random name. Also deletes directories with the
+   * same prefix that this user's killed processes left behind.
    */
   public static TemporaryDirectory create(Path parent, String prefix) throws IOException {
     Path path = Files.createTempDirectory(parent.toAbsolutePath(), prefix);
@@ -55,13 +60,13 @@ public final class TemporaryDirectory implements AutoCloseable {
     FileChannel lock =
         FileChannel.open(unlocked, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     lock.lock();
-    // The rename comes after the lock: LOCK never exists unlocked while this process lives.
+    // Lock before renaming, so that LOCK never exists unlocked while this process is alive.
     Files.move(unlocked, path.resolve(LOCK));
     deleteLeftBehind(path, prefix);
     return new TemporaryDirectory(path, lock);
   }
 
-  /** The directory, absolute. */
+  /** Returns the directory's absolute path. */
   public Path path() {
     return path;
   }
@@ -72,7 +77,10 @@ public final class TemporaryDirectory implements AutoCloseable {
     return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
   }
 
-  /** Deletes the directory and its content. What is still in use is left to a later process. */
+  /**
+   * Deletes the directory and its contents. Files still in use are left for a later process to
+   * delete.
+   */
   @Override
   public void close() throws IOException {
     try {
@@ -82,7 +90,7 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
   }
 
-  /** Directories that cannot be deleted are left to a later start; this one goes on. */
+  /** Best effort: a directory that cannot be deleted is left for a later process. */
   private static void deleteLeftBehind(Path own, String prefix) {
     try (DirectoryStream<Path> found =
         Files.newDirectoryStream(own.resolveSibling("."), prefix + "*")) {
@@ -92,7 +100,7 @@ public final class TemporaryDirectory implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // The parent may be written, but not listed.
+      // The parent directory is writable but cannot be listed.
     }
   }
 
@@ -104,7 +112,7 @@ public final class TemporaryDirectory implements AutoCloseable {
         delete(other, () -> {});
       }
     } catch (IOException e) {
-      // Another process deletes it, too, or has loaded a library in it.
+      // Another process is also deleting it, or has loaded a library from it.
     }
   }
 
@@ -122,7 +130,10 @@ public final class TemporaryDirectory implements AutoCloseable {
     }
   }
 
-  /** Without the retries of {@link FileOps}: a start would wait in vain for each loaded library. */
+  /**
+   * Bypasses the retries in {@link FileOps}, which would delay startup in vain for every loaded
+   * library.
+   */
   private static void delete(Path directory, Closeable lock) throws IOException {
     try (lock) {
       for (Path file : FileOps.contentDeepestFirst(directory)) {

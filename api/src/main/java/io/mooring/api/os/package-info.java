@@ -1,10 +1,11 @@
 /**
- * What differs between Linux, macOS and Windows: file modes, renaming and deleting, signals, the
- * marks in text files, and what a process can find out about itself. Other packages ask for a
- * capability here, and never for the name of the system. It is in this module because engines,
- * member and client all need it.
+ * Hides the differences between Linux, macOS and Windows: file modes, renames and deletes, signals,
+ * byte order marks, and process information. Start with {@link io.mooring.api.os.OperatingSystem}.
+ * Other packages test for a capability here, never for the name of the operating system. The
+ * package is in this module because the engines, the server and the client all need it.
  *
- * <p>Any thread; most methods block. {@code docs/reference/platforms.md} has the weaker guarantees.
+ * <p>Methods may be called on any thread, and most of them block. {@code
+ * docs/reference/platforms.md} lists the guarantees that are weaker on some platforms.
  *
  * <p>Internal: not a supported API.
  */

@@ -1,17 +1,18 @@
 package io.mooring.api.storage;
 
 /**
- * A cursor over changes in revision order. For a tombstone, only the key and the revision have a
- * meaning.
+ * A cursor over changes in revision order. For a tombstone, only the key and the revision are
+ * meaningful.
  */
 public interface ChangeCursor extends VersionCursor {
 
-  /** Whether this change deleted the key; its payload is then empty. */
+  /** Returns whether this change deleted the key, in which case its payload is empty. */
   boolean tombstone();
 
   /**
-   * The bytes of key and payload of the version that this change replaces or deletes; 0 if it
-   * creates its key. An engine that would have to read that version returns -1, as by default.
+   * Returns the size in bytes of the key and payload of the version that this change replaces or
+   * deletes, or 0 if the change creates the key. An engine that would have to read that version
+   * returns -1, which is the default.
    */
   default long replacedBytes() {
     return -1;

@@ -7,22 +7,23 @@ import java.util.Optional;
 /**
  * The settings with which an engine is opened.
  *
- * <p>Later releases may add components, and keep every constructor. Create one with {@link #of} and
- * the {@code with} methods, and read it by its accessors, not by a record pattern.
+ * <p>Later releases may add components, but will keep every constructor. Create an instance with
+ * {@link #of} and the {@code with} methods, and read it through its accessors rather than a record
+ * pattern.
  *
  * @param directory an existing directory that only this engine writes to
- * @param listener receives reports of durability, reclaimed revisions and faults
- * @param pins revisions that must stay readable
- * @param cacheBytes limit of all caches of the engine together, on and off the heap
- * @param maxBacklogBytes limit of committed bytes that are not durable yet; a commit beyond it
- *     waits
- * @param maxBacklogEntries limit of applied log entries that are not durable yet; a commit beyond
- *     it waits
- * @param heapBytes the heap that the whole member may use: that of the JVM, or the budget of an
- *     embedded member. An engine takes its shares from this, not from {@link Runtime#maxMemory}
- * @param syncs false if the user has given up durability at a power failure; the engine may then
- *     skip its sync calls
- * @param options the values of the engine's own settings by name; read them with {@link #option}
+ * @param listener notified of durable commits, reclaimed revisions and failures
+ * @param pins the revisions that must stay readable
+ * @param cacheBytes the limit on the total size of the engine's caches, on and off the heap
+ * @param maxBacklogBytes the limit on committed bytes that are not yet durable; a commit that
+ *     exceeds it waits
+ * @param maxBacklogEntries the limit on applied log entries that are not yet durable; a commit that
+ *     exceeds it waits
+ * @param heapBytes the heap that the whole member may use: the JVM's heap, or an embedded member's
+ *     budget. An engine sizes itself from this, not from {@link Runtime#maxMemory}
+ * @param syncs false if the user has opted out of durability across power failures, in which case
+ *     the engine may skip its sync calls
+ * @param options the values of the engine-specific options, by name; read them with {@link #option}
  */
 public record EngineConfig(
     Path directory,
@@ -36,21 +37,21 @@ public record EngineConfig(
     Map<String, String> options) {
 
   /**
-   * 64 MiB. Together with {@link #DEFAULT_MAX_BACKLOG_ENTRIES} it limits how much log a start
-   * replays.
+   * 64 MiB. Together with {@link #DEFAULT_MAX_BACKLOG_ENTRIES}, this limits how much of the Raft
+   * log is replayed at startup.
    */
   public static final long DEFAULT_MAX_BACKLOG_BYTES = 64L << 20;
 
   /** 100,000 entries; see {@link #DEFAULT_MAX_BACKLOG_BYTES}. */
   public static final long DEFAULT_MAX_BACKLOG_ENTRIES = 100_000;
 
-  /** The backlog is on the heap, and takes at most one part in so many. */
+  /** The backlog is on the heap, and is limited to the heap size divided by this number. */
   private static final int BACKLOG_HEAP_PART = 8;
 
-  /** The caches of a store of up to 4 GiB, unless the heap is small. */
+  /** The cache size for a store of up to 4 GiB, unless the heap is small. */
   private static final long USUAL_CACHE_BYTES = 256L << 20;
 
-  /** RocksDB's write buffers are a part of its cache, and cannot be much smaller. */
+  /** RocksDB's write buffers count toward its cache, and cannot be much smaller than this. */
   private static final long MIN_CACHE_BYTES = 64L << 20;
 
   private static final int CACHE_STORE_PART = 16;
@@ -61,7 +62,7 @@ public record EngineConfig(
     options = Map.copyOf(options);
   }
 
-  /** A configuration with the whole heap of this JVM, with syncs and without options. */
+  /** Creates a configuration with this JVM's whole heap, syncs enabled and no options. */
   public EngineConfig(
       Path directory,
       EngineListener listener,
@@ -81,15 +82,15 @@ public record EngineConfig(
         Map.of());
   }
 
-  /** A configuration for a small store. */
+  /** Returns a configuration for a small store. */
   public static EngineConfig of(Path directory, EngineListener listener, PinRegistry pins) {
     return of(directory, listener, pins, 0);
   }
 
   /**
-   * A configuration whose limits follow the heap and the size of the store.
+   * Returns a configuration whose limits are derived from the JVM's heap and the store size.
    *
-   * @param storeBytes approximate size of the data that the engine has, or is about to load
+   * @param storeBytes the approximate size of the data that the engine contains or is about to load
    */
   public static EngineConfig of(
       Path directory, EngineListener listener, PinRegistry pins, long storeBytes) {
@@ -97,9 +98,9 @@ public record EngineConfig(
   }
 
   /**
-   * A configuration whose limits follow a budget of heap and the size of the store.
+   * Returns a configuration whose limits are derived from a heap budget and the store size.
    *
-   * @param storeBytes approximate size of the data that the engine has, or is about to load
+   * @param storeBytes the approximate size of the data that the engine contains or is about to load
    * @param heapBytes the heap that the whole member may use
    */
   public static EngineConfig of(
@@ -116,12 +117,12 @@ public record EngineConfig(
         Map.of());
   }
 
-  /** Returns this configuration with another value of {@link #syncs}. */
+  /** Returns a copy with the given value for {@link #syncs}. */
   public EngineConfig withSyncs(boolean syncs) {
     return with(syncs, options);
   }
 
-  /** Returns this configuration with other {@link #options}. */
+  /** Returns a copy with the given {@link #options}. */
   public EngineConfig withOptions(Map<String, String> options) {
     return with(syncs, options);
   }
@@ -140,18 +141,19 @@ public record EngineConfig(
   }
 
   /**
-   * Returns the value of an option; empty if the user has not set it.
+   * Returns the value of an option, or empty if the user has not set it.
    *
-   * @throws IllegalArgumentException if the value is not valid, which a member has ruled out for
-   *     all {@link EngineProvider#supportedOptions}
+   * @throws IllegalArgumentException if the value is invalid. A member validates all {@link
+   *     EngineProvider#supportedOptions} beforehand, so this cannot happen for those
    */
   public <T> Optional<T> option(EngineOption<T> option) {
     return Optional.ofNullable(options.get(option.name())).map(option::parse);
   }
 
   /**
-   * The heap stands for the memory that the member may use: the JVM derives it from the machine or
-   * the container's limit. A small store gets no more on a large machine, since caches fill up.
+   * The heap size is a proxy for the member's available memory, because the JVM derives it from the
+   * machine's RAM or the container limit. A small store does not get a larger cache on a large
+   * machine, because caches eventually fill whatever they are given.
    */
   static long cacheBytesFor(long storeBytes, long heapBytes) {
     long wanted = Math.max(USUAL_CACHE_BYTES, storeBytes / CACHE_STORE_PART);

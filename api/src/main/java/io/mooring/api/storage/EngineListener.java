@@ -1,28 +1,34 @@
 package io.mooring.api.storage;
 
 /**
- * Receives reports of an engine, on the engine's own threads. An implementation must return
- * quickly: it hands the report to its own thread.
+ * Receives notifications from an engine, on the engine's own threads. Implementations must return
+ * quickly, handing any work off to another thread.
  */
 public interface EngineListener {
 
-  /** A crash would keep all commits up to this applied index. The value only rises. */
+  /**
+   * Reports that all commits up to this applied index would survive a crash. The value only
+   * increases.
+   */
   default void durable(long appliedIndex) {}
 
-  /** Everything below this compact revision is physically removed. The value only rises. */
+  /**
+   * Reports that everything below this compact revision has been physically removed. The value only
+   * increases.
+   */
   default void reclaimed(long revision) {}
 
   /**
-   * The background writer finished one transaction, including its sync. {@link MvccEngine#maintain}
-   * may have work now.
+   * Reports that the background writer has finished a transaction, including its sync. {@link
+   * MvccEngine#maintain} may now have work to do.
    *
-   * @param tookNs duration of the transaction in nanoseconds
+   * @param tookNs the duration of the transaction in nanoseconds
    */
   default void wrote(long tookNs) {}
 
   /**
-   * A background thread of the engine met a fault that it cannot recover from; the member must
-   * stop. Called at most once.
+   * Reports that one of the engine's background threads hit an unrecoverable failure, so the member
+   * must stop. Called at most once.
    */
   void failed(EngineException cause);
 }

@@ -10,11 +10,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A setting of one engine, which users give as {@code --engine-option name=value}.
+ * An engine-specific setting, which users pass as {@code --engine-option name=value}.
  *
  * <p>A provider declares its options in {@link EngineProvider#supportedOptions} and reads them with
- * {@link EngineConfig#option}. A member checks all names and values before it touches its data
- * directory, so an engine is opened with valid ones only. Immutable.
+ * {@link EngineConfig#option}. A member validates all names and values before it touches its data
+ * directory, so an engine is only opened with valid options. Immutable.
  *
  * @param <T> the type of the value
  */
@@ -41,18 +41,18 @@ public final class EngineOption<T> {
   /**
    * Creates an option of any type.
    *
-   * @param name a lower-case letter, followed by such letters, digits and hyphens
-   * @param description one line for users, which should name the default
-   * @param parser reads a value without side effects. It refuses one with an {@link
-   *     IllegalArgumentException} whose message is the rule, such as {@code must be a URL}
-   * @throws IllegalArgumentException if the name is not valid
+   * @param name a lowercase letter followed by lowercase letters, digits and hyphens
+   * @param description a one-line description for users, which should state the default
+   * @param parser parses a value without side effects. It rejects an invalid value with an {@link
+   *     IllegalArgumentException} whose message states the rule, such as {@code must be a URL}
+   * @throws IllegalArgumentException if the name is invalid
    */
   public static <T> EngineOption<T> of(
       String name, String description, Function<String, T> parser) {
     return new EngineOption<>(name, description, parser);
   }
 
-  /** Creates an option for a whole number from {@code min} to {@code max}; see {@link #of}. */
+  /** Creates an option for an integer from {@code min} to {@code max}; see {@link #of}. */
   public static EngineOption<Long> number(String name, String description, long min, long max) {
     return of(
         name,
@@ -66,8 +66,8 @@ public final class EngineOption<T> {
   }
 
   /**
-   * Creates an option for {@code min} to {@code max} bytes, which users may write with a unit, such
-   * as {@code 512MiB}; see {@link #of}.
+   * Creates an option for a size from {@code min} to {@code max} bytes, which users may write with
+   * a unit, such as {@code 512MiB}; see {@link #of}.
    */
   public static EngineOption<Long> bytes(String name, String description, long min, long max) {
     return of(
@@ -92,8 +92,8 @@ public final class EngineOption<T> {
   }
 
   /**
-   * Creates an option for one of several words; see {@link #of}. Users may write them in any case,
-   * and the engine gets them as they are spelled here.
+   * Creates an option that takes one of several words; see {@link #of}. Matching is
+   * case-insensitive, and the engine receives the word as it is spelled here.
    */
   public static EngineOption<String> oneOf(String name, String description, String... words) {
     List<String> allowed = List.of(words);
@@ -124,20 +124,21 @@ public final class EngineOption<T> {
         : "%s%ciB".formatted(bytes >> (10 * power), UNITS.charAt(power - 1));
   }
 
-  /** The name before the equals sign. */
+  /** Returns the option's name, which is the part before the equals sign. */
   public String name() {
     return name;
   }
 
-  /** One line for users. */
+  /** Returns the one-line description for users. */
   public String description() {
     return description;
   }
 
   /**
-   * Reads a value.
+   * Parses a value.
    *
-   * @throws IllegalArgumentException with the rule that the text breaks
+   * @throws IllegalArgumentException if the text is invalid; the message states the rule that it
+   *     violates
    */
   public T parse(String text) {
     return parser.apply(text);

@@ -1,25 +1,25 @@
 package io.mooring.api.storage;
 
 /**
- * Statistics of an engine, for operators and for the alarm NOSPACE.
+ * Engine statistics, for operators and for the NOSPACE alarm.
  *
- * <p>Later releases may add components, and keep every constructor. Read it by its accessors, not
- * by a record pattern.
+ * <p>Later releases may add components, but will keep every constructor. Read an instance through
+ * its accessors rather than a record pattern.
  *
- * @param diskBytes bytes allocated on disk, 0 for none
- * @param diskBytesInUse the part of them that holds live pages or files
- * @param diskGrowthBytes by how much the files may grow until everything committed is written and
- *     merged; negative when they have free room for more
- * @param heapBytes estimate of the heap that the engine uses
- * @param backlogEntries commits that the background writer has not made durable
- * @param backlogBytes size of those commits
- * @param removedVersions versions that compaction has removed since the engine was opened,
- *     tombstones included
- * @param openSnapshots snapshots that are not closed yet
- * @param diskBytesScattered the part of the free space inside the files that a large value cannot
- *     use, because it is in small pieces; {@code diskGrowthBytes} counts it as free
- * @param maxDiskBytes the size beyond which the files cannot grow on any disk; {@link
- *     Long#MAX_VALUE} for no limit. A member treats it like the end of a disk
+ * @param diskBytes the bytes allocated on disk, or 0 if there are none
+ * @param diskBytesInUse the part of {@code diskBytes} that contains live pages or files
+ * @param diskGrowthBytes how much the files may grow before all committed data is written and
+ *     merged; negative if they have free space to spare
+ * @param heapBytes the engine's estimated heap usage
+ * @param backlogEntries the number of commits that the background writer has not yet made durable
+ * @param backlogBytes the size of those commits
+ * @param removedVersions the number of versions, including tombstones, that compaction has removed
+ *     since the engine was opened
+ * @param openSnapshots the number of snapshots that have not been closed
+ * @param diskBytesScattered the free space inside the files that is too fragmented for large
+ *     values; {@code diskGrowthBytes} counts it as free
+ * @param maxDiskBytes the maximum size of the files regardless of the disk, or {@link
+ *     Long#MAX_VALUE} for no limit. A member treats reaching it like a full disk
  */
 public record EngineStats(
     long diskBytes,
@@ -33,7 +33,10 @@ public record EngineStats(
     long diskBytesScattered,
     long maxDiskBytes) {
 
-  /** Statistics of an engine that can use all its free space, and that only the disk limits. */
+  /**
+   * Creates statistics for an engine that can use all of its free space and is limited only by the
+   * disk.
+   */
   public EngineStats(
       long diskBytes,
       long diskBytesInUse,

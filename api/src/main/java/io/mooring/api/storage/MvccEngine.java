@@ -1,81 +1,86 @@
 package io.mooring.api.storage;
 
 /**
- * A multi-version store. It answers three questions: the value of a key at a revision, the keys of
- * a range at a revision, and the changes since a revision.
+ * A multi-version store. It supports three queries: the value of a key at a revision, the keys in a
+ * range at a revision, and the changes since a revision.
  *
- * <p>Threads: {@link #begin}, the batch, {@link #maintain} and {@link #close} belong to the apply
- * thread; all other methods may be called by any thread. Errors are {@link EngineException}s. A
- * fault that concerns stored data is also reported to {@link EngineListener#failed}; from then on
- * the engine refuses writes.
+ * <p>Only the apply thread calls {@link #begin}, {@link #maintain}, {@link #close} and the batch's
+ * methods. All other methods may be called on any thread. Errors are thrown as {@link
+ * EngineException}. A failure that affects stored data is also reported to {@link
+ * EngineListener#failed}, after which the engine rejects writes.
  */
 public interface MvccEngine extends AutoCloseable {
 
-  /** The name of the engine's provider. */
+  /** Returns the name of the engine's provider. */
   String name();
 
-  /** The engine that stores the data: this one, unless it is a layer over another. */
+  /**
+   * Returns the engine that actually stores the data, which is this one unless it wraps another.
+   */
   default MvccEngine base() {
     return this;
   }
 
-  /** The state of the newest commit. */
+  /** Returns the state as of the latest commit. */
   EngineState state();
 
-  /** Applied index of the newest commit that a crash now would keep. Never blocks. */
+  /** Returns the applied index of the latest commit that would survive a crash. Never blocks. */
   long durableIndex();
 
   /**
-   * The applied index from which a start may have to replay the log if the newest durable state
-   * turns out to be damaged. The log must keep all entries above it. Never above {@link
-   * #durableIndex}; never blocks.
+   * Returns the applied index from which startup may have to replay the Raft log if the latest
+   * durable state turns out to be corrupt. The log must retain all entries above it. Never exceeds
+   * {@link #durableIndex}, and never blocks.
    */
   default long fallbackIndex() {
     return durableIndex();
   }
 
   /**
-   * Opens a write batch. There is only one at a time: commit or discard it before the next {@code
-   * begin}.
+   * Opens a write batch. Only one may be open at a time, so commit or discard it before calling
+   * {@code begin} again.
    */
   WriteBatch begin();
 
-  /** Opens a read view of the newest commit. */
+  /** Opens a read view of the latest commit. */
   Snapshot snapshot();
 
   /**
-   * Reads a key from heap memory only. It touches no disk page and waits for no other thread, so
-   * event loops may call it.
+   * Looks up a key in heap memory only. This touches no disk page and waits for no other thread, so
+   * it is safe to call on an event loop.
    *
    * @param atRevision a main revision from the compact revision up to {@code state().revision()}
-   * @return the version, or {@link Peek#UNKNOWN} when only a snapshot can tell
+   * @return the version, or {@link Peek#UNKNOWN} if the key has to be read from a snapshot
    */
   Peek peek(byte[] key, long atRevision);
 
-  /** Whether snapshots read heap memory only, so that bounded reads may run on event loops. */
+  /**
+   * Returns whether snapshots read only heap memory, in which case bounded reads may run on event
+   * loops.
+   */
   boolean heapResident();
 
   /**
-   * Does a bounded part (a few milliseconds) of the maintenance that this engine leaves to the
-   * apply thread, such as reclaiming compacted versions.
+   * Performs a bounded amount (a few milliseconds) of the maintenance that this engine leaves to
+   * the apply thread, such as reclaiming compacted versions.
    *
-   * @return whether more work is waiting
+   * @return whether more work remains
    */
   boolean maintain();
 
   /**
-   * Whether reads of single keys often wait for the disk at present. A member then reads keys on
-   * many threads at once: those of gets, and those that its next batches need. Any thread; never
-   * blocks, and must be cheap.
+   * Returns whether single-key reads currently wait for the disk often. If so, a member reads keys
+   * on many threads in parallel, both to serve gets and to prefetch for upcoming batches. May be
+   * called on any thread. Never blocks, and must be cheap.
    */
   default boolean isCold() {
     return false;
   }
 
   /**
-   * Counts the reads of write batches that probably waited for the disk.
+   * Returns the number of write batch reads that probably waited for the disk.
    *
-   * @deprecated a member does not call it; override {@link #isCold}
+   * @deprecated members do not call this method; override {@link #isCold} instead
    */
   @Deprecated
   default long coldReads() {
@@ -83,9 +88,10 @@ public interface MvccEngine extends AutoCloseable {
   }
 
   /**
-   * Tells what a delete costs on a disk that is nearly full. A member assumes that replacing or
-   * deleting a version first copies its value, if the version is below both the compact revision
-   * and the revision returned here. Any thread; never blocks.
+   * Returns the revision below which the engine may copy values, which determines what a delete
+   * costs on a nearly full disk. A member assumes that replacing or deleting a version first copies
+   * its value if the version is below both this revision and the compact revision. May be called on
+   * any thread. Never blocks.
    *
    * @return 0 if the engine never copies values
    */
@@ -93,56 +99,60 @@ public interface MvccEngine extends AutoCloseable {
     return heapResident() ? 0 : Long.MAX_VALUE;
   }
 
-  /** The compact revision below which everything is physically removed; -1 when never compacted. */
+  /**
+   * Returns the compact revision below which everything has been physically removed, or -1 if the
+   * store has never been compacted.
+   */
   long reclaimedRevision();
 
   /**
    * Blocks until all commits made so far are durable.
    *
-   * @return the applied index that is durable now
+   * @return the applied index that is now durable
    */
   long sync();
 
   /**
-   * Gives back disk space that deleted data takes, as far as that needs little space itself. Called
-   * from time to time while the disk is short of space. Any thread; blocks.
+   * Frees the disk space used by deleted data, to the extent that doing so needs little additional
+   * space. Called periodically while disk space is low. May be called on any thread. Blocks.
    *
-   * @param freeBytes free space of the disk
+   * @param freeBytes the free space on the disk
    */
   void releaseSpace(long freeBytes);
 
   /**
-   * Gives back now what deleted and compacted data takes on disk, for an operator who has asked for
-   * it. Reads and writes go on meanwhile. Any thread; blocks.
+   * Immediately frees the disk space used by deleted and compacted data, at an operator's request.
+   * Reads and writes continue in the meantime. May be called on any thread. Blocks.
    *
-   * @throws EngineException of kind {@code FULL} if that needs more space than is free; the engine
-   *     goes on
+   * @throws EngineException of kind {@code FULL} if there is not enough free space to do so; the
+   *     engine remains usable
    */
   default void defragment() {}
 
   /**
-   * Begins a check of the engine's files, beside its reads and writes. Any thread; never blocks.
+   * Starts a check of the engine's files that runs concurrently with reads and writes. May be
+   * called on any thread. Never blocks.
    */
   default FileCheck checkFiles() {
     return FileCheck.NONE;
   }
 
   /**
-   * The version of the format in which the data is stored now, in the engine's own numbering; 0 if
-   * the engine does not tell. The member logs it at the start, and after {@link
-   * EngineListener#wrote} if it has changed. Never blocks.
+   * Returns the format version of the stored data in the engine's own numbering, or 0 if the engine
+   * does not report it. The member logs it at startup, and again after {@link EngineListener#wrote}
+   * if it has changed. Never blocks.
    */
   default int format() {
     return 0;
   }
 
-  /** Statistics for operators. Never blocks. */
+  /** Returns statistics for operators. Never blocks. */
   EngineStats stats();
 
   /**
-   * Closes the engine: waits a limited time for open snapshots, writes pending commits unless that
-   * would take long, and releases every resource. The log still has the entries above {@link
-   * #durableIndex}.
+   * Closes the engine. Waits a limited time for open snapshots, writes pending commits unless that
+   * would take long, and releases all resources. The Raft log still contains the entries above
+   * {@link #durableIndex}.
    */
   @Override
   void close();

@@ -3,15 +3,15 @@ package io.mooring.api.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a read from heap memory.
+ * The result of a cache lookup, which reads only heap memory.
  *
- * @param known whether the heap had the answer; if not, read from a snapshot
- * @param version the version at the requested revision; null when the key did not exist then, or
- *     when the answer is not known
+ * @param known whether the heap had the result; if not, read the key from a snapshot
+ * @param version the version at the requested revision, or null if the key did not exist then or
+ *     the result is not known
  */
 public record Peek(boolean known, @Nullable Version version) {
 
-  /** The heap does not have the answer. */
+  /** A cache miss: the result is not on the heap. */
   public static final Peek UNKNOWN = new Peek(false, null);
 
   /** The key did not exist at that revision. */

@@ -6,11 +6,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Revisions that must stay readable although compaction has passed them, each with an owner and a
- * deadline. An engine removes history only below the lowest pin. A broken pin protects nothing, so
- * its owner asks {@link Pin#broken()} before it trusts a read.
+ * Tracks pinned revisions, which must stay readable even after compaction has passed them. Each pin
+ * has an owner and a deadline. An engine removes history only below the lowest pin. A broken pin
+ * protects nothing, so its owner must check {@link Pin#broken()} before trusting a read.
  *
- * <p>Any thread. Times are nanoseconds of a monotonic clock.
+ * <p>Thread-safe. Times are in nanoseconds on a monotonic clock.
  */
 public final class PinRegistry {
 
@@ -24,7 +24,7 @@ public final class PinRegistry {
   private long nextId;
   private long brokenCount;
 
-  /** One pinned revision. Closing it releases the revision. */
+  /** A pinned revision. Closing the pin releases the revision. */
   public final class Pin implements AutoCloseable {
     private final long id;
     private final long revision;
@@ -45,36 +45,39 @@ public final class PinRegistry {
       this.deadlineNs = deadlineNs;
     }
 
-    /** The pinned main revision. */
+    /** Returns the pinned main revision. */
     public long revision() {
       return revision;
     }
 
-    /** The name of the component that holds the pin, for operators. */
+    /** Returns the name of the component that owns the pin, for display to operators. */
     public String owner() {
       return owner;
     }
 
-    /** Whether the pin has expired or was broken, so that its revision may be gone. */
+    /**
+     * Returns whether the pin has expired or was broken early, in which case its revision may be
+     * gone.
+     */
     public boolean broken() {
       return broken;
     }
 
     /**
-     * Whether this pin protects the data of an engine. A member that has installed a snapshot from
-     * the leader uses a new engine, which may start above the revision that was pinned in the old
-     * one.
+     * Returns whether this pin protects the given engine's data. After installing a Raft snapshot,
+     * a member uses a new engine, whose history may start above the revision that was pinned in the
+     * old one.
      */
     public boolean isOf(MvccEngine asked) {
       return engine == null || engine.base() == asked.base();
     }
 
-    /** The engine that was given to {@link #tryPin}. */
+    /** Returns the engine that was passed to {@link #tryPin}. */
     public MvccEngine engine() {
       return Objects.requireNonNull(engine, "pinned in no engine");
     }
 
-    /** Moves the deadline after the owner has made progress. No effect on a broken pin. */
+    /** Extends the deadline after the owner has made progress. Has no effect on a broken pin. */
     public void extend(long newDeadlineNs) {
       synchronized (lock) {
         deadlineNs = newDeadlineNs;
@@ -94,7 +97,7 @@ public final class PinRegistry {
     }
   }
 
-  /** Pins a revision that the caller knows to be readable now. */
+  /** Pins a revision that the caller knows is currently readable. */
   public Pin pin(long revision, String owner, long deadlineNs) {
     return pin(null, revision, owner, deadlineNs);
   }
@@ -110,12 +113,12 @@ public final class PinRegistry {
   /**
    * Pins a revision if it is still readable.
    *
-   * @return the pin, or null when compaction has passed the revision
+   * @return the pin, or null if the revision has been compacted
    */
   public @Nullable Pin tryPin(MvccEngine engine, long revision, String owner, long deadlineNs) {
     Pin pin = pin(engine, revision, owner, deadlineNs);
-    // Check the compact revision only after the pin is registered: an engine reads the pins before
-    // it removes anything for a later compaction, so it will see this one.
+    // Register the pin before checking the compact revision. An engine reads the pins before it
+    // removes anything for a later compaction, so it is guaranteed to see this one.
     if (engine.state().compactRevision() <= revision) {
       return pin;
     }
@@ -128,7 +131,7 @@ public final class PinRegistry {
     breakIf(pin -> pin.deadlineNs - nowNs < 0);
   }
 
-  /** Breaks all pins below a revision before their deadlines, because the space is needed. */
+  /** Breaks all pins below a revision ahead of their deadlines, for when the space is needed. */
   public void breakBelow(long revision) {
     breakIf(pin -> pin.revision < revision);
   }
@@ -147,28 +150,28 @@ public final class PinRegistry {
     }
   }
 
-  /** Whether a pin protects the data of an engine. */
+  /** Returns whether any pin protects the given engine's data. */
   public boolean isPinned(MvccEngine engine) {
     synchronized (lock) {
       return pins.stream().anyMatch(pin -> pin.isOf(engine));
     }
   }
 
-  /** Number of pins held now. */
+  /** Returns the current number of pins. */
   public int count() {
     synchronized (lock) {
       return pins.size();
     }
   }
 
-  /** Number of pins that were broken so far. */
+  /** Returns the number of pins broken so far. */
   public long brokenCount() {
     synchronized (lock) {
       return brokenCount;
     }
   }
 
-  /** The lowest pinned revision, {@link Long#MAX_VALUE} when nothing is pinned. */
+  /** Returns the lowest pinned revision, or {@link Long#MAX_VALUE} if nothing is pinned. */
   public long lowest() {
     synchronized (lock) {
       return pins.isEmpty() ? Long.MAX_VALUE : pins.first().revision;

@@ -1,11 +1,11 @@
 package io.mooring.api.storage;
 
 /**
- * The position of one change in the history of the store, as in etcd: {@code main} rises by one for
- * each writing request, and {@code sub} counts the changes inside the request.
+ * The position of one change in the store's history. As in etcd, {@code main} is incremented by
+ * each request that writes, and {@code sub} numbers the changes within that request.
  *
- * @param main the store revision; the first change of an empty store has 2
- * @param sub position inside the request, from 0
+ * @param main the store revision, which is 2 for the first change to an empty store
+ * @param sub the position within the request, starting at 0
  */
 public record Revision(long main, int sub) implements Comparable<Revision> {
 

@@ -3,22 +3,23 @@ package io.mooring.api.storage;
 import java.util.List;
 
 /**
- * A read view of the newest commit at the moment it was opened; later commits do not change it.
- * While it is open, all revisions from {@code state().compactRevision()} to {@code
- * state().revision()} stay readable.
+ * A read view of the latest commit at the time it was opened, unaffected by later commits. While it
+ * is open, all revisions from {@code state().compactRevision()} to {@code state().revision()} stay
+ * readable.
  *
- * <p>Snapshots should be short-lived. A long read works in slices: it opens one snapshot after the
- * other and holds a {@link PinRegistry.Pin}.
+ * <p>Snapshots should be short-lived. A long read should work in slices, opening a new snapshot for
+ * each while holding a {@link PinRegistry.Pin}.
  */
 public interface Snapshot extends VersionReader, AutoCloseable {
 
   /**
-   * Keys that divide the key space into ranges of about equal size, so that several threads can
-   * wait for the disk at the same time. The call reads no disk itself. An engine may return fewer
-   * keys than that needs; one that keeps everything in memory returns none.
+   * Returns keys that split the key space into ranges of roughly equal size, so that several
+   * threads can read from disk in parallel. This call does no disk I/O itself. An engine may return
+   * fewer keys than such a split needs, and an in-memory engine returns none.
    *
-   * @param rangeKeys number of keys that a range should have at least, above 0
-   * @return keys in ascending order, none of them empty; they need not exist and never change
+   * @param rangeKeys the desired minimum number of keys per range; must be positive
+   * @return non-empty keys in ascending order. They need not exist in the store, and the arrays
+   *     never change
    */
   default List<byte[]> splitKeys(long rangeKeys) {
     return List.of();

@@ -1,27 +1,27 @@
 package io.mooring.api.storage;
 
 /**
- * The small ordered tables beside the key space. A {@link WriteBatch} changes both atomically.
- * Engines do not interpret keys and values; keys are ordered as unsigned bytes. The ids are part of
- * the stored format: never change them.
+ * The small ordered tables that are stored alongside the key space. A {@link WriteBatch} updates
+ * the tables and the key space atomically. Engines do not interpret keys or values, and order keys
+ * as unsigned bytes. The IDs are part of the stored format and must never change.
  */
 public enum Table {
-  /** Cluster-wide single values, by a short name. */
+  /** Individual cluster-wide values, keyed by a short name. */
   META(1),
-  /** Lease id to granted and remaining TTL. */
+  /** Maps a lease ID to its granted and remaining TTL. */
   LEASE(2),
   /**
-   * Lease id followed by a user key; the value is empty. Lists the keys that are deleted with a
-   * lease.
+   * Lists the keys that are deleted with a lease. The row key is the lease ID followed by a user
+   * key, and the value is empty.
    */
   LEASE_KEY(3),
-  /** Member id to its attributes. */
+  /** Maps a member ID to the member's attributes. */
   MEMBER(4),
-  /** Member id and alarm type; the value is empty. */
+  /** Lists the alarms. The row key is a member ID and an alarm type, and the value is empty. */
   ALARM(5),
-  /** User name to its record. */
+  /** Maps a user name to the user's record. */
   AUTH_USER(6),
-  /** Role name to its record. */
+  /** Maps a role name to the role's record. */
   AUTH_ROLE(7);
 
   private final int id;
@@ -30,7 +30,7 @@ public enum Table {
     this.id = id;
   }
 
-  /** The id of the table in stored and transferred bytes, 1 to 127. */
+  /** Returns the table's ID in the storage and transfer formats, from 1 to 127. */
   public int id() {
     return id;
   }

@@ -3,18 +3,18 @@ package io.mooring.api.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of a key, held on the heap. The arrays never change, so everyone may keep them and no
- * one may write to them.
+ * One version of a key, on the heap. The arrays may be retained freely and must never be modified.
  *
- * @param key the user key, at least 1 byte
- * @param createRevision main revision of the put that created the key
- * @param modRevision main revision of the put that wrote this version
- * @param modSub position of that put inside its revision
- * @param version number of puts since the key was created, 1 for the first
- * @param leaseId the attached lease, 0 for none
- * @param payload bytes that the engine does not interpret; null only when the read asked for none
+ * @param key the user key, at least 1 byte long
+ * @param createRevision the main revision of the put that created the key
+ * @param modRevision the main revision of the put that wrote this version
+ * @param modSub the position of that put within its revision
+ * @param version the number of puts since the key was created, starting at 1
+ * @param leaseId the attached lease, or 0 for none
+ * @param payload bytes that are opaque to the engine; null only if the read did not request the
+ *     payload
  */
-@SuppressWarnings("ArrayRecordComponent") // arrays are frozen, and identity is never compared
+@SuppressWarnings("ArrayRecordComponent") // arrays are immutable, and never compared by identity
 public record Version(
     byte[] key,
     long createRevision,

@@ -3,61 +3,64 @@ package io.mooring.api.storage;
 import java.nio.ByteBuffer;
 
 /**
- * A cursor over versions of keys. Its buffers are borrowed: they are read-only and valid until the
- * next call of {@link #next()} or {@link #close()}, so copy what is needed for longer. The caller
- * may move position and limit of a borrowed buffer.
+ * A cursor over key versions. The buffers that it returns are borrowed: they are read-only and
+ * valid only until the next call to {@link #next()} or {@link #close()}, so copy anything that is
+ * needed for longer. The caller may change a borrowed buffer's position and limit.
  *
  * <p>Opening a cursor is cheap. It must be closed before the reader that opened it.
  */
 public interface VersionCursor extends AutoCloseable {
 
   /**
-   * Moves to the next version.
+   * Advances to the next version.
    *
    * @return false at the end, and on every later call
    */
   boolean next();
 
-  /** Where a {@link #step} has led. */
+  /** The cursor's position after a {@link #step}. */
   enum Step {
-    /** To a version. */
+    /** The cursor is at a version. */
     VERSION,
-    /** To a key that did not exist at the cursor's revision; only {@link #key} is valid. */
+    /**
+     * The cursor is at a key that did not exist at the cursor's revision. Only {@link #key} is
+     * valid.
+     */
     ABSENT,
-    /** To the end. */
+    /** The cursor has reached the end. */
     END
   }
 
   /**
-   * Moves like {@link #next}, but may stop at a key without a version. At an old revision, {@code
-   * next} may pass millions of newer keys on the disk in one call; with this method the caller can
-   * pause between them.
+   * Advances like {@link #next}, but may stop at a key that has no version. At an old revision, a
+   * single call to {@code next} may skip millions of newer keys on disk; this method lets the
+   * caller pause between them.
    */
   default Step step() {
     return next() ? Step.VERSION : Step.END;
   }
 
-  /** The user key. */
+  /** Returns the user key. */
   ByteBuffer key();
 
-  /** Main revision of the put that created the key. */
+  /** Returns the main revision of the put that created the key. */
   long createRevision();
 
-  /** Main revision of this version. */
+  /** Returns the main revision of this version. */
   long modRevision();
 
-  /** Position of this version inside its main revision. */
+  /** Returns the position of this version within its main revision. */
   int modSub();
 
-  /** Number of puts since the key was created. */
+  /** Returns the number of puts since the key was created. */
   long version();
 
-  /** The attached lease, 0 for none. */
+  /** Returns the attached lease, or 0 for none. */
   long leaseId();
 
   /**
-   * The payload of the version. It is fetched only by this call, so a caller that only counts keys
-   * does not pay for payloads.
+   * Returns the version's payload. It is fetched lazily by this call, so a caller that only counts
+   * keys does not pay for payloads.
    */
   ByteBuffer payload();
 

@@ -1,10 +1,12 @@
 /**
  * The storage SPI: the interface between the state machine and a multi-version storage engine.
+ * Start with {@link io.mooring.api.storage.MvccEngine}, then {@link
+ * io.mooring.api.storage.EngineProvider}.
  *
- * <p>It defines engines, batches, snapshots and cursors, and the values that cross between them.
- * One apply thread writes; any number of threads read snapshots. Nothing here depends on protobuf,
- * Vert.x or a concrete engine: to an engine, the value of a key is an opaque payload beside a few
- * numbers.
+ * <p>The package defines engines, write batches, snapshots and cursors, and the values they
+ * exchange. A single apply thread writes, and any number of threads read snapshots. Nothing here
+ * depends on protobuf, Vert.x or a specific engine: to an engine, a key's value is an opaque
+ * payload with a few numeric fields.
  */
 @NullMarked
 package io.mooring.api.storage;

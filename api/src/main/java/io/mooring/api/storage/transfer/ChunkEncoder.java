@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the chunks of one stream: its {@link #header}, a numbered {@link #chunk} for each buffer of
- * records, and its {@link #end}. The caller passes the records in the order of {@link
- * RecordRange#all}. One thread.
+ * Encodes the chunks of one stream: the {@link #header}, a numbered {@link #chunk} for each buffer
+ * of records, and the {@link #end}. The caller must pass the records in the order of {@link
+ * RecordRange#all}. Not thread-safe.
  */
 public final class ChunkEncoder {
 
@@ -18,7 +18,7 @@ public final class ChunkEncoder {
   private long records;
   private byte @Nullable [] contentDigest;
 
-  /** Begins a stream with a digest at its end. */
+  /** Starts a stream that ends with a digest. */
   public ChunkEncoder() {
     this(true);
   }
@@ -32,7 +32,7 @@ public final class ChunkEncoder {
     return TransferFormat.header(digest != null);
   }
 
-  /** Returns the next chunk as a new array, and empties the buffer. It may have no record. */
+  /** Returns the next chunk as a new array, and clears the buffer. The buffer may be empty. */
   public byte[] chunk(RecordBuffer buffer) {
     int front = TransferFormat.CHUNK_FRONT_BYTES;
     if (digest != null) {
@@ -55,7 +55,10 @@ public final class ChunkEncoder {
     return frame(buffer);
   }
 
-  /** Returns the SHA-256 of the content, after the {@link #end} of a stream with a digest. */
+  /**
+   * Returns the SHA-256 of the content. Available only after {@link #end}, and only for a stream
+   * with a digest.
+   */
   public byte[] contentDigest() {
     byte[] known = contentDigest;
     if (known == null) {

@@ -8,11 +8,11 @@ import io.mooring.api.storage.WriteBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a stream into an empty engine, in batches of limited size. All batches but the last commit
+ * Loads a stream into an empty engine, in batches of bounded size. All batches but the last commit
  * with applied index 0, so a half-loaded store is never mistaken for a complete one.
  *
- * <p>The changes of one main revision stay in one batch, as they did when they were applied: the
- * disk engines store whole revisions only.
+ * <p>The changes of one main revision stay in one batch, as they did when they were applied,
+ * because the disk engines store only whole revisions.
  */
 final class EngineLoader implements TransferSink {
 

@@ -3,67 +3,78 @@ package io.mooring.api.storage.transfer;
 import io.mooring.api.storage.EngineException;
 
 /**
- * What a JVM can hold of stores on its heap. A store is full at less than half of this. It gets
- * larger by deletes, or if it was written with a larger heap or by other members.
+ * The limits on how large a heap-resident store can be in a JVM. A store counts as full at less
+ * than half of the maximum. It can grow beyond that through deletes, or if it was written with a
+ * larger heap or by other members.
  *
- * @param heapBytes the heap of the JVM
+ * @param heapBytes the JVM's heap size
  */
 public record HeapLimit(long heapBytes) {
 
   /**
-   * The limit of this JVM. The budget of an embedded member decides only when its store is full.
+   * The limits for this JVM. An embedded member's heap budget determines only the size at which its
+   * store is full.
    */
   public static final HeapLimit PROCESS = new HeapLimit(Runtime.getRuntime().maxMemory());
 
-  /** Heap use of a server with an empty store, with some reserve. */
+  /** The heap usage of a server with an empty store, plus some headroom. */
   private static final long SERVER_BYTES = 32L << 20;
 
   private static final long STEP_BYTES = 64L << 20;
 
   private static final long ROW_BYTES = 144;
 
-  /** Leases and the like, which the state machine and the lease clock hold a second time. */
+  /**
+   * The overhead of a table row such as a lease, of which the state machine and the lessor keep a
+   * second copy.
+   */
   private static final long TABLE_ROW_BYTES = 256;
 
   /**
-   * Returns what a store takes, from the bytes in its versions and table rows, and their numbers.
+   * Estimates a store's heap usage from the total size and the number of its versions and table
+   * rows.
    */
   public static long storeBytes(long dataBytes, long versions, long tableRows) {
     return dataBytes + versions * ROW_BYTES + tableRows * TABLE_ROW_BYTES;
   }
 
-  /** Returns the value of {@code -Xmx}, in MiB, with which a store of this size is not full. */
+  /** Returns the {@code -Xmx} value, in MiB, at which a store of this size is not full. */
   public static long neededMib(long storeBytes) {
-    // The parallel collector keeps up to a ninth of -Xmx for itself.
+    // The parallel collector reserves up to a ninth of -Xmx.
     long bytes = (storeBytes / 2 * 5 + SERVER_BYTES) / 8 * 9;
     return ((bytes / STEP_BYTES + 1) * STEP_BYTES) >> 20;
   }
 
   /**
-   * Returns the size at which a store is full: two fifths of the heap that the server itself does
-   * not need. The rest is for clients and for deletes, which add a row each until a compaction.
+   * Returns the size at which a store is full: two fifths of the heap that remains after the
+   * server's own needs. The rest is for clients and for deletes, each of which adds a row until the
+   * next compaction.
    */
   public long fullBytes() {
     return Math.max(heapBytes / 8, (heapBytes - SERVER_BYTES) / 5 * 2);
   }
 
-  /** Returns the most that a store can hold beside its tombstones. */
+  /** Returns the maximum size of a store, excluding tombstones. */
   public long maxBytes() {
     return fullBytes() / 16 * 35;
   }
 
-  /** Returns the size up to which deletes are admitted. A compaction frees their tombstones. */
+  /** Returns the size up to which deletes are admitted. Compaction frees their tombstones. */
   public long maxBytesWithTombstones() {
     return fullBytes() / 2 * 5;
   }
 
-  /** Returns the most that can be loaded, which includes deletes that were admitted at once. */
+  /**
+   * Returns the maximum size that can be loaded, which allows for deletes that were admitted
+   * concurrently.
+   */
   public long maxLoadedBytes() {
     return maxBytesWithTombstones() + Math.min(SERVER_BYTES / 4, heapBytes / 16);
   }
 
   /**
-   * Returns the refusal of a store of at least this size, with the heap in which it is not full.
+   * Returns the error for a store that needs at least {@code storeBytes}. The message suggests a
+   * heap size at which the store would not be full.
    */
   public EngineException exceededBy(long storeBytes) {
     return new EngineException(

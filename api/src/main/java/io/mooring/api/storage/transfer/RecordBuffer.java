@@ -5,8 +5,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one chunk. A {@link RecordRange} fills the buffer, and then a {@link ChunkEncoder}
- * empties it; they may do so on different threads.
+ * Buffers the records of one chunk. A {@link RecordRange} fills the buffer and a {@link
+ * ChunkEncoder} then drains it, possibly on a different thread.
  */
 public final class RecordBuffer {
 
@@ -14,7 +14,7 @@ public final class RecordBuffer {
 
   private final int maxChunkBytes;
 
-  /** The chunk, with space for its front and its checksum. */
+  /** The chunk, with space reserved for its length and sequence number and for its checksum. */
   byte[] bytes;
 
   /** End of the records in {@link #bytes}. */
@@ -25,7 +25,8 @@ public final class RecordBuffer {
   /**
    * Creates an empty buffer.
    *
-   * @param maxChunkBytes limit of the chunk size; a single longer record still makes a chunk
+   * @param maxChunkBytes the chunk size limit; a single record that exceeds it gets a chunk of its
+   *     own
    */
   public RecordBuffer(int maxChunkBytes) {
     this.maxChunkBytes = maxChunkBytes;
@@ -34,12 +35,13 @@ public final class RecordBuffer {
             [Math.max(TransferFormat.CHUNK_OVERHEAD_BYTES, Math.min(maxChunkBytes, INITIAL_BYTES))];
   }
 
-  /** Returns the heap that the buffer takes. */
   public int heapBytes() {
     return bytes.length;
   }
 
-  /** Returns the space for one more record, or null when it belongs into the next chunk. */
+  /**
+   * Reserves space for one more record, or returns null if the record must go in the next chunk.
+   */
   @Nullable ByteBuffer add(int recordBytes) {
     int chunkBytes = end + recordBytes + Integer.BYTES;
     if (records > 0 && chunkBytes > maxChunkBytes) {

@@ -1,13 +1,13 @@
 /**
- * The whole content of a store as a stream with the same format for every engine. It is used for
- * snapshots that a leader sends to other members, for backups, and for the files of the memory
- * engine.
+ * Serializes the entire contents of a store as a stream whose format is the same for every engine.
+ * Raft snapshots, backups and the {@code memory} engine's checkpoints all use it. Start with {@code
+ * TransferFormat}.
  *
- * <p>The package owns the format. It runs on the thread of its caller and does no I/O: chunks are
- * byte arrays, and the caller sends or stores them. A damaged stream is refused as a whole, so
- * damaged data never reaches a store that goes into service.
+ * <p>This package owns the format. It runs on the caller's thread and does no I/O: chunks are byte
+ * arrays that the caller sends or stores. A corrupt stream is rejected as a whole, so corrupt data
+ * never reaches a store that goes into service.
  *
- * <p>Internal: it may change in any release, so engines of other projects must not use it.
+ * <p>Internal: it may change in any release, so third-party engines must not use it.
  */
 @NullMarked
 package io.mooring.api.storage.transfer;
