@@ -1,14 +1,12 @@
 package io.mooring.lease;
 
 import io.mooring.api.etcdserverpb.LeaseCheckpoint;
-import io.mooring.api.internalpb.CheckpointLeases;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
-import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
@@ -28,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the deadlines of all leases for one term of leadership, like etcd's lessor
  * (server/lease/lessor.go). {@link #promote} loads them, and {@link #renew} extends them. {@link
- * #processDue} proposes to revoke the leases that have expired, and to replicate the remaining TTL
- * of long ones. This class owns the queue of deadlines and the flags of the leases in it.
+ * #processDue} proposes to revoke the leases that have expired, and passes the others to the {@link
+ * Checkpointer}. This class owns the queue of deadlines and the flags of the leases in it.
  *
  * <p>Proposals are limited in size and number. Each one contains two numbers that keep it from
  * revoking the wrong leases:
@@ -51,7 +49,7 @@ final class Lessor {
   private static final int REVOKING = 1;
 
   /** A remaining TTL has been proposed, and may be replicated. */
-  private static final int CHECKPOINTED = 2;
+  static final int CHECKPOINTED = 2;
 
   /** The lease has been renewed in this term. */
   static final int RENEWED = 4;
@@ -72,7 +70,7 @@ final class Lessor {
   private final LeaseTiming timing;
   private final LeaseMeter meter;
   private final Runnable observeTime;
-  private final CheckpointInterval checkpointInterval;
+  private final Checkpointer checkpointer;
   private final BatchSize batchSize;
   private final DeadlineQueue queue = new DeadlineQueue();
   private final LateLeases late;
@@ -87,7 +85,6 @@ final class Lessor {
   private @Nullable TreeCursor<Lease> loading;
 
   private int revocationsInFlight;
-  private boolean checkpointInFlight;
 
   /** When the newest proof of leadership was requested. Renewals from before it are served. */
   private long provenNs;
@@ -125,7 +122,7 @@ final class Lessor {
     this.proposals = proposals;
     this.timing = timing;
     this.meter = meter;
-    this.checkpointInterval = new CheckpointInterval(timing.checkpointNs());
+    this.checkpointer = new Checkpointer(loop, proposals, timing, queue);
     this.batchSize = new BatchSize(expiryNs, timing.batchLeases());
     this.late = new LateLeases(clock, queue, meter);
   }
@@ -155,7 +152,7 @@ final class Lessor {
 
   /** Takes note of the current leader, 0 for none; called on every tick. */
   void observeLeader(long currentTerm, long leaderId) {
-    checkpointInterval.observeLeader(currentTerm, leaderId, loop.nowNs());
+    checkpointer.observeLeader(currentTerm, leaderId);
   }
 
   /**
@@ -168,7 +165,7 @@ final class Lessor {
     Check.that(term == 0 && newTerm != 0, "promoted twice", term, newTerm);
     term = newTerm;
     revocationsInFlight = 0;
-    checkpointInFlight = false;
+    checkpointer.promote(newTerm);
     provenNs = clock.nowNs();
     awaitsProof = false;
     lineNs = clock.nowNs();
@@ -179,6 +176,7 @@ final class Lessor {
   /** Ends the term. All deadlines are forgotten: only a leader may end leases. */
   void demote() {
     term = 0;
+    checkpointer.demote();
     loading = null;
     queue.clear();
     pinned.clear();
@@ -409,7 +407,7 @@ final class Lessor {
     }
     return () -> {
       over.removeIf(id -> !queue.endsBy(id, nowNs) || isHeld(queue.find(id), clock.nowNs()));
-      return over.isEmpty() && !checkpointInFlight && !queue.isDue(nowNs);
+      return over.isEmpty() && !checkpointer.isInFlight() && !queue.isDue(nowNs);
     };
   }
 
@@ -436,14 +434,7 @@ final class Lessor {
   /** Schedules a lease for its next checkpoint, unless something else comes first. */
   private void scheduleNextLook(int slot, long extraNs) {
     queue.dueAt(slot, late.lookNs(slot));
-    if (hasCheckpoints(slot)) {
-      long nowNs = clock.nowNs();
-      queue.dueBy(slot, nowNs + checkpointInterval.ns(loop.nowNs()) + extraNs);
-    }
-  }
-
-  private boolean hasCheckpoints(int slot) {
-    return queue.ttlSeconds(slot) >= timing.checkpointTtlSeconds();
+    checkpointer.schedule(slot, clock.nowNs() + extraNs);
   }
 
   /** Proposes revocations and checkpoints for the leases that are due, as far as limits allow. */
@@ -461,7 +452,7 @@ final class Lessor {
       proposeExpiry(due.expired);
     }
     if (!due.checkpoints.isEmpty()) {
-      proposeCheckpoint(due.checkpoints);
+      checkpointer.propose(due.checkpoints, knownIndex);
     }
     if (!due.mustWait && !continuing && queue.isDue(clock.nowNs())) {
       continuing = true;
@@ -499,7 +490,10 @@ final class Lessor {
       } else if (late.beginsToRunOut(slot, nowNs)) {
         scheduleNextLook(slot, 0);
       } else if (queue.deadlineNs(slot) - nowNs > 0) {
-        checkpoint(slot, lease, nowNs, checkpoints);
+        queue.dueAt(slot, late.lookNs(slot));
+        if (!checkpointer.collect(slot, lease, nowNs, pinned.containsKey(id), checkpoints)) {
+          queue.dueBy(slot, endOfLine(nowNs));
+        }
       } else if (pinned.containsKey(id)) {
         queue.dueAt(slot, nowNs + timing.tickNs()); // a renewal that came in time is in progress
       } else {
@@ -541,7 +535,9 @@ final class Lessor {
     long proposedIn = term;
     ExpireLeases expire =
         ExpireLeases.newBuilder().setTerm(term).setAsOf(knownIndex).addAllIds(ids).build();
-    propose(Command.newBuilder().setExpireLeases(expire).build())
+    Command command = Command.newBuilder().setExpireLeases(expire).build();
+    proposals
+        .propose(loop, command, loop.nowNs() + timing.requestTimeoutNs())
         .onComplete(
             done -> {
               if (proposedIn != term) {
@@ -582,44 +578,6 @@ final class Lessor {
     }
   }
 
-  // Checkpoints: the remaining TTL, replicated.
-
-  private void checkpoint(int slot, Lease lease, long nowNs, List<LeaseCheckpoint> checkpoints) {
-    if (!hasCheckpoints(slot)) {
-      queue.dueAt(slot, late.lookNs(slot)); // it was renewed
-      return;
-    }
-    long intervalNs = checkpointInterval.ns(loop.nowNs());
-    long remainingNs = queue.deadlineNs(slot) - nowNs;
-    // Rounded up: a replicated TTL may be too long, but never too short.
-    long remainingSeconds = (remainingNs + seconds(1) - 1) / seconds(1);
-    boolean wanted =
-        !expectsRenewal(slot, remainingNs, intervalNs)
-            && remainingSeconds < lease.effectiveSeconds();
-    boolean mustWait = checkpointInFlight || pinned.containsKey(lease.id());
-    if (wanted && !mustWait) {
-      checkpoints.add(
-          LeaseCheckpoint.newBuilder().setID(lease.id()).setRemainingTTL(remainingSeconds).build());
-      queue.set(slot, CHECKPOINTED, true); // even a proposal that seems to fail may be applied
-    }
-    queue.dueAt(slot, late.lookNs(slot));
-    queue.dueBy(slot, wanted && mustWait ? endOfLine(nowNs) : nowNs + intervalNs);
-  }
-
-  /**
-   * Returns whether a lease was granted or renewed in this term, and so recently that its holder is
-   * probably alive. A checkpoint would then only turn the next renewal into a write.
-   *
-   * <p>Clients renew after a third of the TTL, which is far longer than the interval soon after an
-   * election. Skipping these checkpoints cannot keep an abandoned lease alive, because the next
-   * leader inherits it and makes no such exception.
-   */
-  private boolean expectsRenewal(int slot, long remainingNs, long intervalNs) {
-    long ttlNs = seconds(queue.ttlSeconds(slot));
-    long patienceNs = Math.max(intervalNs, Math.min(timing.checkpointNs(), ttlNs / 2));
-    return !queue.has(slot, INHERITED) && ttlNs - remainingNs < patienceNs;
-  }
-
   /**
    * Returns when a lease that has to wait is due again. Each gets a time of its own, no earlier
    * than that of the lease before. So a million leases may wait, and each task looks at a few of
@@ -630,18 +588,6 @@ final class Lessor {
     long nextNs = lineNs + timing.tickNs() / timing.checkpointLeases();
     lineNs = nextNs - soonNs > 0 ? nextNs : soonNs;
     return lineNs;
-  }
-
-  private void proposeCheckpoint(List<LeaseCheckpoint> checkpoints) {
-    checkpointInFlight = true;
-    long proposedIn = term;
-    propose(checkpointCommand(checkpoints))
-        .onComplete(
-            done -> {
-              if (proposedIn == term) {
-                checkpointInFlight = false;
-              }
-            });
   }
 
   /**
@@ -663,54 +609,12 @@ final class Lessor {
     }
   }
 
-  /**
-   * Resets the replicated TTLs of {@link #pin pinned} leases that are about to be renewed.
-   *
-   * @return succeeds when the whole TTL of each lease counts again; fails with "leader changed" if
-   *     the entry was committed in another term
-   */
+  /** See {@link Checkpointer#clear}. The leases must be {@link #pin pinned}. */
   Future<Void> clearCheckpoints(List<Long> ids) {
-    Check.that(term != 0, "a checkpoint without leading (P21)", term);
-    List<LeaseCheckpoint> cleared = new ArrayList<>(ids.size());
-    for (long id : ids) {
-      cleared.add(LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(0).build());
-    }
-    long proposedIn = term;
-    return propose(checkpointCommand(cleared))
-        .compose(
-            outcome -> {
-              if (outcome.refusal() != null) {
-                return Future.failedFuture(outcome.refusal().exception());
-              }
-              if (proposedIn == term) {
-                ids.forEach(this::checkpointCleared);
-              }
-              return Future.succeededFuture();
-            });
+    return checkpointer.clear(ids, knownIndex);
   }
 
-  private void checkpointCleared(long leaseId) {
-    int slot = queue.find(leaseId);
-    if (slot != DeadlineQueue.NOT_FOUND) {
-      queue.set(slot, CHECKPOINTED, false);
-    }
-  }
-
-  private Command checkpointCommand(List<LeaseCheckpoint> checkpoints) {
-    CheckpointLeases body =
-        CheckpointLeases.newBuilder()
-            .setTerm(term)
-            .setAsOf(knownIndex)
-            .addAllCheckpoints(checkpoints)
-            .build();
-    return Command.newBuilder().setCheckpointLeases(body).build();
-  }
-
-  private Future<Outcome> propose(Command command) {
-    return proposals.propose(loop, command, loop.nowNs() + timing.requestTimeoutNs());
-  }
-
-  private static long seconds(long count) {
+  static long seconds(long count) {
     Check.that(count > 0, "a TTL is positive", count);
     return TimeUnit.SECONDS.toNanos(count); // the longest TTL, 9e9 s, saturates
   }
@@ -767,57 +671,6 @@ final class Lessor {
       leases = (int) Math.max(1, Math.min(most, fitting));
       seenNs = nowNs;
       revoked = 0;
-    }
-  }
-
-  /**
-   * How often the remaining TTL of a lease is replicated. A new leader starts a lease with its
-   * replicated TTL. If leaders changed faster than they replicate, each would start the lease anew,
-   * and it would never expire.
-   *
-   * <p>So a leader replicates after half the time for which the previous leader held, or for which
-   * it has held itself if that is longer: seldom while leadership is stable, often while it
-   * changes. For example, after a leader that held for 20 s the next one replicates after 10 s.
-   * Leaders cannot each hold for less than half as long as the one before, so every lease that is
-   * not renewed gets shorter, as long as leaders hold for a few seconds now and then.
-   *
-   * <p>A member that has just started has seen no leader, and assumes that none held for long. This
-   * covers members that crash again and again.
-   */
-  private static final class CheckpointInterval {
-
-    /** TTLs are whole seconds, so shorter intervals gain nothing. */
-    private static final long SHORTEST_NS = TimeUnit.SECONDS.toNanos(2);
-
-    private final long longestNs;
-    private long term;
-    private long leaderId;
-
-    /** When the current leader was first seen. */
-    private long sinceNs;
-
-    /** How long the previous leader held. */
-    private long previousHeldNs;
-
-    CheckpointInterval(long longestNs) {
-      this.longestNs = longestNs;
-    }
-
-    void observeLeader(long currentTerm, long currentLeaderId, long nowNs) {
-      if (currentTerm == term && currentLeaderId == leaderId) {
-        return;
-      }
-      if (leaderId != 0) {
-        previousHeldNs = nowNs - sinceNs;
-      }
-      term = currentTerm;
-      leaderId = currentLeaderId;
-      sinceNs = nowNs;
-    }
-
-    long ns(long nowNs) {
-      long heldNs = leaderId == 0 ? 0 : nowNs - sinceNs;
-      return Math.min(longestNs, Math.max(SHORTEST_NS, Math.max(previousHeldNs, heldNs) / 2));
     }
   }
 }
