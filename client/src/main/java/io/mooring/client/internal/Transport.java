@@ -1,8 +1,6 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.MessageLite;
-import io.mooring.api.error.EtcdError;
-import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
@@ -42,6 +40,7 @@ public final class Transport {
   final Settings settings;
   final Loop loop;
   final Members members;
+  final Authenticator authenticator;
   final StoreHistory history = new StoreHistory(this);
 
   private final Dialer dialer;
@@ -60,11 +59,6 @@ public final class Transport {
   private final Runnable removeVertxHook;
   private volatile boolean stopped;
 
-  /** Null while a login is needed; empty without a user, or while the cluster needs none. */
-  private @Nullable String token;
-
-  private boolean loggingIn;
-
   /** The renewal for which other operations wait; see {@link #letRenewalGoFirst}. */
   private @Nullable Operation firstRenewal;
 
@@ -76,7 +70,7 @@ public final class Transport {
   public Transport(Settings settings) {
     this.settings = settings;
     List<Endpoint> endpoints = endpoints(settings);
-    token = settings.user == null ? "" : null;
+    authenticator = new Authenticator(this, settings);
     loop = new Loop(settings.vertx);
     try {
       dialer = new Dialer(loop, settings);
@@ -412,12 +406,12 @@ public final class Transport {
     if (operation.done) {
       return;
     }
-    String proof = operation.rpc == Rpc.AUTHENTICATE ? "" : token;
+    String proof = operation.rpc == Rpc.AUTHENTICATE ? "" : authenticator.token();
     Connection connection = members.connection();
     if (proof == null) {
       waiting.add(operation);
       operation.onWaiting();
-      logIn();
+      authenticator.logIn();
     } else if (operation.target != null) {
       dispatchTo(endpoint(operation.target, settings), operation, proof);
     } else if (connection == null) {
@@ -445,7 +439,11 @@ public final class Transport {
             });
   }
 
-  private void dispatchWaiting() {
+  void failWaiting(MooringException error) {
+    List.copyOf(waiting).forEach(operation -> operation.fail(error));
+  }
+
+  void dispatchWaiting() {
     List<Operation> ready = List.copyOf(waiting);
     waiting.clear();
     ready.forEach(this::dispatch);
@@ -459,19 +457,11 @@ public final class Transport {
         members.suspect(connection);
       }
       case NEW_TOKEN -> {
-        return operation.rpc != Rpc.AUTHENTICATE && discardToken(usedToken);
+        return operation.rpc != Rpc.AUTHENTICATE && authenticator.discardToken(usedToken);
       }
       default -> {}
     }
     return failure.remedy() != Failure.Remedy.NONE;
-  }
-
-  /** Makes the next operation log in, unless that has happened. False if there is no user. */
-  boolean discardToken(String refused) {
-    if (settings.user != null && refused.equals(token)) {
-      token = null;
-    }
-    return settings.user != null;
   }
 
   /** Makes another attempt: the first at once, further ones after a backoff. */
@@ -485,31 +475,6 @@ public final class Transport {
       long delayNs = Math.min(Backoff.delayNs(operation.failures - 1), operation.maxBackoffNs);
       loop.schedule(delayNs, () -> dispatch(operation));
     }
-  }
-
-  private void logIn() {
-    if (loggingIn || settings.user == null) {
-      return;
-    }
-    loggingIn = true;
-    AuthenticateRequest request =
-        AuthenticateRequest.newBuilder()
-            .setName(settings.user)
-            .setPassword(settings.password)
-            .build();
-    var unused =
-        send(Call.of(Rpc.AUTHENTICATE, request))
-            .whenComplete(
-                (response, error) -> {
-                  loggingIn = false;
-                  if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
-                    token = error == null ? response.getToken() : "";
-                  } else if (error instanceof MooringException refusal
-                      && (refusal.reason() != Reason.UNAVAILABLE || settings.failFast)) {
-                    List.copyOf(waiting).forEach(operation -> operation.fail(refusal));
-                  }
-                  dispatchWaiting();
-                });
   }
 
   /** Makes sure that the operations are looked at by that time. */
@@ -557,7 +522,7 @@ public final class Transport {
       text +=
           last != null
               ? ": " + last
-              : loggingIn ? ": no response to the authentication request" : "";
+              : authenticator.isLoggingIn() ? ": no response to the authentication request" : "";
     }
     return new MooringException(Reason.UNAVAILABLE, text, last == null ? null : last.cause());
   }
@@ -621,8 +586,7 @@ public final class Transport {
 
     @Override
     public void onUnreachable() {
-      MooringException error = unreachable("");
-      List.copyOf(waiting).forEach(operation -> operation.fail(error));
+      failWaiting(unreachable(""));
     }
   }
 }

@@ -190,7 +190,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     boolean tokenMayBeOld =
         failure.remedy() == Failure.Remedy.NEW_TOKEN
             || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.deniedBefore);
-    if (tokenMayBeOld && transport.discardToken(stream.token)) {
+    if (tokenMayBeOld && transport.authenticator.discardToken(stream.token)) {
       watch.deniedBefore = true;
       watches.reopenLater();
     } else if (failure.reason() == Reason.UNAVAILABLE) {

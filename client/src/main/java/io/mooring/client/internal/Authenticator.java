@@ -1,0 +1,66 @@
+package io.mooring.client.internal;
+
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.client.MooringException;
+import io.mooring.client.MooringException.Reason;
+import org.jspecify.annotations.Nullable;
+
+/** Logs in for a {@link Transport}, and keeps the token. Confined to the event loop. */
+final class Authenticator {
+
+  private final Transport transport;
+  private final Settings settings;
+  private @Nullable String token;
+  private boolean loggingIn;
+
+  Authenticator(Transport transport, Settings settings) {
+    this.transport = transport;
+    this.settings = settings;
+    this.token = settings.user == null ? "" : null;
+  }
+
+  /** Returns null if a login is needed, and "" if there is no user or authentication is off. */
+  @Nullable String token() {
+    return token;
+  }
+
+  boolean isLoggingIn() {
+    return loggingIn;
+  }
+
+  /** Discards a rejected token unless it has been replaced. Returns false if there is no user. */
+  boolean discardToken(String rejected) {
+    if (settings.user != null && rejected.equals(token)) {
+      token = null;
+    }
+    return settings.user != null;
+  }
+
+  /** Starts a login unless one is in progress. Its result resumes or fails the waiting calls. */
+  void logIn() {
+    if (loggingIn || settings.user == null) {
+      return;
+    }
+    loggingIn = true;
+    AuthenticateRequest request =
+        AuthenticateRequest.newBuilder()
+            .setName(settings.user)
+            .setPassword(settings.password)
+            .build();
+    var unused =
+        transport
+            .send(Call.of(Rpc.AUTHENTICATE, request))
+            .whenComplete(
+                (response, error) -> {
+                  loggingIn = false;
+                  if (error == null || StatusException.is(error, EtcdError.AUTH_NOT_ENABLED)) {
+                    token = error == null ? response.getToken() : "";
+                  } else if (error instanceof MooringException failure
+                      && (failure.reason() != Reason.UNAVAILABLE || settings.failFast)) {
+                    transport.failWaiting(failure);
+                  }
+                  transport.dispatchWaiting();
+                });
+  }
+}
