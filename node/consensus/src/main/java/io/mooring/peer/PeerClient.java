@@ -5,6 +5,7 @@ import io.mooring.net.dial.Connector;
 import io.mooring.net.dial.GrpcConnections;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsFailures;
 import io.mooring.net.vertx.NettyChannel;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
@@ -132,8 +133,8 @@ final class PeerClient {
 
   /** These failures do not pass when the member has started, so they are logged at once. */
   private void reportMisconfiguration(URI url, Throwable cause) {
-    if (Tls.isFault(cause)) {
-      warnings.warn("TLS connection to " + url + " failed: " + Tls.reason(cause));
+    if (TlsFailures.isFault(cause)) {
+      warnings.warn("TLS connection to " + url + " failed: " + TlsFailures.reason(cause));
     } else if (cause instanceof NotUpgradedException) {
       warnings.warn(url + " is " + cause.getMessage());
     }

@@ -16,7 +16,7 @@ import io.mooring.membership.NewcomerDecision.Place;
 import io.mooring.membership.NewcomerDecision.Spent;
 import io.mooring.membership.NewcomerDecision.Step;
 import io.mooring.membership.NewcomerDecision.Wait;
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsFailures;
 import io.mooring.peer.NewcomerNetwork;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -238,8 +238,8 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   }
 
   private static void noteFault(String url, AsyncResult<?> call, Map<String, String> tlsFaults) {
-    if (call.failed() && Tls.isFault(call.cause())) {
-      tlsFaults.put(url, Tls.reason(call.cause()));
+    if (call.failed() && TlsFailures.isFault(call.cause())) {
+      tlsFaults.put(url, TlsFailures.reason(call.cause()));
     }
   }
 

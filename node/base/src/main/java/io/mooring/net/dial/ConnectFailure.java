@@ -1,6 +1,6 @@
 package io.mooring.net.dial;
 
-import io.mooring.net.tls.Tls;
+import io.mooring.net.tls.TlsFailures;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.unix.Errors;
 import java.net.ConnectException;
@@ -39,7 +39,7 @@ public final class ConnectFailure {
       return "cannot resolve " + cause.getMessage();
     }
     if (cause instanceof SSLException) {
-      return Tls.reason(cause);
+      return TlsFailures.reason(cause);
     }
     if (cause instanceof ConnectTimeoutException) {
       return "connection timed out";

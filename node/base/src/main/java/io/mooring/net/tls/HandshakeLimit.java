@@ -104,13 +104,16 @@ public final class HandshakeLimit {
 
   /** Connections that only end, such as the checks of a load balancer, are not worth a warning. */
   private void report(Channel connection, Throwable cause) {
-    if (!Tls.isFault(cause)) {
+    if (!TlsFailures.isFault(cause)) {
       LOG.debug(
           "TLS handshake with {} did not complete: {}",
           connection.remoteAddress(),
           ParseFailure.ofConnection(cause));
     } else {
-      LOG.warn("TLS handshake with {} failed: {}", connection.remoteAddress(), Tls.reason(cause));
+      LOG.warn(
+          "TLS handshake with {} failed: {}",
+          connection.remoteAddress(),
+          TlsFailures.reason(cause));
     }
   }
 }

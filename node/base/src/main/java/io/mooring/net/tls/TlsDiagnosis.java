@@ -70,7 +70,7 @@ public final class TlsDiagnosis {
       return null;
     } catch (IOException e) {
       if (isAboutCertificate(e)) {
-        String reason = Tls.reason(e);
+        String reason = TlsFailures.reason(e);
         return reason.equals(ChainVerifier.UNKNOWN_CA)
             ? "the server's certificate is not signed by a trusted CA; specify its CA with --cacert"
             : "the server's certificate was rejected: " + reason;
@@ -79,7 +79,7 @@ public final class TlsDiagnosis {
         return refusal();
       }
       if (isAlert(e)) {
-        return "TLS handshake failed: " + Tls.reason(e);
+        return "TLS handshake failed: " + TlsFailures.reason(e);
       }
       return speaksPlaintext() ? "this port does not use TLS; use http:// without --cacert" : null;
     }

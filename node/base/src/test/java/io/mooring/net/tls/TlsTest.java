@@ -224,7 +224,7 @@ class TlsTest {
     int port = listen(tls);
     for (String kind : List.of("Ed25519", "RSA", "P-521", "P-384", "P-256")) {
       root.leaf().subject("CN=" + kind).key(kind).write(directory, "a");
-      tls.refresh();
+      tls.files.refresh();
       SSLContext client = ClientTls.read(Map.of("cacert", ca.toString()), Instant::now).context();
       assertThat(subject(client, port)).isEqualTo("CN=" + kind);
       assertThat(ask(client, port, "TLSv1.2")).isEqualTo("null");
@@ -239,7 +239,7 @@ class TlsTest {
     Tls tls = tls(ANYBODY);
     int port = listen(tls);
     root.leaf().key(KeyPairGenerator.getInstance("Ed448").generateKeyPair()).write(directory, "a");
-    tls.refresh();
+    tls.files.refresh();
     SSLContext client = ClientTls.read(Map.of("cacert", ca.toString()), Instant::now).context();
     assertThat(subject(client, port)).isEqualTo("CN=good");
     assertThatThrownBy(() -> tls(ANYBODY)).hasMessageContaining("unsupported key type");
@@ -284,8 +284,8 @@ class TlsTest {
       deliver(server, client);
     }
     Throwable failure = handler.handshakeFuture().cause();
-    assertThat(Tls.isFault(failure)).isTrue();
-    return Tls.reason(failure);
+    assertThat(TlsFailures.isFault(failure)).isTrue();
+    return TlsFailures.reason(failure);
   }
 
   private static void deliver(EmbeddedChannel from, EmbeddedChannel to) {
@@ -438,17 +438,17 @@ class TlsTest {
 
       CertifiedKey next = authority.issue("new", Use.SERVER);
       TestAuthority.write(directory.resolve("a.crt"), CertifiedKey.pem(next.certificate()));
-      tls.refresh();
-      tls.refresh();
+      tls.files.refresh();
+      tls.files.refresh();
       assertThat(subject(client, port)).isEqualTo("CN=old");
 
       authority.write("a", next);
-      tls.refresh();
+      tls.files.refresh();
       assertThat(subject(client, port)).isEqualTo("CN=new");
       assertThat(ask(open)).as("an open connection").isEqualTo("null");
     }
     Files.delete(directory.resolve("a.key"));
-    tls.refresh();
+    tls.files.refresh();
     assertThat(subject(client, port)).isEqualTo("CN=new");
   }
 
@@ -489,12 +489,12 @@ class TlsTest {
     }
 
     writeRevocations(List.of(revoked.certificate().getSerialNumber()));
-    tls.refresh();
+    tls.files.refresh();
     assertRefused(second, port, protocol);
     assertThat(ask(first, port, protocol)).isEqualTo("first");
 
     next.write("ca.crt");
-    tls.refresh();
+    tls.files.refresh();
     assertRefused(first, port, protocol);
     assertThat(ask(old.client(next.issue("third", Use.CLIENT)), port, protocol)).isEqualTo("third");
   }
@@ -608,7 +608,7 @@ class TlsTest {
     authority.write("ca.crt");
     authority.write("a", authority.issue("server", Use.SERVER, now.minus(Duration.ofDays(31))));
     Tls tls = tls(clients(List.of(), List.of(), false));
-    assertThat(tls.validityWarnings())
+    assertThat(tls.files.validityWarnings())
         .singleElement()
         .asString()
         .startsWith("cert-file: " + directory.resolve("a.crt") + " expired at ");
@@ -617,15 +617,15 @@ class TlsTest {
     assertThatThrownBy(() -> ask(client, port)).hasMessageContaining("expired at ");
 
     authority.write("a", authority.issue("valid", Use.SERVER));
-    tls.refresh();
-    assertThat(tls.validityWarnings()).isEmpty();
+    tls.files.refresh();
+    assertThat(tls.files.validityWarnings()).isEmpty();
     authority.write("a", authority.issue("early", Use.SERVER, now.plus(Duration.ofDays(1))));
-    tls.refresh();
+    tls.files.refresh();
     assertThat(subject(client, port)).isEqualTo("CN=valid");
-    assertThat(tls(ANYBODY).validityWarnings().toString()).contains("is not valid before ");
+    assertThat(tls(ANYBODY).files.validityWarnings().toString()).contains("is not valid before ");
 
     now = now.plus(Duration.ofDays(31));
-    assertThat(tls.validityWarnings()).anyMatch(line -> line.startsWith("trusted-ca-file: "));
+    assertThat(tls.files.validityWarnings()).anyMatch(line -> line.startsWith("trusted-ca-file: "));
   }
 
   private static final Map<String, String> FLAGS =
@@ -685,10 +685,10 @@ class TlsTest {
     SSLException alert = new SSLHandshakeException("Received fatal alert: certificate_unknown");
     SSLException wrapper = new SSLHandshakeException("Failed to create SSL connection");
     wrapper.initCause(alert);
-    assertThat(Tls.reason(wrapper)).startsWith("remote error: tls: bad certificate");
+    assertThat(TlsFailures.reason(wrapper)).startsWith("remote error: tls: bad certificate");
     SSLException other = new SSLHandshakeException("Failed to create SSL connection");
     other.initCause(new SSLException("no cipher suites in common"));
-    assertThat(Tls.reason(other)).isEqualTo("no cipher suites in common");
+    assertThat(TlsFailures.reason(other)).isEqualTo("no cipher suites in common");
   }
 
   @Test
@@ -726,6 +726,6 @@ class TlsTest {
         client
             .request(HttpMethod.GET, port, "127.0.0.1", "/")
             .map("accepted")
-            .otherwise(Tls::reason));
+            .otherwise(TlsFailures::reason));
   }
 }

@@ -1,0 +1,287 @@
+package io.mooring.net.tls;
+
+import io.mooring.api.os.FileModes;
+import io.mooring.eventloop.FatalHandler;
+import io.mooring.eventloop.Periodic;
+import io.mooring.eventloop.ThreadLoop;
+import io.mooring.net.tls.TlsConfig.KeyFiles;
+import io.mooring.net.tls.TlsConfig.SelfSigned;
+import io.mooring.net.tls.TlsConfig.Trust;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads the keys, certificates and revocation lists of a {@link Tls}, and reloads them when their
+ * files change.
+ *
+ * <pre>
+ *   files --every second--> key and trust managers <--each handshake-- listeners, connections
+ * </pre>
+ *
+ * <p>Open connections stay as they are when a file changes. New ones use the new certificates,
+ * authorities and revocations.
+ */
+final class TlsFiles implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
+
+  private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Files of a self-signed certificate, the same as in etcd. */
+  private static final String CERTIFICATE_FILE = "cert.pem";
+
+  private static final String KEY_FILE = "key.pem";
+
+  private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
+  private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
+
+  final @Nullable ReloadableKeyManager listenerKey;
+  final @Nullable ReloadableKeyManager connectionKey;
+  final @Nullable ReloadableTrustManager trustManager;
+
+  private final TlsConfig config;
+  private final Supplier<Instant> clock;
+  private final Runnable onReload;
+
+  /** A self-signed certificate that is not in its files yet. */
+  private @Nullable CertifiedKey unsaved;
+
+  private @Nullable ThreadLoop thread;
+
+  // Used by the constructor, and then by the thread.
+  private Map<PemFile, String> contents;
+  private String refusal = "";
+  private int refusedChecks;
+  private Instant nextExpiryWarning = Instant.MIN;
+
+  /** What the files contain. */
+  private record Parsed(
+      @Nullable CertifiedKey listener,
+      @Nullable CertifiedKey connection,
+      List<X509Certificate> authorities,
+      List<X509CRL> revocations) {}
+
+  /** Reads the files. {@code onReload} runs on the reloading thread after each change. */
+  TlsFiles(TlsConfig config, Supplier<Instant> clock, Runnable onReload) {
+    this.config = config;
+    this.onReload = onReload;
+    this.clock = clock;
+    this.contents = read();
+    Parsed parsed = parse(contents);
+    CertifiedKey listener =
+        config.selfSigned() == null ? parsed.listener : selfSigned(config.selfSigned());
+    CertifiedKey connection = parsed.connection == null ? listener : parsed.connection;
+    this.listenerKey = listener == null ? null : new ReloadableKeyManager(listener);
+    this.connectionKey = connection == null ? null : new ReloadableKeyManager(connection);
+    this.trustManager =
+        parsed.authorities.isEmpty()
+            ? null
+            : new ReloadableTrustManager(
+                config.trust(), parsed.authorities, parsed.revocations, clock);
+  }
+
+  /**
+   * Begins to follow changes of the files, and saves a self-signed certificate that is new. Blocks
+   * for a moment.
+   *
+   * @throws IOException if the certificate cannot be saved
+   */
+  void start(FatalHandler fatal) throws IOException {
+    if (config.selfSigned() != null && unsaved != null) {
+      save(config.selfSigned().directory(), unsaved);
+    }
+    if (!contents.isEmpty()) {
+      warnOfValidity();
+      thread = new ThreadLoop("certificates", fatal);
+      new Periodic(thread, CHECK_INTERVAL_NS, this::refresh).start();
+    }
+  }
+
+  /**
+   * Returns the certificate of an earlier start, or a new one if there is none or it has expired.
+   */
+  private CertifiedKey selfSigned(SelfSigned settings) {
+    Path directory = settings.directory();
+    Instant now = clock.get();
+    try {
+      return CertifiedKey.read(
+          directory.resolve(CERTIFICATE_FILE), directory.resolve(KEY_FILE), now);
+    } catch (TlsException unusable) {
+      Duration validity = Duration.ofDays(365L * settings.years());
+      unsaved = CertificateAuthority.selfSigned("mooring", settings.hosts(), now, validity);
+      return unsaved;
+    }
+  }
+
+  private static void save(Path directory, CertifiedKey key) throws IOException {
+    Files.createDirectories(directory, FileModes.privateDirectory());
+    Path certificateFile = directory.resolve(CERTIFICATE_FILE);
+    Path keyFile = directory.resolve(KEY_FILE);
+    Files.deleteIfExists(certificateFile);
+    Files.deleteIfExists(keyFile);
+    key.write(certificateFile, keyFile);
+  }
+
+  @Override
+  public void close() {
+    if (thread != null) {
+      thread.close();
+    }
+  }
+
+  /**
+   * Reloads files that have changed. Until they fit together, everything stays as it is: a
+   * certificate is often replaced a moment before its key. The log has one line if they still do
+   * not fit at the next check.
+   */
+  void refresh() {
+    try {
+      Map<PemFile, String> now = read();
+      if (!now.equals(contents)) {
+        set(parse(now));
+        LOG.info("reloaded TLS files: {}", changed(now));
+        contents = now;
+      }
+      refusal = "";
+    } catch (RuntimeException e) {
+      String reason = String.valueOf(e.getMessage());
+      refusedChecks = reason.equals(refusal) ? refusedChecks + 1 : 1;
+      refusal = reason;
+      if (refusedChecks == 2) {
+        LOG.warn("failed to reload TLS files; keeping the previous ones: {}", reason);
+      }
+    }
+    warnOfValidity();
+  }
+
+  private void set(Parsed parsed) {
+    checkNoWorse(config.listener(), listenerKey, parsed.listener);
+    checkNoWorse(config.connection(), connectionKey, parsed.connection);
+    if (listenerKey != null && parsed.listener != null) {
+      listenerKey.set(parsed.listener);
+    }
+    CertifiedKey connection = parsed.connection == null ? parsed.listener : parsed.connection;
+    if (connectionKey != null && connection != null) {
+      connectionKey.set(connection);
+    }
+    if (trustManager != null) {
+      trustManager.set(parsed.authorities, parsed.revocations);
+    }
+    onReload.run();
+  }
+
+  /** A valid certificate stays in use until its successor is valid, too. */
+  private void checkNoWorse(
+      @Nullable KeyFiles files, @Nullable ReloadableKeyManager used, @Nullable CertifiedKey next) {
+    Instant now = clock.get();
+    if (files != null
+        && used != null
+        && next != null
+        && CertifiedKey.invalidity(used.current().certificate(), now) == null) {
+      next.checkValid(files.certificate(), now);
+    }
+  }
+
+  private String changed(Map<PemFile, String> now) {
+    return String.join(
+        ", ",
+        config.files().stream()
+            .filter(file -> !Objects.equals(now.get(file), contents.get(file)))
+            .map(PemFile::flag)
+            .toList());
+  }
+
+  /**
+   * Warns once a day of certificates that are not valid, or expire soon. As in etcd they do not
+   * stop a start: the clock may still be wrong, and other URLs work without them.
+   */
+  private void warnOfValidity() {
+    Instant now = clock.get();
+    if (now.isAfter(nextExpiryWarning)) {
+      List<String> warnings = validityWarnings();
+      for (String warning : warnings) {
+        LOG.warn("{}; replace the file (no restart is needed)", warning);
+      }
+      nextExpiryWarning = warnings.isEmpty() ? now : now.plus(WARNING_INTERVAL);
+    }
+  }
+
+  /** Returns a line for each file whose certificates are not valid, or expire soon. */
+  List<String> validityWarnings() {
+    List<String> warnings = new ArrayList<>();
+    if (config.listener() != null && listenerKey != null) {
+      addWarning(config.listener().certificate(), listenerKey.current().certificate(), warnings);
+    }
+    if (config.connection() != null && connectionKey != null) {
+      addWarning(
+          config.connection().certificate(), connectionKey.current().certificate(), warnings);
+    }
+    PemFile authorities = config.trust().authorities();
+    if (authorities != null && trustManager != null) {
+      // While a CA is replaced, the file has the old and the new one.
+      Arrays.stream(trustManager.getAcceptedIssuers())
+          .max(Comparator.comparing(X509Certificate::getNotAfter))
+          .ifPresent(last -> addWarning(authorities, last, warnings));
+    }
+    return warnings;
+  }
+
+  private void addWarning(PemFile file, X509Certificate certificate, List<String> warnings) {
+    Instant now = clock.get();
+    Instant end = certificate.getNotAfter().toInstant();
+    String state = CertifiedKey.invalidity(certificate, now);
+    if (state == null && now.isAfter(end.minus(EXPIRY_WARNING))) {
+      state = "expires at " + end;
+    }
+    if (state != null) {
+      warnings.add(file.flag() + ": " + file.path() + " " + state);
+    }
+  }
+
+  private Map<PemFile, String> read() {
+    Map<PemFile, String> read = new HashMap<>();
+    config.files().forEach(file -> read.put(file, file.read()));
+    return read;
+  }
+
+  private Parsed parse(Map<PemFile, String> files) {
+    Instant now = clock.get();
+    Trust trust = config.trust();
+    return new Parsed(
+        config.listener() == null ? null : CertifiedKey.parse(config.listener(), files),
+        config.connection() == null ? null : CertifiedKey.parse(config.connection(), files),
+        trust.authorities() == null ? List.of() : trust.authorities().authorities(files),
+        trust.revoked() == null ? List.of() : revocations(trust.revoked(), files, now));
+  }
+
+  private static List<X509CRL> revocations(PemFile file, Map<PemFile, String> files, Instant now) {
+    List<X509CRL> lists = file.revocations(files);
+    for (X509CRL list : lists) {
+      if (list.getNextUpdate() != null && now.isAfter(list.getNextUpdate().toInstant())) {
+        LOG.warn(
+            "{}: {}: has been out of date since {}; its revocations still apply",
+            file.flag(),
+            file.path(),
+            list.getNextUpdate().toInstant());
+      }
+    }
+    return lists;
+  }
+}
