@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.backup.StoreScans;
 import io.mooring.eventloop.Loop;
 import io.mooring.replica.Replica;
+import io.mooring.snapshot.StoreRewriter;
 import io.vertx.core.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,9 +27,7 @@ record Defragmenter(Replica replica, MemberStorage storage) implements StoreScan
           bytesAfter < bytesBefore ? "" : "; this engine frees unused space automatically");
       return Future.succeededFuture();
     }
-    return replica
-        .snapshots()
-        .rewriteStore(loop)
-        .compose(switched -> replica.snapshots().retiredDeleted(loop));
+    StoreRewriter rewriter = replica.snapshots().rewriter();
+    return rewriter.rewrite(loop).compose(switched -> rewriter.retiredDeleted(loop));
   }
 }

@@ -189,7 +189,7 @@ public final class Replica {
 
   /** Ends the long work on the store, which would delay a stop. Comes before Raft stops. */
   public void cancelMaintenance() {
-    snapshots.cancelRewrite();
+    snapshots.rewriter().cancel();
     restored.scrubber.stop();
   }
 

@@ -21,7 +21,6 @@ import io.mooring.verify.StoreDamage;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends and installs snapshots for Raft. Any thread may call it.
@@ -41,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * for reads that still use an older view; then it is closed and its directory deleted. On a disk
  * that is nearly full it is deleted at once.
  *
- * <p>The same exchange defragments a store, with a copy of the live engine as the new one.
+ * <p>{@link StoreRewriter} uses the same exchange to defragment the store.
  */
 public final class SnapshotService implements SnapshotTransport {
 
@@ -50,17 +47,6 @@ public final class SnapshotService implements SnapshotTransport {
 
   /** Time for which a replaced engine can still be read. */
   static final long RETIRED_ENGINE_NS = TimeUnit.SECONDS.toNanos(10);
-
-  /** That time after a copy, whose caller waits for the space. A pin extends it. */
-  private static final long COPIED_ENGINE_NS = TimeUnit.SECONDS.toNanos(1);
-
-  /** How often a replaced engine is checked for pins, and a caller for its deletion. */
-  private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  /** A caller does not wait for a backup that still reads the replaced engine. */
-  private static final long DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
-
-  private static final Logger LOG = LoggerFactory.getLogger(SnapshotService.class);
 
   private final Loop work;
   private final ApplyDriver apply;
@@ -72,13 +58,11 @@ public final class SnapshotService implements SnapshotTransport {
   private final IncomingSnapshot incoming;
   private final InstallMeter meter = new InstallMeter();
   private final SnapshotSpace space;
-  private final Runnable verifyLive;
+  private final StoreRewriter rewriter;
   private final LongPredicate admitted;
 
   /** From the start of an installation until the engine that it has replaced is deleted. */
   private volatile boolean exchanging;
-
-  private volatile boolean copyCancelled;
 
   // The transfer loop's.
   private MvccEngine live;
@@ -156,7 +140,6 @@ public final class SnapshotService implements SnapshotTransport {
     this.opener = loading.opener();
     this.memberListener = loading.listener();
     this.admitted = sending.admitted();
-    this.verifyLive = verifyLive;
     this.carrier = carrier;
     this.outgoing =
         new OutgoingSnapshot(
@@ -174,6 +157,7 @@ public final class SnapshotService implements SnapshotTransport {
             loading.marginBytes(),
             () -> live.stats().heapBytes());
     this.incoming = new IncomingSnapshot(work, this::openStandby, space, carrier::received, meter);
+    this.rewriter = new StoreRewriter(work, apply, this, directories, space, verifyLive);
   }
 
   /**
@@ -315,183 +299,42 @@ public final class SnapshotService implements SnapshotTransport {
     installed = next;
   }
 
-  /**
-   * Replaces the live engine with a copy, which has no free pages. The member serves meanwhile, but
-   * refuses snapshots.
-   *
-   * @return fails with an {@link EngineException}, and the store is then unchanged: {@code FULL}
-   *     without space for the copy, {@code CLOSED} beside a snapshot or another copy
-   */
-  public Future<Void> rewriteStore(Loop caller) {
-    Promise<Void> promise = caller.promise();
-    work.execute(() -> beginRewrite(promise));
-    return promise.future();
+  /** Defragments this member's store. */
+  public StoreRewriter rewriter() {
+    return rewriter;
   }
 
-  private void beginRewrite(Promise<Void> promise) {
-    try {
-      if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
-        throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
-      }
-      StoreCopy.admit(live, space.disk());
-      StandbyEngine next = openStandby(live.state().logicalBytes());
-      loaded = next;
-      exchanging = true;
-      new Rewrite(promise, next).scheduleStep();
-    } catch (IOException | RuntimeException e) {
-      failRewrite(promise, e);
+  MvccEngine live() {
+    return live;
+  }
+
+  /** Returns the replaced engines that have not been deleted yet. */
+  List<StandbyEngine> retired() {
+    return retired;
+  }
+
+  /** Opens an engine for a copy of the live one. Snapshots are rejected until {@link #endCopy}. */
+  StandbyEngine beginCopy() throws IOException {
+    if (stopped || loaded != null || incoming.isPending(apply.view().appliedIndex())) {
+      throw new EngineException(Kind.CLOSED, "this member is replacing its store", null);
     }
+    StoreCopy.admit(live, space.disk());
+    StandbyEngine next = openStandby(live.state().logicalBytes());
+    loaded = next;
+    exchanging = true;
+    return next;
   }
 
-  /** Makes {@link #rewriteStore} give up, now and later, so that a stop need not wait for it. */
-  public void cancelRewrite() {
-    copyCancelled = true;
-  }
-
-  /** Completes when the replaced engines are deleted, unless a long read still needs one. */
-  public Future<Void> retiredDeleted(Loop caller) {
-    Promise<Void> promise = caller.promise();
-    work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
-    return promise.future();
-  }
-
-  private void awaitDeletion(Promise<Void> promise, long deadlineNs) {
-    if (retired.isEmpty() || work.nowNs() - deadlineNs >= 0) {
-      promise.complete();
+  /** Makes a copy the live engine if it has replaced one, and otherwise deletes it. */
+  void endCopy(StandbyEngine copy, @Nullable StandbyEngine replaced) {
+    loaded = null;
+    if (replaced == null) {
+      copy.delete();
+      exchanging = !retired.isEmpty();
     } else {
-      work.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
-    }
-  }
-
-  /** One change to a copy. The transfer loop makes it, and the apply loop adds the last changes. */
-  private final class Rewrite {
-    private final Promise<Void> promise;
-    private final StandbyEngine next;
-    private final StoreCopy copy;
-    private final long beganNs = work.nowNs();
-
-    private long pauseNs;
-
-    // Neither is set if the copy has turned out no smaller.
-    private @Nullable StandbyEngine replaced;
-    private @Nullable Exception failure;
-
-    Rewrite(Promise<Void> promise, StandbyEngine next) {
-      this.promise = promise;
-      this.next = next;
-      this.copy =
-          new StoreCopy(
-              live, next.engine(), next.directory(), space.disk(), apply.pins(), work::nowNs);
-    }
-
-    /** Each step is a task, so that snapshots for other members continue. */
-    void scheduleStep() {
-      (copy.isAtLargeRevision() ? apply.deleteLoop() : work).execute(this::step);
-    }
-
-    private void step() {
-      try {
-        if (copyCancelled) {
-          throw new EngineException(Kind.CLOSED, "this member is shutting down", null);
-        }
-        if (copy.step()) {
-          scheduleStep();
-        } else {
-          work.execute(() -> apply.copyEngine(work, this::change).onSuccess(view -> end()));
-        }
-      } catch (IOException | RuntimeException e) {
-        failure = e;
-        work.execute(this::end);
-      }
-    }
-
-    /** Returns the engine to go on with. On the apply loop. */
-    private MvccEngine change(MvccEngine from) {
-      long pausedNs = work.nowNs();
-      try {
-        copy.finish();
-      } catch (IOException | RuntimeException e) {
-        failure = e;
-        return from;
-      }
-      long copyBytes = next.engine().stats().diskBytes();
-      if (copyBytes >= from.stats().diskBytes()) {
-        LOG.info(
-            "defragmentation freed no space: the store is {} bytes and its copy is {} bytes."
-                + " Compact the history first to free more",
-            from.stats().diskBytes(),
-            copyBytes);
-        return from;
-      }
-      try {
-        directories.announceCopy();
-        replaced = next.replace(from);
-        pauseNs = work.nowNs() - pausedNs;
-        return next.engine();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e); // only a start can tell which store is the live one
-      }
-    }
-
-    private void end() {
-      copy.close();
-      loaded = null;
-      StandbyEngine old = replaced;
-      if (old == null) {
-        next.delete();
-        exchanging = !retired.isEmpty();
-      } else {
-        becameLive(next);
-        live = next.engine();
-        LOG.info(
-            "defragmented the store from {} to {} bytes in {} ms, with a pause of {} ms",
-            old.engine().stats().diskBytes(),
-            live.stats().diskBytes(),
-            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs),
-            TimeUnit.NANOSECONDS.toMillis(pauseNs));
-        retired.add(old);
-        work.timer(isShortOfSpace() ? 0 : COPIED_ENGINE_NS, () -> deleteWhenUnpinned(old));
-      }
-      if (failure == null) {
-        promise.complete();
-      } else {
-        failRewrite(promise, failure);
-      }
-    }
-  }
-
-  /** Damage may be in either store, so it is no proof against the live one, which is verified. */
-  private void failRewrite(Promise<Void> promise, Exception cause) {
-    LOG.warn("defragmentation failed: {}", cause.getMessage());
-    if (StoreDamage.proofIn(cause) != null) {
-      verifyLive.run();
-    }
-    boolean refused =
-        cause instanceof EngineException known
-            && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
-    promise.fail(
-        refused
-            ? cause
-            : new EngineException(
-                Kind.IO,
-                "copying the store failed, and the store is unchanged: " + cause.getMessage(),
-                null));
-  }
-
-  /** A backup or a snapshot that reads a copied engine may go on, as long as the disk allows it. */
-  private void deleteWhenUnpinned(StandbyEngine old) {
-    if (retired.contains(old) && apply.pins().isPinned(old.engine()) && !isShortOfSpace()) {
-      work.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
-    } else {
-      deleteRetired(old);
-    }
-  }
-
-  private boolean isShortOfSpace() {
-    try {
-      return space.isShort(live);
-    } catch (IOException unknown) {
-      return true;
+      becameLive(copy);
+      live = copy.engine();
+      retired.add(replaced);
     }
   }
 
@@ -500,7 +343,7 @@ public final class SnapshotService implements SnapshotTransport {
    * machine has stopped.
    */
   public Future<Void> stop(Loop caller) {
-    cancelRewrite();
+    rewriter.cancel();
     Promise<Void> promise = caller.promise();
     Runnable close =
         () -> {
@@ -535,7 +378,7 @@ public final class SnapshotService implements SnapshotTransport {
     work.timer(retainNs, () -> deleteRetired(replaced));
   }
 
-  private void deleteRetired(StandbyEngine replaced) {
+  void deleteRetired(StandbyEngine replaced) {
     if (retired.remove(replaced)) {
       replaced.delete();
       exchanging = !retired.isEmpty() || loaded != null;

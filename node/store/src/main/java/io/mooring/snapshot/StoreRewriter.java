@@ -1,0 +1,233 @@
+package io.mooring.snapshot;
+
+import io.mooring.api.storage.EngineException;
+import io.mooring.api.storage.EngineException.Kind;
+import io.mooring.api.storage.MvccEngine;
+import io.mooring.apply.ApplyDriver;
+import io.mooring.eventloop.Loop;
+import io.mooring.verify.StoreDamage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Defragments the store by replacing the live engine with a {@link StoreCopy}. {@link
+ * SnapshotService} owns the engines. Any thread may call it; the work runs on the transfer loop.
+ */
+public final class StoreRewriter {
+
+  /**
+   * How long a replaced engine stays readable. The caller waits for its space; a pin extends it.
+   */
+  private static final long COPIED_ENGINE_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** How often a replaced engine is checked for pins, and a caller for its deletion. */
+  private static final long RETIRED_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A caller does not wait for a backup that still reads the replaced engine. */
+  private static final long DELETION_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(StoreRewriter.class);
+
+  private final Loop work;
+  private final ApplyDriver apply;
+  private final SnapshotService engines;
+  private final EngineDirectories directories;
+  private final SnapshotSpace space;
+  private final Runnable verifyLive;
+  private volatile boolean cancelled;
+
+  StoreRewriter(
+      Loop work,
+      ApplyDriver apply,
+      SnapshotService engines,
+      EngineDirectories directories,
+      SnapshotSpace space,
+      Runnable verifyLive) {
+    this.work = work;
+    this.apply = apply;
+    this.engines = engines;
+    this.directories = directories;
+    this.space = space;
+    this.verifyLive = verifyLive;
+  }
+
+  /**
+   * Replaces the live engine with a copy, which has no free pages. The member serves meanwhile, but
+   * refuses snapshots.
+   *
+   * @return fails with an {@link EngineException}, and the store is then unchanged: {@code FULL}
+   *     without space for the copy, {@code CLOSED} beside a snapshot or another copy
+   */
+  public Future<Void> rewrite(Loop caller) {
+    Promise<Void> promise = caller.promise();
+    work.execute(() -> beginRewrite(promise));
+    return promise.future();
+  }
+
+  private void beginRewrite(Promise<Void> promise) {
+    try {
+      new Rewrite(promise, engines.beginCopy()).scheduleStep();
+    } catch (IOException | RuntimeException e) {
+      failRewrite(promise, e);
+    }
+  }
+
+  /** Makes {@link #rewrite} give up, now and later, so that a stop need not wait for it. */
+  public void cancel() {
+    cancelled = true;
+  }
+
+  /** Completes when the replaced engines are deleted, unless a long read still needs one. */
+  public Future<Void> retiredDeleted(Loop caller) {
+    Promise<Void> promise = caller.promise();
+    work.execute(() -> awaitDeletion(promise, work.nowNs() + DELETION_WAIT_NS));
+    return promise.future();
+  }
+
+  private void awaitDeletion(Promise<Void> promise, long deadlineNs) {
+    if (engines.retired().isEmpty() || work.nowNs() - deadlineNs >= 0) {
+      promise.complete();
+    } else {
+      work.timer(RETIRED_CHECK_NS, () -> awaitDeletion(promise, deadlineNs));
+    }
+  }
+
+  /** One change to a copy. The transfer loop makes it, and the apply loop adds the last changes. */
+  private final class Rewrite {
+    private final Promise<Void> promise;
+    private final StandbyEngine next;
+    private final StoreCopy copy;
+    private final long beganNs = work.nowNs();
+
+    private long pauseNs;
+
+    // Neither is set if the copy has turned out no smaller.
+    private @Nullable StandbyEngine replaced;
+    private @Nullable Exception failure;
+
+    Rewrite(Promise<Void> promise, StandbyEngine next) {
+      this.promise = promise;
+      this.next = next;
+      this.copy =
+          new StoreCopy(
+              engines.live(),
+              next.engine(),
+              next.directory(),
+              space.disk(),
+              apply.pins(),
+              work::nowNs);
+    }
+
+    /** Each step is a task, so that snapshots for other members continue. */
+    void scheduleStep() {
+      (copy.isAtLargeRevision() ? apply.deleteLoop() : work).execute(this::step);
+    }
+
+    private void step() {
+      try {
+        if (cancelled) {
+          throw new EngineException(Kind.CLOSED, "this member is shutting down", null);
+        }
+        if (copy.step()) {
+          scheduleStep();
+        } else {
+          work.execute(() -> apply.copyEngine(work, this::change).onSuccess(view -> end()));
+        }
+      } catch (IOException | RuntimeException e) {
+        failure = e;
+        work.execute(this::end);
+      }
+    }
+
+    /** Returns the engine to go on with. On the apply loop. */
+    private MvccEngine change(MvccEngine from) {
+      long pausedNs = work.nowNs();
+      try {
+        copy.finish();
+      } catch (IOException | RuntimeException e) {
+        failure = e;
+        return from;
+      }
+      long copyBytes = next.engine().stats().diskBytes();
+      if (copyBytes >= from.stats().diskBytes()) {
+        LOG.info(
+            "defragmentation freed no space: the store is {} bytes and its copy is {} bytes."
+                + " Compact the history first to free more",
+            from.stats().diskBytes(),
+            copyBytes);
+        return from;
+      }
+      try {
+        directories.announceCopy();
+        replaced = next.replace(from);
+        pauseNs = work.nowNs() - pausedNs;
+        return next.engine();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e); // only a start can tell which store is the live one
+      }
+    }
+
+    private void end() {
+      copy.close();
+      StandbyEngine old = replaced;
+      engines.endCopy(next, old);
+      if (old != null) {
+        LOG.info(
+            "defragmented the store from {} to {} bytes in {} ms, with a pause of {} ms",
+            old.engine().stats().diskBytes(),
+            next.engine().stats().diskBytes(),
+            TimeUnit.NANOSECONDS.toMillis(work.nowNs() - beganNs),
+            TimeUnit.NANOSECONDS.toMillis(pauseNs));
+        work.timer(isShortOfSpace() ? 0 : COPIED_ENGINE_NS, () -> deleteWhenUnpinned(old));
+      }
+      if (failure == null) {
+        promise.complete();
+      } else {
+        failRewrite(promise, failure);
+      }
+    }
+  }
+
+  /** Damage may be in either store, so it is no proof against the live one, which is verified. */
+  private void failRewrite(Promise<Void> promise, Exception cause) {
+    LOG.warn("defragmentation failed: {}", cause.getMessage());
+    if (StoreDamage.proofIn(cause) != null) {
+      verifyLive.run();
+    }
+    boolean refused =
+        cause instanceof EngineException known
+            && (known.kind() == Kind.FULL || known.kind() == Kind.CLOSED);
+    promise.fail(
+        refused
+            ? cause
+            : new EngineException(
+                Kind.IO,
+                "copying the store failed, and the store is unchanged: " + cause.getMessage(),
+                null));
+  }
+
+  /** A backup or a snapshot that reads a copied engine may go on, as long as the disk allows it. */
+  private void deleteWhenUnpinned(StandbyEngine old) {
+    if (engines.retired().contains(old)
+        && apply.pins().isPinned(old.engine())
+        && !isShortOfSpace()) {
+      work.timer(RETIRED_CHECK_NS, () -> deleteWhenUnpinned(old));
+    } else {
+      engines.deleteRetired(old);
+    }
+  }
+
+  private boolean isShortOfSpace() {
+    try {
+      return space.isShort(engines.live());
+    } catch (IOException unknown) {
+      return true;
+    }
+  }
+}
