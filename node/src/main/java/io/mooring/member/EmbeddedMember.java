@@ -13,10 +13,10 @@ import io.mooring.eventloop.Futures;
 import io.mooring.log.LogConfig;
 import io.mooring.machine.Outcome;
 import io.mooring.member.bootstrap.PeerUrls;
-import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.OfflineDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -437,7 +437,7 @@ public final class EmbeddedMember {
     Path directory = temporary;
     if (directory != null) {
       try {
-        DataDirectory.remove(directory);
+        OfflineDirectory.remove(directory);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -5,7 +5,7 @@ import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.base.StartException;
 import io.mooring.machine.View;
 import io.mooring.member.bootstrap.CopyCheck;
-import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.membership.CopyDecision.Location;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.raft.InitialEntries;
@@ -145,7 +145,7 @@ final class Exclusion implements DirectoryGuard.Listener {
     String reason = refusal;
     if (reason != null) {
       if (mayBeginAnew()) { // entries may have arrived while the member stopped
-        DataDirectory.discardMember(opened.storage.directory().root());
+        OfflineDirectory.discardMember(opened.storage.directory().root());
       }
       throw new StartException(reason);
     }

@@ -33,6 +33,7 @@ import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
@@ -108,7 +109,7 @@ final class Repair {
         throw DataDirectory.refuse(config.dataDir(), e);
       }
       if (leaves) {
-        DataDirectory.discardMember(config.dataDir().toAbsolutePath().normalize());
+        OfflineDirectory.discardMember(config.dataDir().toAbsolutePath().normalize());
       }
     }
   }

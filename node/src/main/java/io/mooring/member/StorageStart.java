@@ -30,6 +30,7 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartProbes;
@@ -301,7 +302,7 @@ final class StorageStart {
     if (!empty) {
       return removed;
     }
-    DataDirectory.discardMember(directory.root());
+    OfflineDirectory.discardMember(directory.root());
     return new StartException(Exclusion.dropped(directory.format().identity().memberId()));
   }
 

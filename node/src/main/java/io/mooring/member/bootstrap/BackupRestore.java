@@ -26,6 +26,7 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.LogDirectory;
+import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.member.datadir.Ownership;
 import io.mooring.membership.ForceDecision.PreviousStart;
 import io.mooring.raft.core.EntryId;
@@ -180,7 +181,7 @@ public final class BackupRestore {
       Path staging, ConfiguredEngine engine, Bootstrap bootstrap, BoltReader database)
       throws IOException {
     FormatFile format = engine.format(bootstrap.identity());
-    DataDirectory.remove(staging);
+    OfflineDirectory.remove(staging);
     boolean complete = false;
     try (DataDirectory directory = DataDirectory.open(staging, format)) {
       Loaded loaded = load(engine, directory, bootstrap, database);
@@ -193,7 +194,7 @@ public final class BackupRestore {
       return loaded;
     } finally {
       if (!complete) {
-        DataDirectory.remove(staging);
+        OfflineDirectory.remove(staging);
       }
     }
   }
@@ -245,14 +246,14 @@ public final class BackupRestore {
   private static void publish(Path staging, Path target, boolean exists) throws IOException {
     try {
       if (exists) {
-        DataDirectory.moveMember(staging, target);
+        OfflineDirectory.moveMember(staging, target);
       } else {
         FileOps.rename(staging, target);
       }
     } catch (FileSystemException e) {
       throw DataDirectory.refuse(target, e);
     } finally {
-      DataDirectory.remove(staging);
+      OfflineDirectory.remove(staging);
     }
   }
 }

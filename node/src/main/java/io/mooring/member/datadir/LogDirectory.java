@@ -225,7 +225,7 @@ public final class LogDirectory implements Closeable {
     if (Files.isSymbolicLink(entry)) {
       Files.delete(entry);
     } else {
-      DataDirectory.removeIfEmpty(entry);
+      OfflineDirectory.removeIfEmpty(entry);
     }
   }
 

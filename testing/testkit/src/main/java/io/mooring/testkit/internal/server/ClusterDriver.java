@@ -4,7 +4,7 @@ import io.mooring.api.etcdserverpb.AlarmMember;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.member.FreePorts;
 import io.mooring.member.control.ControlledMember;
-import io.mooring.member.datadir.DataDirectory;
+import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.testkit.internal.bridge.ClientCredentials;
 import io.mooring.testkit.internal.bridge.ClusterControl;
 import io.mooring.testkit.internal.bridge.ClusterSpec;
@@ -296,7 +296,7 @@ public final class ClusterDriver implements ClusterControl {
     members.all().forEach(MemberSlot::forgetMembership);
     for (Path directory : dataDirectories) {
       try {
-        DataDirectory.remove(directory);
+        OfflineDirectory.remove(directory);
       } catch (IOException e) {
         throw new IllegalStateException("cannot delete " + directory + ": " + e, e);
       }
