@@ -38,12 +38,15 @@ import io.mooring.registry.web.WebApi;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Serves Consul's clients: it puts the parts of the dialect together, once for each loop. */
+/**
+ * Entry point of the Consul API. Wires up the routes and their dependencies once per client event
+ * loop.
+ */
 public final class ConsulDialect implements Dialect {
 
   private static final long DUTY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What all loops of a member share. */
+  /** State shared by all of a member's event loops. */
   private record Shared(
       ConsulSettings settings,
       CatalogRoutes.Caches caches,

@@ -4,7 +4,7 @@ import io.mooring.dialect.Flags;
 import io.mooring.dialect.consul.http.ConsulSettings;
 import java.util.List;
 
-/** The flags of Consul's API. */
+/** Command-line flags of the Consul API. */
 public final class ConsulFlags extends Flags {
 
   @Override

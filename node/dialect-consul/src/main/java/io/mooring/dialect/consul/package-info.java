@@ -1,19 +1,20 @@
 /**
- * Consul's HTTP API. No member is an agent: all state is replicated, and all members answer alike.
+ * The Consul API. There are no agents: all state is replicated, and every member returns the same
+ * responses.
  *
  * <pre>
- *   package   has                                         uses
+ *   package   contains                                    depends on
  *   session   sessions, and the release of their locks    kv, agent, http
  *   catalog   the catalog and health of all nodes         agent, http
  *   kv        values, locks and transactions              http
  *   agent     a node with its services and checks         http
- *   http      what all routes share
+ *   http      code shared by all routes
  * </pre>
  *
- * {@code ConsulDialect} puts them together. Each client loop has its own objects, and nothing here
- * blocks.
+ * <p>Start with {@code ConsulDialect}, which wires these packages together. Each client event loop
+ * has its own set of objects, and nothing here blocks.
  *
- * <p>Internal: applications only put the module on the class path.
+ * <p>Internal: applications only need to put the module on the class path.
  */
 @NullMarked
 package io.mooring.dialect.consul;

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the instances that a request names by an id. An instance that the caller may neither read
- * nor write gets the same answer as one that does not exist. Confined to its loop.
+ * Resolves the service or check ID in a request to instances. An instance that the caller can
+ * neither read nor write is treated as nonexistent. Confined to its event loop.
  */
 public final class AgentIndex {
 
@@ -38,17 +38,17 @@ public final class AgentIndex {
     this.table = table;
   }
 
-  /** Returns the table, which has all that the last {@link #read} has. */
+  /** Returns the table, which is at least as recent as the last {@link #read}. */
   public AgentTable table() {
     return table;
   }
 
-  /** Reads the catalogue, and lets the table catch up with it. */
+  /** Reads the catalog and brings the table up to date with it. */
   public Future<Reading> read(Requester requester, Consistency consistency) {
     return registry.read(requester, consistency).compose(reading -> catchUp(requester, reading));
   }
 
-  /** Like a linearizable {@link #read}, but asks the leader at most once per request. */
+  /** Like a linearizable {@link #read}, but contacts the leader at most once per request. */
   public Future<Reading> readCurrent(Requester requester) {
     return read(requester, requester.consistency()).onSuccess(any -> requester.markCaughtUp());
   }
@@ -70,10 +70,12 @@ public final class AgentIndex {
   }
 
   /**
-   * Finds the instances with an id at the caller's node, at least one, or else fails with 404.
+   * Returns the instances that have the ID on the caller's node, or fails with 404 if there are
+   * none.
    *
-   * <p>It asks the leader only after a miss. This member may lag after a registration at another,
-   * and Spring's client never recovers from a wrong 404.
+   * <p>Reads locally first, and contacts the leader only after a miss. This member may not have
+   * applied a registration made through another member yet, and Spring's client never recovers from
+   * a spurious 404.
    */
   Future<List<InstanceName>> find(Call call, LocalId id) {
     Agent agent = Agent.of(call);
@@ -83,7 +85,10 @@ public final class AgentIndex {
             names -> names.isEmpty() ? findAfterMiss(call, id) : Future.succeededFuture(names));
   }
 
-  /** Returns the instances with an id, and the record of their node if that has the check. */
+  /**
+   * Returns the instances that have the ID, plus the node's record if the ID names one of the
+   * node's own checks.
+   */
   public List<InstanceName> holders(Reading reading, Agent agent, LocalId id) {
     List<InstanceName> instances = table.find(agent, id);
     Instance node = NodeRecord.find(reading.view(), agent);
@@ -116,7 +121,10 @@ public final class AgentIndex {
             allowed -> Future.failedFuture(Exchange.error(Code.NOT_FOUND, unknownText(id) + hint)));
   }
 
-  /** Some clients register again on the code, and others on the text of older servers. */
+  /**
+   * Returns the 404 message for an unknown ID. Some clients re-register based on the status code,
+   * and others match the wording of older Consul servers.
+   */
   static String unknownText(LocalId id) {
     String quoted = "\"" + id.text() + "\"";
     return switch (id.kind()) {
@@ -126,13 +134,16 @@ public final class AgentIndex {
     };
   }
 
-  /** Tells a caller without any permission so, whatever it has asked for. */
+  /**
+   * Fails unless the caller may write at least one instance in the namespace, so that a caller with
+   * no such permission gets a permission error regardless of the ID it names.
+   */
   public Future<?> requireWriteOfAnyInstance(Call call) {
     Keys instances = Keys.prefix(call.namespace().keys().serving());
     return registry.store().requireWriteOfAny(call.requester(), instances);
   }
 
-  /** Returns those of some instances that the caller may read or write. */
+  /** Filters {@code names} to the instances that the caller may read or write. */
   public Future<List<InstanceName>> accessible(
       Call call, Reading reading, List<InstanceName> names) {
     if (names.stream().allMatch(name -> mayRead(reading, name))) {
@@ -146,7 +157,7 @@ public final class AgentIndex {
                     .toList());
   }
 
-  /** Returns those of some instances that the caller may write. */
+  /** Filters {@code names} to the instances that the caller may write. */
   public Future<List<InstanceName>> writable(Call call, List<InstanceName> names) {
     List<? extends Future<?>> checks =
         names.stream()

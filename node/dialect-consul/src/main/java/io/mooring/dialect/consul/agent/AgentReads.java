@@ -26,7 +26,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The reads below {@code agent}, which see what the caller's node has registered. */
+/**
+ * The read routes under {@code agent}, which cover only what is registered on the caller's node.
+ */
 public final class AgentReads {
 
   private final RegistryAccess registry;
@@ -56,7 +58,10 @@ public final class AgentReads {
     api.add("GET", "agent/health/service/name/", this::healthByName);
   }
 
-  /** Some instances of the caller's node, which are converted each time that they are streamed. */
+  /**
+   * Selected instances on the caller's node. They are converted to entries again on every call to
+   * {@link #stream}.
+   */
   private record Entries(Reading reading, List<InstanceName> names, Call call, RecentNotes notes) {
 
     NodeEntry node() {
@@ -80,12 +85,10 @@ public final class AgentReads {
     }
   }
 
-  /**
-   * Makes a reply off the loop, from the instances that a function selects at the caller's node.
-   */
+  /** Selects instances on the caller's node, and encodes the response off the event loop. */
   private Future<HttpReply> serve(
       Call call, Function<Agent, List<InstanceName>> select, Function<Entries, HttpReply> encode) {
-    // An agent answers without a leader, and so does a member.
+    // A Consul agent serves these reads without a leader, so fall back to a local read.
     Consistency consistency =
         registry.leaderId() == 0 ? Consistency.LOCAL : Consistency.LINEARIZABLE;
     return index
@@ -198,7 +201,10 @@ public final class AgentReads {
     return HttpReply.of(statusOf(worst), HttpReply.JSON, JsonParts.array(List.of(elements)).body());
   }
 
-  /** Load balancers use these routes as their own checks, and go by the status. */
+  /**
+   * Maps a health state to an HTTP status. Load balancers use these routes as health checks and
+   * rely on the status code.
+   */
   private static int statusOf(State state) {
     return switch (state) {
       case PASSING -> 200;

@@ -20,15 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consul's instances by the ids that an agent gives its services and checks. It catches up with the
- * catalogue when it is asked to, so it costs nothing unless it is used. It checks no permission.
+ * Indexes the instances registered through the Consul API by node and by service or check ID. It
+ * catches up with the catalog only on demand, so it costs nothing if unused. It does not check
+ * permissions.
  *
- * <p>One for each member, since it grows with the catalogue. Any thread; so a lookup may show a
- * later state than the caller has caught up with.
+ * <p>There is one table per member, because its size grows with the catalog. It is thread-safe, so
+ * a lookup may reflect a later state than the one the caller caught up to.
  */
 public final class AgentTable {
 
-  /** The scope of ids. */
+  /** A node in a namespace, which is the scope of service and check IDs. */
   public record Agent(Namespace namespace, String node) {
     public static Agent of(Call call) {
       return new Agent(call.namespace(), call.node());
@@ -36,9 +37,9 @@ public final class AgentTable {
   }
 
   /**
-   * The id of a service or of a check. Several instances of an agent may have it: they may share a
-   * check, and a service that is renamed keeps its former name until a second write, which may
-   * fail.
+   * A service or check ID. Several instances on a node can have the same one: they may share a
+   * check ID, and a renamed service stays registered under its old name until a second write
+   * removes it, which may fail.
    */
   public record LocalId(Kind kind, String text) {
 
@@ -56,12 +57,12 @@ public final class AgentTable {
     }
   }
 
-  /** The instances of one agent. */
+  /** The instances on one node. */
   private static final class Ids {
     private final Holders services = new Holders();
     private final Holders checks = new Holders();
 
-    /** That of the node, as its newest instance has it. */
+    /** The node's address, taken from the most recently added instance. */
     private String address = "";
 
     List<InstanceName> find(LocalId id) {
@@ -69,7 +70,7 @@ public final class AgentTable {
     }
   }
 
-  /** The instances by their ids of one kind. For each id, the one that was added last is first. */
+  /** Maps IDs of one kind to instances, most recently added first. */
   private static final class Holders {
     private final Map<String, List<InstanceName>> byId = new TreeMap<>();
 
@@ -103,10 +104,16 @@ public final class AgentTable {
   private Map<Agent, Ids> agents = new HashMap<>();
   private @Nullable CatalogueCursor cursor;
 
-  /** Completes when the table of the last reset is built, which happens off the loops. */
+  /**
+   * Completes when the rebuild triggered by the last cursor reset has finished. Rebuilds run off
+   * the event loops.
+   */
   private CompletableFuture<?> built = CompletableFuture.completedFuture(null);
 
-  /** Applies what is new in a view. Returns null, or else what to wait for before another call. */
+  /**
+   * Applies the changes up to {@code view}. Returns null on success, or, if the table is being
+   * rebuilt, a future to wait for before calling again.
+   */
   synchronized @Nullable CompletableFuture<?> catchUp(CatalogueView view, DialectLoop loop) {
     if (cursor == null || built.isCompletedExceptionally()) {
       cursor = loop.cursor();
@@ -122,24 +129,26 @@ public final class AgentTable {
     return ids == null ? List.of() : ids.find(id);
   }
 
-  /** Returns the instances of an agent, in the order of their ids. */
+  /** Returns the node's instances, sorted by service ID. */
   public synchronized List<InstanceName> allOf(Agent agent) {
     Ids ids = agents.get(agent);
     return ids == null ? List.of() : ids.services.all();
   }
 
-  /** Returns whether an agent has an instance. */
+  /** Returns whether the node has any instances. */
   public synchronized boolean has(Agent agent) {
     return agents.containsKey(agent);
   }
 
-  /** Returns the address that the instances of an agent have for it; empty if there are none. */
+  /**
+   * Returns the node address recorded in the node's instances, or an empty string if it has none.
+   */
   public synchronized String addressOf(Agent agent) {
     Ids ids = agents.get(agent);
     return ids == null ? "" : ids.address;
   }
 
-  /** Returns the names of the nodes that have instances and an address. */
+  /** Returns the names of the nodes whose instances record the given node address. */
   synchronized List<String> nodesAt(Namespace namespace, String address) {
     return agents.entrySet().stream()
         .filter(agent -> agent.getValue().address.equals(address))
@@ -148,7 +157,7 @@ public final class AgentTable {
         .toList();
   }
 
-  /** Returns the instances that have an id at any agent of a namespace. */
+  /** Returns the instances that have the ID on any node in the namespace. */
   synchronized List<InstanceName> findAtAnyAgent(Namespace namespace, LocalId id) {
     return agents.entrySet().stream()
         .filter(agent -> agent.getKey().namespace().equals(namespace))
@@ -160,7 +169,7 @@ public final class AgentTable {
     agents = table;
   }
 
-  /** Runs under the lock of the table. */
+  /** Applies catalog changes to the table. Called with the table's lock held. */
   private final class Follower implements CatalogueCursor.Follower {
     private final DialectLoop loop;
 

@@ -33,12 +33,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registrations, their checks, and maintenance: the writes below {@code agent}. Requests name
- * services and checks by their ids on the caller's node. Confined to its loop.
+ * The write routes under {@code agent}: registration, checks and maintenance mode. Requests
+ * identify services and checks by their IDs on the caller's node. Confined to its event loop.
  *
- * <p>Several instances of a node may give their checks the same id. In Consul the last one takes
- * the check, and the others pass for ever. Here each keeps its own, and a request for the id
- * applies to all of them.
+ * <p>Several instances on a node may use the same check ID. In Consul, the last one takes over the
+ * check and the others pass indefinitely. Here each instance keeps its own check, and a request for
+ * that ID applies to all of them.
  */
 public final class AgentWrites {
 
@@ -88,7 +88,7 @@ public final class AgentWrites {
     return store(call, sent, otherChecks, view -> nodes.followCaller(call, view)).map(DONE);
   }
 
-  /** Adds or replaces a service on the node of its definition. */
+  /** Adds or replaces a service on the node named in its definition. */
   public Future<?> store(Call call, ServiceDefinition sent, OtherChecks otherChecks) {
     return store(call, sent, otherChecks, view -> Future.succeededFuture());
   }
@@ -112,8 +112,9 @@ public final class AgentWrites {
   }
 
   /**
-   * An id that is registered under another service's name leaves that service, and keeps its
-   * checks. It leaves last, so that a registration which is refused removes nothing.
+   * Registers the instance under {@code name}. If its ID is already registered under another
+   * service name, the instance moves and keeps its checks. The old registration is removed last, so
+   * a rejected request removes nothing.
    */
   private Future<?> storeAs(
       Call call, ServiceDefinition sent, InstanceName name, OtherChecks otherChecks) {
@@ -143,7 +144,10 @@ public final class AgentWrites {
         .compose(stored -> forAll(formerNames, former -> remove(call, former)));
   }
 
-  /** An instance of a node that is failing must not be up for a moment. */
+  /**
+   * Applies the node's effects before the instance is stored, so that an instance on a failing node
+   * is never up, even briefly.
+   */
   private Draft onItsNode(ServiceDefinition sent, @Nullable Draft earlier, Draft instance) {
     Agent agent = new Agent(instance.name().service().namespace(), sent.details().node().name());
     CatalogueView view = registry.view();
@@ -173,7 +177,10 @@ public final class AgentWrites {
     return instances.update(call.requester(), name, own -> null);
   }
 
-  /** Maintenance is a drain, so its end also ends one that an operator has made. */
+  /**
+   * Enables or disables service maintenance mode. It is implemented as a drain, so disabling it
+   * also removes an operator's drain.
+   */
   private Future<HttpReply> maintenance(Call call) {
     boolean enable = enables(call);
     LocalId id = LocalId.ofService(call.requiredRest("service ID"));
@@ -200,14 +207,17 @@ public final class AgentWrites {
         : nodes.removeCheck(call, Agent.of(call), NodeRecord.MAINTENANCE).map(DONE);
   }
 
-  /** As in Consul, the first reason stays. */
+  /** Puts the instance in maintenance mode. As in Consul, an existing reason is kept. */
   private static Draft inMaintenance(Draft own, String reason) {
     ConsulDetails details = ConsulDetails.of(own);
     String first = details.maintenance().isEmpty() ? reason : details.maintenance();
     return details.withMaintenance(first).writeTo(own);
   }
 
-  /** As in Consul, it succeeds while the maintenance of the node goes on. */
+  /**
+   * Ends service maintenance mode. As in Consul, this succeeds even if the node remains in
+   * maintenance mode.
+   */
   private Future<Boolean> undrain(Call call, InstanceName name) {
     return instances
         .undrain(call.requester(), name)
@@ -259,10 +269,13 @@ public final class AgentWrites {
     return ConsulDetails.of(own).withLabels(Map.of(sent.id(), sent.label())).writeTo(own);
   }
 
-  /** An instance that registers a check. */
+  /** An instance that is registering a check, and may take it over from a previous run. */
   private record Successor(InstanceName name, Endpoint endpoint) {
 
-    /** Only one process has a port, so another instance of the service there is its earlier run. */
+    /**
+     * Returns whether {@code other} is a previous run of this instance. Only one process can own a
+     * port, so another instance of the same service at the same endpoint must be one.
+     */
     boolean follows(InstanceName other, @Nullable Instance instance) {
       return instance != null
           && !other.equals(name)
@@ -272,7 +285,10 @@ public final class AgentWrites {
     }
   }
 
-  /** The heartbeats of a program that has come back under a new id must not keep its old one. */
+  /**
+   * Removes the check from previous runs of the instance. Otherwise, an application that restarts
+   * under a new ID would keep its old registration alive with its heartbeats.
+   */
   private Future<?> takeFromPredecessors(
       Call call, Reading reading, Agent agent, String checkId, Successor successor) {
     return Future.all(
@@ -282,7 +298,10 @@ public final class AgentWrites {
             .toList());
   }
 
-  /** An instance that loses its only TTL or probe is removed: it would pass for ever. */
+  /**
+   * Removes the check from a previous run. If it was the only check and had a TTL or probe, returns
+   * null to deregister the instance, which would otherwise pass indefinitely.
+   */
   private static @Nullable Draft giveUp(Draft own, String checkId) {
     HealthCheck lost = own.check(checkId);
     long checkCount = own.checks().stream().filter(it -> !NodeEffects.isMirror(it)).count();
@@ -317,7 +336,10 @@ public final class AgentWrites {
     return heartbeat(call, CheckDefinition.parseState(body.text("Status")), body.text("Output"));
   }
 
-  /** Renews a TTL check. While the state stays, it seldom writes; see {@link RecentNotes}. */
+  /**
+   * Renews a TTL check. This rarely needs a write unless the status changes; see {@link
+   * RecentNotes}.
+   */
   private Future<HttpReply> heartbeat(Call call, State state, String output) {
     String id = call.requiredRest("check ID");
     return apply(
@@ -337,7 +359,10 @@ public final class AgentWrites {
         });
   }
 
-  /** The heartbeat has counted, so it succeeds even if its note cannot be stored. */
+  /**
+   * Records the heartbeat's output, and stores it if that is due. A failure to store it is ignored,
+   * because the heartbeat has already taken effect.
+   */
   private Future<?> keepNote(Call call, InstanceName name, String checkId, String note) {
     if (!notes.offer(registry.view(), name, checkId, note, registry.unixMs())) {
       return Future.succeededFuture();
@@ -354,10 +379,11 @@ public final class AgentWrites {
   }
 
   /**
-   * Applies a write to the instances with an id. This member may lag, and know only some of them.
-   * But it has caught up when a write has ended, so it looks again then.
+   * Applies a write to every instance that has the ID. A lagging member may know only some of them,
+   * but it has caught up by the time a write completes, so the lookup is then repeated.
    *
-   * @param write returns false if it has not found what it changes; 404 follows if none has
+   * @param write returns false if it did not find its target; if no write does, the request fails
+   *     with 404
    */
   private Future<HttpReply> apply(
       Call call, LocalId id, Function<InstanceName, Future<Boolean>> write) {
@@ -381,7 +407,10 @@ public final class AgentWrites {
             });
   }
 
-  /** It leaves out the instances of other users, unless there are no others. */
+  /**
+   * Applies the write to the instances that the caller may write. If there are none, tries all of
+   * them, so that the caller gets the permission error.
+   */
   private Future<Boolean> applyToAll(
       Call call, List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
     if (names.size() == 1) {
@@ -405,7 +434,7 @@ public final class AgentWrites {
         .compose(others -> forAll(others, write));
   }
 
-  /** Returns whether any of the writes has found what it changes. */
+  /** Runs the write for each instance, and returns whether any of them found its target. */
   public static Future<Boolean> forAll(
       List<InstanceName> names, Function<InstanceName, Future<Boolean>> write) {
     List<Future<Boolean>> writes = names.stream().map(write).toList();

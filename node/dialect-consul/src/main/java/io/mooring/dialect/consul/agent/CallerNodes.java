@@ -21,24 +21,26 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * Names the node of a caller after its host, as an agent of Consul names itself. RabbitMQ takes
- * that name for the host of a peer. The first of these rules that applies decides:
+ * Derives a caller's node name from its host name, as a Consul agent does. RabbitMQ uses the node
+ * name as a peer's host name. The first rule that applies wins:
  *
  * <ol>
- *   <li>The node with the name that the member's resolver has for the address, if it has instances.
- *   <li>The node that is named after the address, if it has instances. So a change of the flag
- *       strands no heartbeat.
- *   <li>The node that the host has used under an earlier name: a caller's node with this address,
- *       which has instances or checks. If all of those have failed, the address may have gone to
- *       another host; that node then gets only the requests that name an id.
- *   <li>The resolver's name, unless only the node that is named after the address has a record.
- *   <li>Without such a name, any node with that address: one that has instances, or else a stored
- *       one. So an outage of DNS renames nothing, and {@code catalog/register} can name a host that
- *       DNS does not know.
- *   <li>The address.
+ *   <li>The node with the host name that this member resolves for the caller's address, if it has
+ *       instances.
+ *   <li>The node named after the address, if it has instances. This keeps heartbeats working after
+ *       {@code --consul-nodes} changes.
+ *   <li>The node that the host used under an earlier name: a node with this address that is not
+ *       external and has instances or checks. If all of those have failed, the address may have
+ *       been reassigned to another host, so that node is used only for requests that name an ID.
+ *   <li>The resolved host name, unless the node named after the address has a record and the node
+ *       with the host name has none.
+ *   <li>If the address has no host name, any node with that address: preferably one with instances,
+ *       otherwise a stored one. As a result, a DNS outage renames no nodes, and {@code
+ *       catalog/register} can name a host that is not in DNS.
+ *   <li>The address itself.
  * </ol>
  *
- * Confined to its loop.
+ * <p>Confined to its event loop.
  */
 public final class CallerNodes {
 
@@ -48,7 +50,7 @@ public final class CallerNodes {
 
   private record HostKey(String address) {}
 
-  /** The result of a lookup; the name is empty if there is none. */
+  /** A cached reverse lookup. The name is empty if the address has none. */
   private record HostName(String name, long sinceNs) {}
 
   private final DialectLoop loop;
@@ -63,7 +65,10 @@ public final class CallerNodes {
     this.nodesByAddress = new Encodings<>(budget, name -> ENTRY_BYTES);
   }
 
-  /** Returns the name of the caller's node. Only an authenticated caller causes a lookup. */
+  /**
+   * Returns the name of the caller's node. The caller is authenticated before any DNS lookup is
+   * made.
+   */
   public Future<String> nameOf(Call call) {
     String address = call.exchange().caller();
     return index
@@ -102,7 +107,7 @@ public final class CallerNodes {
   private boolean isInUse(CatalogueView view, Agent agent, boolean evenIfFailed) {
     Instance stored = NodeRecord.find(view, agent);
     if (stored != null && !NodeRecord.of(stored).hasAgent()) {
-      return false; // it describes an external service that has the caller's address
+      return false; // the node of an external service that shares the caller's address
     }
     if (stored != null && hasLiveChecks(stored) && (evenIfFailed || showsLife(stored))) {
       return true;
@@ -137,7 +142,10 @@ public final class CallerNodes {
     return NodeRecord.find(view, new Agent(namespace, node)) != null;
   }
 
-  /** Returns the nodes with an address, in the same order on each member: stored ones come last. */
+  /**
+   * Returns the nodes at an address, in the same order on every member: those with instances first,
+   * then stored ones.
+   */
   private Stream<String> nodesAt(CatalogueView view, Namespace namespace, String address) {
     byte[] ip = new Endpoint("", address, 0).ip();
     Stream<String> stored =
@@ -148,7 +156,10 @@ public final class CallerNodes {
         .filter(name -> !name.equals(ConsulSettings.SHARED_NODE));
   }
 
-  /** Only the first request of an address waits; later ones get the last result. */
+  /**
+   * Returns the host name of an address. Only the first request waits for the lookup; later ones
+   * get the cached result, which is refreshed in the background.
+   */
   private Future<String> hostName(String address) {
     if (!(budget.cache().get(new HostKey(address)) instanceof HostName known)) {
       return lookUp(address, "");
@@ -161,8 +172,8 @@ public final class CallerNodes {
   }
 
   /**
-   * A lookup that fails or is late keeps the known name: the JDK reports an outage of DNS as it
-   * does an address without a name.
+   * Resolves the host name, and keeps the {@code known} one if the lookup fails or times out. The
+   * JDK does not distinguish a DNS outage from an address that has no name.
    */
   private Future<String> lookUp(String address, String known) {
     Promise<String> result = Promise.promise();

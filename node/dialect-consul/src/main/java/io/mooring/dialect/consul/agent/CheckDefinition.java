@@ -20,13 +20,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A check as a client sends it. */
+/** A check parsed from a registration request. */
 public record CheckDefinition(HealthCheck check, CheckLabel label) {
 
-  /** No agent reports a dead host, and Spring never registers again: so it is long, but finite. */
+  /**
+   * Default for {@code DeregisterCriticalServiceAfter}. It is finite because no agent reports dead
+   * hosts, and long because Spring never re-registers.
+   */
   private static final long DEFAULT_REMOVAL_MS = TimeUnit.HOURS.toMillis(72);
 
-  // As in Consul.
+  // These three values match Consul's.
   private static final long MIN_REMOVAL_MS = TimeUnit.MINUTES.toMillis(1);
   private static final long DEFAULT_TIMEOUT_MS = 10_000;
   private static final long MIN_INTERVAL_MS = 1_000;
@@ -44,15 +47,16 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
           "OSService",
           "TCPUseTLS");
 
-  /** The scheme of a URL without a host, which Go's client takes for its own. */
+  /** Matches the scheme of a URL with no host, which Go's HTTP client treats as localhost. */
   private static final Pattern NO_HOST = Pattern.compile("^[a-z]+://(?=[:/?]|$)");
 
   private static final Pattern LOGIN = Pattern.compile("^(?<scheme>https?://)(?<login>[^/?#]*)@");
 
   /**
-   * Reads a check that members run, or that its owner renews.
+   * Parses a check sent to an {@code agent} route: either a probe that members run, or a TTL check
+   * that the client renews.
    *
-   * @param caller the address that stands for the agent's host
+   * @param caller the client's address, which replaces that of the agent's host
    */
   static CheckDefinition ofAgent(Fields fields, String id, String caller) {
     for (String field : UNSUPPORTED_FIELDS) {
@@ -78,7 +82,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
         CheckLabel.ofAgent(fields));
   }
 
-  /** Reads a check of {@code catalog/register}, whose status only another registration changes. */
+  /**
+   * Parses a check sent to {@code catalog/register}. Only another registration can change its
+   * status.
+   */
   public static CheckDefinition ofCatalog(Fields fields) {
     State state = parseState(fields.text("Status", State.CRITICAL.text()));
     String id = fields.text("CheckID", fields.text("Name"));
@@ -87,7 +94,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
         CheckLabel.ofCatalog(fields));
   }
 
-  /** Turns a broken rule of the catalogue into an error for the caller. */
+  /** Converts a catalog validation failure into an invalid-request error. */
   private static <T> T valid(Supplier<T> create) {
     try {
       return create.get();
@@ -104,7 +111,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return state;
   }
 
-  /** Returns a duration; 0 only if there is none. */
+  /** Returns a duration in milliseconds. A nonzero duration is never rounded down to 0. */
   private static long millis(Fields fields, String name) {
     long ns = fields.durationNs(name);
     return ns == 0 ? 0 : Math.max(1, TimeUnit.NANOSECONDS.toMillis(ns));
@@ -115,7 +122,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return sentMs == 0 ? DEFAULT_REMOVAL_MS : Math.max(MIN_REMOVAL_MS, sentMs);
   }
 
-  /** Returns the URL of the probe; empty if there is none. Of several, Consul runs the first. */
+  /**
+   * Returns the probe URL, or an empty string if there is none. If several are set, the first in
+   * Consul's order of precedence wins.
+   */
   private static String urlOf(Fields fields) {
     if (fields.isSet("HTTP")) {
       return fields.text("HTTP");
@@ -130,7 +140,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return "";
   }
 
-  /** Go's client escapes spaces and letters beyond ASCII in a path. */
+  /** Percent-encodes spaces and non-ASCII characters, as Go's HTTP client does in paths. */
   private static String escaped(String url) {
     StringBuilder ascii = new StringBuilder();
     for (byte unit : url.getBytes(UTF_8)) {
@@ -151,7 +161,7 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     }
     long timeoutMs = sentTimeoutMs == 0 ? DEFAULT_TIMEOUT_MS : sentTimeoutMs;
     Map<String, String> headers = JsonFields.textMap(fields, "Header");
-    headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe has its own
+    headers.keySet().removeIf("Connection"::equalsIgnoreCase); // each probe uses its own connection
     String url = NO_HOST.matcher(moveLoginToHeader(sentUrl, headers)).replaceFirst("$0localhost");
     return new Probe(
         url,
@@ -168,7 +178,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
             fields.text("TLSServerName")));
   }
 
-  /** Returns a URL without its user and password, which become a header as in Go's client. */
+  /**
+   * Strips the credentials from a URL and turns them into an {@code Authorization} header, as Go's
+   * HTTP client does.
+   */
   private static String moveLoginToHeader(String url, Map<String, String> headers) {
     Matcher login = LOGIN.matcher(url);
     if (!login.find()) {
@@ -188,12 +201,18 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
     return check.id();
   }
 
-  /** Returns whether a check has a TTL or a probe, so that its status follows the instance. */
+  /**
+   * Returns whether the check has a TTL or a probe, and therefore tracks the instance's actual
+   * health.
+   */
   static boolean isLive(HealthCheck check) {
     return check.probe() != null || check.ttlSeconds() > 0;
   }
 
-  /** Returns whether a check proves that its host runs: it is renewed, or its probe succeeds. */
+  /**
+   * Returns whether the check shows that its host is running: its TTL is being renewed, or its
+   * probe is passing or warning.
+   */
   public static boolean showsLife(HealthCheck check) {
     if (check.probe() == null) {
       return check.leaseId() != 0;
@@ -202,9 +221,10 @@ public record CheckDefinition(HealthCheck check, CheckLabel label) {
   }
 
   /**
-   * Adds the check to a draft. One that continues an earlier check keeps its status, as in Consul.
+   * Adds the check to a draft. As in Consul, a check that continues an earlier one keeps its
+   * status.
    *
-   * @param earlier the stored check with the same id; null for none
+   * @param earlier the stored check with the same ID, or null
    */
   void addTo(Draft draft, @Nullable HealthCheck earlier) {
     if (earlier != null && isLive(check) && earlier.continues(check)) {

@@ -8,9 +8,10 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
 /**
- * A check of a service or of a node with its result, as Consul's readers see it.
+ * A service or node check and its result, as presented to Consul clients.
  *
- * @param state never {@link State#PENDING}: Java's clients read it as an enumeration of three
+ * @param state never {@link State#PENDING}, because Java clients parse it into an enum with three
+ *     values
  */
 record CheckEntry(String id, CheckLabel label, State state, String output, String type) {
 
@@ -21,7 +22,10 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
     return new CheckEntry(check.id(), label, state, check.reason(), typeOf(check, label));
   }
 
-  /** Consul calls a check by HTTPS {@code http}, and one by gRPC with TLS {@code grpc}. */
+  /**
+   * Returns Consul's check type, which ignores TLS: HTTPS is {@code http}, and gRPC over TLS is
+   * {@code grpc}.
+   */
   private static String typeOf(HealthCheck check, CheckLabel label) {
     Probe probe = check.probe();
     if (probe != null) {

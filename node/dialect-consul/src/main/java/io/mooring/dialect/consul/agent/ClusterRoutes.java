@@ -13,12 +13,15 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 
-/** What clients ask about the cluster, and about the agent that they take a member for. */
+/**
+ * Routes that describe the cluster and the local agent. Clients treat the member as their agent.
+ */
 public final class ClusterRoutes {
 
   /**
-   * The oldest release with which Nomad places a job that has a service. A later one would make it
-   * expect more of the service mesh, and none of the other programs in the guide reads this.
+   * The Consul version to report: the oldest with which Nomad will place a job that has a service.
+   * With a later version, Nomad would expect more service mesh features. No other application in
+   * the migration guide reads it.
    */
   private static final String VERSION = "1.8.0";
 
@@ -56,7 +59,7 @@ public final class ClusterRoutes {
     return registry.store().user(call.requester()).compose(user -> forAnyone(json));
   }
 
-  /** Returns the leader's address; empty while there is none. */
+  /** Returns the leader's peer address, or an empty string if there is no leader. */
   private String leader() {
     return registry.members().stream()
         .filter(member -> member.getID() == registry.leaderId())
@@ -74,7 +77,7 @@ public final class ClusterRoutes {
     if (url == null) {
       return new Endpoint("", LOOPBACK, 0);
     }
-    // The command "consul" shows only IP addresses.
+    // The consul CLI can display only IP addresses.
     return url.host().equals("localhost") ? new Endpoint("", LOOPBACK, url.port()) : url;
   }
 
@@ -99,7 +102,8 @@ public final class ClusterRoutes {
         .put("Port", address.port())
         .put("Status", STATUS_ALIVE)
         .put("Tags", tags)
-        // The versions of Serf's protocols in that release, without which Orbitz's client fails.
+        // Serf protocol versions of the reported Consul release. Orbitz's client fails without
+        // them.
         .put("ProtocolMin", 1)
         .put("ProtocolMax", 5)
         .put("ProtocolCur", 2)
@@ -108,7 +112,10 @@ public final class ClusterRoutes {
         .put("DelegateCur", 4);
   }
 
-  /** The agent is the caller's node. Go's client needs an object in each field of the result. */
+  /**
+   * Describes the caller's node as the agent. The Go client requires every top-level field to be an
+   * object.
+   */
   private JsonObject self(Call call, Reading reading) {
     ConsulSettings settings = call.settings();
     NodeEntry node = NodeEntry.ofCaller(call, reading);
@@ -128,7 +135,7 @@ public final class ClusterRoutes {
         .put("Meta", node.toJson().getValue("Meta"));
   }
 
-  /** Returns what {@code consul info} prints. Each value must be a text. */
+  /** Returns the statistics that {@code consul info} prints. Every value must be a string. */
   private JsonObject stats() {
     return JsonObject.of(
         "build", JsonObject.of("prerelease", "", "revision", "", "version", VERSION),

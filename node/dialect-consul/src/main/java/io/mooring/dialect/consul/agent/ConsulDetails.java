@@ -21,18 +21,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the value of a Consul instance has beside the common fields, so that Consul's readers get it
- * back as it was registered. Immutable.
+ * The Consul-specific fields stored in an instance's value, so that Consul clients read back
+ * exactly what they registered. Immutable.
  *
- * @param name that of the service, which the catalogue has percent-encoded
- * @param id unique on its node
- * @param address may be empty; readers then take the node's
- * @param weights null if none were sent
- * @param addedMeta the keys of the metadata that were not sent, but added for other protocols
- * @param labels by the ids of checks
- * @param maintenance the reason; empty unless the instance is in maintenance
- * @param nodeFailure why its node takes it out, if it has no capacity for the mirror of {@link
- *     NodeEffects}; otherwise empty
+ * @param name the service name, without the catalog's percent-encoding
+ * @param id the service ID, unique on its node
+ * @param address may be empty, in which case clients use the node's address
+ * @param weights null if the client sent none
+ * @param addedMeta the metadata keys that the client did not send, but that were added for other
+ *     APIs
+ * @param labels check labels by check ID
+ * @param maintenance the reason for maintenance mode, or empty if it is off
+ * @param nodeFailure why the node takes the instance out of service, if the instance has too many
+ *     checks to add the {@link NodeEffects} mirror check; otherwise empty
  */
 public record ConsulDetails(
     Node node,
@@ -48,13 +49,13 @@ public record ConsulDetails(
     String maintenance,
     String nodeFailure) {
 
-  /** The fields with these values are not stored. */
+  /** Fields with these values are omitted from the stored JSON. */
   private static final Set<Object> ZERO_VALUES =
       Set.of("", false, new JsonArray(), new JsonObject());
 
   public record Node(String name, String address) {}
 
-  /** A further address, which only clients interpret. Kratos keeps its endpoints in these. */
+  /** An additional address that only clients interpret. Kratos stores its endpoints in these. */
   record TaggedAddress(String address, int port) {
 
     static Map<String, TaggedAddress> allOf(Fields byTag) {
@@ -75,7 +76,7 @@ public record ConsulDetails(
     }
   }
 
-  /** The weights of an instance while its checks pass, and while one warns. */
+  /** An instance's weights while all of its checks pass, and while one is in the warning state. */
   public record Weights(int passing, int warning) {
 
     static final Weights DEFAULT = new Weights(1, 1);
@@ -86,9 +87,10 @@ public record ConsulDetails(
   }
 
   /**
-   * What a check has only for its readers. Each part may be empty.
+   * The descriptive fields of a check, which are only returned to clients. Any of them may be
+   * empty.
    *
-   * @param definition what a monitor of external services is to probe; never changed
+   * @param definition what an external service monitor should probe; never modified
    */
   record CheckLabel(String name, String notes, JsonObject definition) {
 
@@ -104,7 +106,7 @@ public record ConsulDetails(
       return new CheckLabel(check.text("Name"), check.text("Notes"));
     }
 
-    /** Reads a check of {@code catalog/register}, or a stored label. */
+    /** Parses a check sent to {@code catalog/register}, or a stored label. */
     static CheckLabel ofCatalog(Fields check) {
       JsonObject definition = ExternalProbe.normalize(check.object(DEFINITION));
       return new CheckLabel(check.text("Name"), check.text("Notes"), definition);
@@ -120,12 +122,15 @@ public record ConsulDetails(
     return instance.origin().via().equals(ConsulSettings.DIALECT);
   }
 
-  /** Reads those of an instance that {@link #isConsuls is Consul's}. */
+  /**
+   * Parses the details of an instance that was {@linkplain #isConsuls registered through the Consul
+   * API}.
+   */
   public static ConsulDetails of(Instance instance) {
     return parse(instance.origin().details());
   }
 
-  /** Reads those of an instance that Consul's routes have registered. */
+  /** Parses the details of a draft that was registered through the Consul API. */
   public static ConsulDetails of(Draft own) {
     return parse(own.details());
   }
@@ -164,7 +169,10 @@ public record ConsulDetails(
     return new Weights((int) weights.number("Passing", 1), (int) weights.number("Warning", 1));
   }
 
-  /** Returns the name in the catalogue, where an id must be unique among all nodes. */
+  /**
+   * Returns the instance's name in the catalog. Catalog IDs must be unique across nodes, so the ID
+   * includes the node name unless that is the shared node.
+   */
   public InstanceName nameIn(Namespace namespace) {
     boolean shared = node.name().equals(ConsulSettings.SHARED_NODE);
     String uniqueId = shared ? id : id + "@" + node.name();
@@ -176,7 +184,7 @@ public record ConsulDetails(
     return labels.getOrDefault(checkId, CheckLabel.NONE);
   }
 
-  /** Returns these details with further labels, which replace those with the same ids. */
+  /** Returns a copy with additional labels, which replace any with the same check IDs. */
   ConsulDetails withLabels(Map<String, CheckLabel> more) {
     Map<String, CheckLabel> all = new HashMap<>(labels);
     all.putAll(more);
@@ -187,7 +195,7 @@ public record ConsulDetails(
     return with(new Node(node.name(), nodeAddress), labels, maintenance, nodeFailure);
   }
 
-  /** Returns these details with a reason for maintenance; an empty one ends it. */
+  /** Returns a copy with the given maintenance reason. An empty reason ends maintenance mode. */
   public ConsulDetails withMaintenance(String reason) {
     return with(node, labels, reason, nodeFailure);
   }
@@ -196,7 +204,7 @@ public record ConsulDetails(
     return with(node, labels, maintenance, reason);
   }
 
-  /** Replaces the parts that can change between two registrations. */
+  /** Returns a copy with new values for the fields that can change without re-registration. */
   private ConsulDetails with(
       Node node, Map<String, CheckLabel> labels, String maintenance, String nodeFailure) {
     return new ConsulDetails(
@@ -214,7 +222,10 @@ public record ConsulDetails(
         nodeFailure);
   }
 
-  /** Stores these in a draft that has its checks, and sets the status that follows from them. */
+  /**
+   * Writes these details to the draft and sets the status that they imply. The draft must already
+   * have its checks.
+   */
   public Draft writeTo(Draft draft) {
     JsonObject checks = new JsonObject();
     for (HealthCheck check : draft.checks()) {

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The {@code Definition} of a check in {@code catalog/register}. As in Consul, no server runs it: a
- * monitor reads it, and registers the results.
+ * The {@code Definition} of a check in {@code catalog/register}. As in Consul, servers never run
+ * it; an external monitor reads it and registers the results.
  */
 final class ExternalProbe {
 
@@ -24,7 +24,7 @@ final class ExternalProbe {
 
   private ExternalProbe() {}
 
-  /** Returns the fields that are set, in the spelling and the types that Go's client reads. */
+  /** Returns the fields that are set, with the names and types that the Go client expects. */
   static JsonObject normalize(Fields sent) {
     JsonObject json = new JsonObject();
     if (sent.isEmpty()) {
@@ -46,7 +46,9 @@ final class ExternalProbe {
     return headers.isEmpty() ? json : json.put("Header", headers);
   }
 
-  /** Returns the type of a check with a normalized definition; empty if that probes nothing. */
+  /**
+   * Returns the check type for a normalized definition, or an empty string if it defines no probe.
+   */
   static String typeOf(JsonObject definition) {
     return PROTOCOLS.stream()
         .filter(protocol -> definition.containsKey(protocol) && definition.containsKey("Interval"))
@@ -55,7 +57,7 @@ final class ExternalProbe {
         .toLowerCase(Locale.ROOT);
   }
 
-  /** Returns a text such as {@code 500ms}, {@code 1.5s} or {@code 1h0m0s}. */
+  /** Formats a duration as Go does, such as {@code 500ms}, {@code 1.5s} or {@code 1h0m0s}. */
   private static String inGoNotation(Duration time) {
     if (time.toSeconds() == 0) {
       return decimal(time.toNanos(), 6) + "ms";

@@ -15,14 +15,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node means for the values of its instances. DNS, the Java client and members of earlier
- * releases know no nodes, and read only those values (G1).
+ * The node state that is copied into the values of the node's instances. DNS, the Java client and
+ * members of earlier releases have no concept of nodes, and read only those values (G1).
  *
- * @param failure why the node takes its instances out; empty if it does not. Each of them then has
- *     a critical check, the <i>mirror</i>, which Consul's readers do not see. One that is at its
- *     limit of checks gets a {@link ConsulDetails#nodeFailure} instead
- * @param address the host of an instance that names none; empty to leave that as it is. One with a
- *     TTL or a probe keeps the address from which it was registered, since its status is about that
+ * @param failure why the node takes its instances out of service, or empty if it does not. Each
+ *     instance then gets a critical <i>mirror</i> check, which is hidden from Consul clients. An
+ *     instance that is at its check limit gets a {@link ConsulDetails#nodeFailure} instead
+ * @param address the host for instances that specify no address, or empty to leave them unchanged.
+ *     An instance with a TTL check or probe keeps the address that it registered from, because its
+ *     status refers to that address
  */
 public record NodeEffects(String failure, String address) {
 
@@ -40,7 +41,10 @@ public record NodeEffects(String failure, String address) {
         failureOf(node), Endpoint.url("node", address, 0) == null ? "" : address);
   }
 
-  /** Returns the failure that an instance has stored, for when its node cannot be read. */
+  /**
+   * Returns the node failure recorded in an instance, for use when the node's record is
+   * unavailable.
+   */
   static NodeEffects storedIn(Draft instance) {
     return new NodeEffects(storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)), "");
   }
@@ -58,7 +62,10 @@ public record NodeEffects(String failure, String address) {
         : "a check of its node is critical";
   }
 
-  /** Returns all that a reader who may not read a node learns of its checks. */
+  /**
+   * Returns the checks shown to a client that may not read the node: only the mirror check, if the
+   * node is failing.
+   */
   static List<CheckEntry> mirrorOf(Instance node) {
     String failure = failureOf(node);
     CheckLabel label = new CheckLabel("Node Health", "");
@@ -67,7 +74,10 @@ public record NodeEffects(String failure, String address) {
         : List.of(new CheckEntry(MIRROR, label, State.CRITICAL, failure, ""));
   }
 
-  /** Returns that the node of an instance is in maintenance, and how to end that; or else empty. */
+  /**
+   * Returns a message that says that the instance's node is in maintenance mode and how to end it,
+   * or an empty string if it is not.
+   */
   public static String maintenanceOf(Draft instance) {
     if (!storedIn(instance).failure.equals(IN_MAINTENANCE)) {
       return "";
@@ -80,21 +90,27 @@ public record NodeEffects(String failure, String address) {
     return check.id().equals(MIRROR);
   }
 
-  /** Returns whether an instance of any protocol is stored as taken out by its node. */
+  /**
+   * Returns whether the instance's value says that its node has taken it out of service. Accepts
+   * instances from any API.
+   */
   public static boolean isTakenOut(Instance instance) {
     return instance.status() != Status.UP
         && ConsulDetails.isConsuls(instance)
         && !storedFailure(instance.check(MIRROR), ConsulDetails.of(instance)).isEmpty();
   }
 
-  /** Returns whether one of Consul's instances needs no {@link #applyTo}. */
+  /**
+   * Returns whether a Consul instance already reflects these effects, so that {@link #applyTo} is
+   * unnecessary.
+   */
   boolean holdFor(Instance instance) {
     ConsulDetails details = ConsulDetails.of(instance);
     return storedFailure(instance.check(MIRROR), details).equals(failure)
         && !moves(details, instance.checks());
   }
 
-  /** Changes one of Consul's instances, and returns it. */
+  /** Applies these effects to the draft of a Consul instance, and returns the draft. */
   Draft applyTo(Draft instance) {
     ConsulDetails details = ConsulDetails.of(instance);
     if (moves(details, instance.checks())) {
@@ -119,7 +135,7 @@ public record NodeEffects(String failure, String address) {
     return !address.isEmpty() && !address.equals(details.node().address()) && followsNode(checks);
   }
 
-  /** Returns whether an instance with some checks takes the address of its node's record. */
+  /** Returns whether an instance with these checks takes its address from the node's record. */
   static boolean followsNode(List<HealthCheck> checks) {
     return checks.stream().noneMatch(CheckDefinition::isLive);
   }

@@ -19,11 +19,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * A node as Consul's readers see it, and its shapes in JSON.
+ * A node as presented to Consul clients, with its JSON representations.
  *
- * @param checks those that were registered, and maintenance
- * @param hasAgent whether it also shows {@link #AGENT_CHECK}
- * @param index stands for all of its indexes
+ * @param checks the registered checks, including the maintenance check
+ * @param hasAgent whether the node also lists {@link #AGENT_CHECK}
+ * @param index used as both {@code CreateIndex} and {@code ModifyIndex}
  */
 public record NodeEntry(
     String id,
@@ -36,10 +36,13 @@ public record NodeEntry(
     boolean hasAgent,
     long index) {
 
-  /** In Consul it fails with the agent. There is none here, so it passes. */
+  /**
+   * The check that fails in Consul when the agent does. There are no agents here, so it always
+   * passes.
+   */
   public static final String AGENT_CHECK = "serfHealth";
 
-  /** Returns a node that has no record. */
+  /** Returns the entry for a node that has no record. */
   static NodeEntry implied(String name, String address, String datacenter, long index) {
     return new NodeEntry(
         derivedId(name),
@@ -53,7 +56,7 @@ public record NodeEntry(
         index);
   }
 
-  /** Returns the caller's node, which exists without a service and without a record. */
+  /** Returns the caller's node, which exists even if it has no services and no record. */
   public static NodeEntry ofCaller(Call call, Reading reading) {
     Instance stored = NodeRecord.find(reading.view(), Agent.of(call));
     String datacenter = call.settings().datacenter();
@@ -64,8 +67,8 @@ public record NodeEntry(
   }
 
   /**
-   * Returns the node of one of Consul's instances. The permission for the instance shows only
-   * whether its node fails.
+   * Returns the node of a Consul instance. A caller who may read the instance but not the node's
+   * record learns only whether the node is failing.
    */
   static NodeEntry of(Named named, ConsulDetails.Node own, Reading reading, String datacenter) {
     Instance instance = named.instance();
@@ -81,9 +84,9 @@ public record NodeEntry(
   }
 
   /**
-   * Converts a stored node.
+   * Converts a node record.
    *
-   * @param otherAddress if not empty, it replaces that of the record
+   * @param otherAddress overrides the record's address unless empty
    */
   public static NodeEntry of(Instance stored, String otherAddress, String datacenter) {
     NodeRecord record = NodeRecord.of(stored);
@@ -101,7 +104,9 @@ public record NodeEntry(
         stored.modRevision());
   }
 
-  /** Returns an id that is the same on every member. Traefik tells instances apart by it. */
+  /**
+   * Derives a node ID that is the same on every member. Traefik distinguishes instances by node ID.
+   */
   private static String derivedId(String name) {
     return UUID.nameUUIDFromBytes(name.getBytes(UTF_8)).toString();
   }
@@ -112,7 +117,10 @@ public record NodeEntry(
     return all;
   }
 
-  /** Returns the further tags under which an agent lists an IP address; none for a host name. */
+  /**
+   * Returns the IPv4 or IPv6 address tags under which an agent also lists an IP address, or an
+   * empty list for a host name.
+   */
   static List<String> tagsOfFamily(String address) {
     byte[] ip = new Endpoint("", address, 0).ip();
     if (ip == null) {
@@ -132,7 +140,7 @@ public record NodeEntry(
         id, name, address, datacenter, taggedAddresses, meta, changed, hasAgent, index);
   }
 
-  /** Returns whether it has all of some metadata, each given as {@code KEY:VALUE}. */
+  /** Returns whether the node's metadata contains all the given {@code KEY:VALUE} pairs. */
   public boolean hasMeta(List<String> pairs) {
     for (String pair : pairs) {
       String[] parts = pair.split(":", 2);
@@ -143,7 +151,10 @@ public record NodeEntry(
     return true;
   }
 
-  /** As in Consul, no tagged addresses are null: Orbitz's client cannot read an empty object. */
+  /**
+   * Encodes the node. As in Consul, {@code TaggedAddresses} is null if there are none, because
+   * Orbitz's client cannot parse an empty object.
+   */
   public JsonObject toJson() {
     JsonObject addresses =
         taggedAddresses.isEmpty() ? null : new JsonObject(new TreeMap<>(taggedAddresses));

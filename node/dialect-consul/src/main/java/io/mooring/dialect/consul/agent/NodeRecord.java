@@ -27,11 +27,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The details of a stored node; {@link Nodes} has its keys. Its checks and its {@code NodeMeta} are
- * the checks and the metadata of that value.
+ * The Consul-specific fields of a stored node; see {@link Nodes} for the key layout. A node is
+ * stored like an instance, whose checks and metadata are the node's checks and {@code NodeMeta}.
  *
- * <p>A node needs no record. One that {@code catalog/register} has never named, and that has no
- * check of its own, exists by its services. Not thread-safe.
+ * <p>A record is optional. A node that has never been named in {@code catalog/register} and has no
+ * checks of its own exists implicitly through its services. Not thread-safe.
  */
 public final class NodeRecord {
 
@@ -58,12 +58,12 @@ public final class NodeRecord {
     return new NodeRecord(node.origin().details());
   }
 
-  /** Returns the details of a draft. Changes to them are stored. */
+  /** Wraps the details of a draft. Changes are written through to the draft. */
   public static NodeRecord of(Draft node) {
     return new NodeRecord(node.details());
   }
 
-  // In the catalogue.
+  // Finding and editing records in the catalog.
 
   public static InstanceName keyOf(Agent agent) {
     return new InstanceName(
@@ -74,12 +74,15 @@ public final class NodeRecord {
     return node.id().replace("%2F", "/").replace("%25", "%");
   }
 
-  /** Returns the stored node; null if it has no record. */
+  /** Returns the node's record, or null if it has none. */
   public static @Nullable Instance find(CatalogueView view, Agent agent) {
     return view.nodes().services().size() == 0 ? null : view.instance(keyOf(agent));
   }
 
-  /** Returns whether the store may have a record that the view lacks for want of memory. */
+  /**
+   * Returns whether the store may contain a record that was omitted from the view for lack of
+   * memory.
+   */
   static boolean mayBeLeftOut(CatalogueView view, Agent agent) {
     return view.isIncomplete(agent.namespace()) && find(view, agent) == null;
   }
@@ -90,7 +93,7 @@ public final class NodeRecord {
   }
 
   /**
-   * Begins a node, with the checks and the details of an earlier one.
+   * Creates a draft node record, carrying over the checks and details of {@code earlier}, if any.
    *
    * @param address may be empty
    */
@@ -109,12 +112,17 @@ public final class NodeRecord {
     return node;
   }
 
-  /** Consul takes any text for an address, and the catalogue needs some endpoint. */
+  /**
+   * Converts a node address to an endpoint URL. Consul accepts any string as an address, but the
+   * catalog requires a valid endpoint, so this falls back to a placeholder.
+   */
   private static String urlOf(String address) {
     return Objects.requireNonNullElse(Endpoint.url("node", address, 0), "node://0.0.0.0:0");
   }
 
-  /** Gives a node the new address of its host, also where its probes and tags have the old one. */
+  /**
+   * Changes the node's address, including in the probes and tagged addresses that use the old one.
+   */
   static Draft moveTo(Draft node, String address) {
     NodeRecord record = of(node);
     String old = record.address();
@@ -139,7 +147,10 @@ public final class NodeRecord {
     return node.moveTo(urlOf(address));
   }
 
-  /** Adds or replaces a check. None removes its node, whose instances would then pass. */
+  /**
+   * Adds or replaces a node check. Its removal timeout is dropped, because removing a failed node
+   * would make its instances pass.
+   */
   public static Draft withCheck(Draft node, CheckDefinition sent) {
     HealthCheck check = sent.check();
     HealthCheck lasting =
@@ -151,20 +162,20 @@ public final class NodeRecord {
     return node;
   }
 
-  /** Removes a check. Returns null if the node then needs no record. */
+  /** Removes a check. Returns null if the node no longer needs a record. */
   static @Nullable Draft withoutCheck(Draft node, String checkId) {
     NodeRecord record = of(node.removeCheck(checkId));
     record.fields.object(LABELS).json().remove(checkId);
     return node.checks().isEmpty() && !record.isInCatalog() ? null : node;
   }
 
-  // The fields.
+  // Fields.
 
   public String address() {
     return fields.text(ADDRESS);
   }
 
-  /** Returns the UUID that was registered; empty if none was. */
+  /** Returns the registered UUID, or an empty string if there is none. */
   String id() {
     return fields.text(ID);
   }
@@ -177,7 +188,7 @@ public final class NodeRecord {
     return CheckLabel.ofCatalog(fields.object(LABELS).object(checkId));
   }
 
-  /** Returns whether it is the node of a caller, for which Consul would have an agent. */
+  /** Returns whether this is a caller's own node, which would run an agent in Consul. */
   public boolean hasAgent() {
     return fields.isTrue(AGENT);
   }
@@ -186,7 +197,7 @@ public final class NodeRecord {
     json.put(AGENT, true);
   }
 
-  /** Returns whether {@code catalog/register} has described it. */
+  /** Returns whether the node's fields were set through {@code catalog/register}. */
   boolean isInCatalog() {
     return fields.isTrue(IN_CATALOG);
   }
@@ -197,12 +208,18 @@ public final class NodeRecord {
         .put(TAGGED_ADDRESSES, new JsonObject(new TreeMap<>(taggedAddresses)));
   }
 
-  /** Returns the address that holds for its instances; empty if each has that of its caller. */
+  /**
+   * Returns the node address that applies to its instances, or an empty string if each uses the
+   * address that it registered from.
+   */
   String addressOfInstances() {
     return isInCatalog() ? address() : "";
   }
 
-  /** Returns whether it was registered for its own sake, and so stays until it is deregistered. */
+  /**
+   * Returns whether the node was registered without a service, and therefore remains until it is
+   * deregistered.
+   */
   public boolean isPermanent() {
     return fields.isTrue(PERMANENT);
   }
@@ -211,7 +228,7 @@ public final class NodeRecord {
     json.put(PERMANENT, true);
   }
 
-  /** Returns since when {@code IdleNodes} has found it unused; 0 if it has not. */
+  /** Returns when {@code IdleNodes} marked the node as idle, or 0 if it is not marked. */
   public long idleSinceUnixMs() {
     return fields.number(IDLE_SINCE, 0);
   }

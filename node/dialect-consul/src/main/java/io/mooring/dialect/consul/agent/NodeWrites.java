@@ -28,9 +28,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the records of nodes, and carries their {@link NodeEffects} into their instances. It does
- * that as root: the permission for a node is enough to take its instances out. What a request
- * leaves undone, {@code NodeFollower} finishes. Confined to its loop.
+ * Writes node records and propagates their {@link NodeEffects} to the nodes' instances. Propagation
+ * runs as root, because permission to write a node is enough to take its instances out of service.
+ * {@code NodeFollower} completes any propagation that a request leaves unfinished. Confined to its
+ * event loop.
  */
 public final class NodeWrites {
 
@@ -51,7 +52,7 @@ public final class NodeWrites {
     this.index = index;
   }
 
-  /** Adds or replaces a node; {@code checks} are those that the registration brings. */
+  /** Adds or replaces a node. {@code checks} are the checks included in this registration. */
   public Future<?> register(
       Call call, Agent agent, List<HealthCheck> checks, InstanceRegistrar.Registration node) {
     InstanceName key = NodeRecord.keyOf(agent);
@@ -67,7 +68,7 @@ public final class NodeWrites {
         earlier -> NodeRecord.withCheck(ofCaller(call, earlier), sent));
   }
 
-  /** As in Consul, the first reason stays. */
+  /** Puts the caller's node in maintenance mode. As in Consul, an existing reason is kept. */
   Future<?> beginMaintenance(Call call, String reason) {
     CheckDefinition maintenance =
         new CheckDefinition(
@@ -98,8 +99,8 @@ public final class NodeWrites {
   }
 
   /**
-   * Gives the record of the caller's node the caller's address, as an agent does with its own. It
-   * leaves a record that the caller may not write.
+   * Updates the record of the caller's node to the caller's address, as an agent does for its own
+   * node. Does nothing if the caller may not write the record.
    *
    * @param view from a linearizable read
    */
@@ -123,7 +124,7 @@ public final class NodeWrites {
                 writable.isEmpty() ? Future.succeededFuture(false) : withEffects(agent, move));
   }
 
-  /** Returns false if the node has no record. */
+  /** Removes a node check. Returns false if the node has no record. */
   Future<Boolean> removeCheck(Call call, Agent agent, String checkId) {
     InstanceName key = NodeRecord.keyOf(agent);
     return withEffects(
@@ -133,7 +134,7 @@ public final class NodeWrites {
                 call.requester(), key, node -> NodeRecord.withoutCheck(node, checkId)));
   }
 
-  /** Runs a write of a node. If that may have changed the node, its instances follow. */
+  /** Runs a write to a node, and then updates the node's instances if the node may have changed. */
   <T> Future<T> withEffects(Agent agent, Supplier<Future<T>> write) {
     Instance before = NodeRecord.find(registry.view(), agent);
     return write
@@ -151,7 +152,10 @@ public final class NodeWrites {
         && Objects.equals(before, NodeRecord.find(view, agent));
   }
 
-  /** Brings the instances of some nodes, and some further instances, in line with their nodes. */
+  /**
+   * Applies the current node effects to all instances on {@code nodes}, and to the instances in
+   * {@code further}.
+   */
   public Future<Void> applyEffects(Collection<Agent> nodes, Collection<InstanceName> further) {
     return index
         .read(root(), Consistency.LOCAL)
@@ -182,7 +186,10 @@ public final class NodeWrites {
     return new Agent(name.service().namespace(), ConsulDetails.of(instance).node().name());
   }
 
-  /** An instance that cannot be written fails the result, and holds up no other. */
+  /**
+   * Updates the instances in batches. If one cannot be written, {@code done} fails, but the others
+   * are still updated.
+   */
   private void rewrite(List<InstanceName> names, Promise<Void> done) {
     if (names.isEmpty()) {
       done.tryComplete();
@@ -194,7 +201,10 @@ public final class NodeWrites {
         .onComplete(any -> loop.execute(() -> rewrite(names.subList(count, names.size()), done)));
   }
 
-  /** The instances of a node that is left out of the catalogue stay as they are. */
+  /**
+   * Applies the node's effects to one instance. Leaves it unchanged if the node's record may have
+   * been omitted from the catalog.
+   */
   private Future<?> rewrite(InstanceName name) {
     Instance instance = registry.view().instance(name);
     if (instance == null) {

@@ -9,12 +9,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The notes of heartbeats that have not changed the status of their check. A note may have the time
- * in it, and storing each would wake all watchers. So, as in Consul, the reads below {@code agent}
- * show it at once, and it is stored after five minutes.
+ * Caches the output (note) of heartbeats that did not change their check's status. Output may
+ * contain a timestamp, and storing every update would wake all watchers. As in Consul, new output
+ * therefore appears immediately in reads under {@code agent}, but is stored only after five
+ * minutes.
  *
- * <p>Only the member that has got the heartbeat knows the note, in the cache of its budget. Any
- * thread.
+ * <p>Only the member that received the heartbeat has the output, in the cache of its {@link
+ * HttpMemory}. Thread-safe.
  */
 public final class RecentNotes {
 
@@ -24,9 +25,9 @@ public final class RecentNotes {
   private record Key(InstanceName holder, String checkId) {}
 
   /**
-   * A note, which counts for as long as the stored check stays the same.
+   * Cached output, which is valid as long as the stored check is unchanged.
    *
-   * @param sinceUnixMs when a note first differed from the stored one
+   * @param sinceUnixMs when the output first differed from the stored output
    */
   private record Note(HealthCheck stored, String text, long sinceUnixMs) {}
 
@@ -36,7 +37,7 @@ public final class RecentNotes {
     this.budget = budget;
   }
 
-  /** Keeps the note of a heartbeat, and returns whether it is to be stored now. */
+  /** Caches a heartbeat's output, and returns whether it should be stored now. */
   boolean offer(CatalogueView view, InstanceName holder, String checkId, String note, long unixMs) {
     HealthCheck stored = checkOf(view, holder, checkId);
     if (stored == null) {
@@ -46,7 +47,8 @@ public final class RecentNotes {
     if (last == null && note.equals(stored.reason())) {
       return false;
     }
-    String text = stored.with(stored.state(), note).reason(); // cut to the length that is stored
+    String text =
+        stored.with(stored.state(), note).reason(); // truncated to the length that would be stored
     long sinceMs = last == null || last.text.equals(stored.reason()) ? unixMs : last.sinceUnixMs;
     int chars = holder.id().length() + checkId.length() + text.length() + stored.reason().length();
     budget
@@ -55,7 +57,7 @@ public final class RecentNotes {
     return !text.equals(stored.reason()) && unixMs - sinceMs >= STORE_AFTER_MS;
   }
 
-  /** Returns a check of an instance or a node with its newest note. */
+  /** Returns an instance or node check with its most recent output. */
   CheckEntry newest(CatalogueView view, InstanceName holder, CheckEntry check) {
     HealthCheck stored = checkOf(view, holder, check.id());
     Note note = stored == null ? null : find(holder, stored);

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service as a client sends it. What Mooring cannot do is refused, never ignored.
+ * A service parsed from a registration request. Unsupported features are rejected rather than
+ * ignored.
  *
- * @param endpoint its URL in the catalogue
- * @param metadata those that were sent, and its tags and weight for other protocols
+ * @param endpoint the instance's URL in the catalog
+ * @param metadata the client's metadata, plus the tags and weight for other APIs
  */
 public record ServiceDefinition(
     ConsulDetails details,
@@ -37,13 +38,13 @@ public record ServiceDefinition(
   private static final int MAX_WEIGHT = 65_535;
   private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::", "[::]");
 
-  /** What a registration does with the stored checks that it does not name. */
+  /** What to do with existing checks that a registration does not include. */
   public enum OtherChecks {
     KEEP,
     REMOVE
   }
 
-  /** Reads the body of {@code agent/service/register}; the node's address is the caller's. */
+  /** Parses the body of {@code agent/service/register}. The node's address is the caller's. */
   public static ServiceDefinition ofAgent(Fields body, Node node) {
     String name = body.text("Name");
     String id = body.text("ID", name);
@@ -57,13 +58,16 @@ public record ServiceDefinition(
     return of(body, name, node, checks);
   }
 
-  /** Reads the field {@code Service} of {@code catalog/register}. */
+  /** Parses the {@code Service} field of {@code catalog/register}. */
   public static ServiceDefinition ofCatalog(
       Fields service, Node node, List<CheckDefinition> checks) {
     return of(service, service.text("Service"), node, checks);
   }
 
-  /** Both fields may be there, and some clients send an empty object for no check. */
+  /**
+   * Returns the checks from both {@code Check} and {@code Checks}. Skips empty objects, which some
+   * clients send to mean no check.
+   */
   public static List<Fields> checksOf(Fields body) {
     return Stream.concat(Stream.of(body.object("Check")), body.objects("Checks").stream())
         .filter(check -> !check.isEmpty())
@@ -108,7 +112,7 @@ public record ServiceDefinition(
             "",
             "");
 
-    String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // as Spring has it
+    String scheme = "true".equals(metadata.get("secure")) ? "https" : "http"; // Spring's convention
     String hostOfNode = node.address().isEmpty() ? node.name() : node.address();
     String host = address.isEmpty() ? hostOfNode : address;
     String endpoint = Endpoint.url(scheme, host, JsonFields.count(service, "Port", MAX_PORT));
@@ -118,7 +122,10 @@ public record ServiceDefinition(
     return new ServiceDefinition(details, endpoint, metadata, checks);
   }
 
-  /** It goes by values, since clients send every field that they know, with its zero. */
+  /**
+   * Rejects unsupported features. Tests values rather than presence, because clients send zero
+   * values for all the fields that they know.
+   */
   private static void refuseUnsupported(Fields service) {
     if (!Set.of("", "typical").contains(service.text("Kind"))
         || service.isSet("Proxy")
@@ -143,7 +150,10 @@ public record ServiceDefinition(
     return new Weights(passing, JsonFields.count(weights, "Warning", MAX_WEIGHT));
   }
 
-  /** Other protocols find tags and weights in the metadata. Returns the keys that it has added. */
+  /**
+   * Adds the tags and weight to the metadata, where other APIs look for them. Returns the added
+   * keys.
+   */
   private static List<String> addForOtherProtocols(
       Map<String, String> metadata, List<String> tags, @Nullable Weights weights) {
     List<String> added = new ArrayList<>();
@@ -163,9 +173,9 @@ public record ServiceDefinition(
   }
 
   /**
-   * Returns what is to be stored. As in Consul, maintenance outlasts a registration.
+   * Returns the draft to store. As in Consul, maintenance mode survives re-registration.
    *
-   * @param earlier what Consul's routes have stored under the name; null for nothing
+   * @param earlier the instance already registered under this name through the Consul API, or null
    */
   public Draft toDraft(InstanceName name, @Nullable Draft earlier, OtherChecks otherChecks) {
     Draft draft = Draft.of(name, ConsulSettings.DIALECT, List.of(endpoint), metadata);
@@ -185,8 +195,8 @@ public record ServiceDefinition(
   }
 
   /**
-   * Like {@link #toDraft}, for an id that had another service's name and keeps its checks. The keys
-   * of TTL checks have gone with the old name, so their time starts again.
+   * Like {@link #toDraft}, for an ID that moves from another service name and keeps its checks. TTL
+   * checks restart, because their keys belong to the old name.
    */
   Draft toDraftAfterRename(InstanceName name, Draft renamed, OtherChecks otherChecks) {
     Draft draft = toDraft(name, renamed, otherChecks);

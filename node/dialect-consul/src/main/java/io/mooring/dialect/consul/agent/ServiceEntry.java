@@ -23,25 +23,29 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * An instance of any protocol as Consul's readers see it, and its shapes in JSON. No list or map of
- * a service is null, since some clients cannot read one.
+ * An instance from any API as presented to Consul clients, with its JSON representations. A
+ * service's lists and maps are never null, because some clients cannot parse null there.
  *
- * @param checks without those of the node. An instance of another protocol that has none gets one,
- *     which carries its status
- * @param index the revision at which it was last written, which stands for all of its indexes
+ * @param checks excludes the node's checks. An instance from another API gets a synthetic check
+ *     that carries its status
+ * @param index the revision of the instance's last write, used as both {@code CreateIndex} and
+ *     {@code ModifyIndex}
  */
 public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> checks, long index) {
 
-  /** Spring recognizes maintenance by the name of its check, and Go's client by this prefix. */
+  /**
+   * Prefix of the maintenance check's ID. The Go client recognizes maintenance mode by this prefix,
+   * and Spring by the check's name.
+   */
   static final String MAINTENANCE_PREFIX = "_service_maintenance:";
 
   private static final String MAINTENANCE_NAME = "Service Maintenance Mode";
 
-  /** The fields of a service that {@link #toCatalogJson} has with the prefix {@code Service}. */
+  /** The service fields that {@link #toCatalogJson} emits with the prefix {@code Service}. */
   private static final List<String> FLATTENED =
       List.of("Kind", "ID", "Tags", "Address", "Port", "Meta", "Weights", "EnableTagOverride");
 
-  /** Its shapes have every field, for the selectors of filters. */
+  /** An entry whose JSON representations contain every field, for validating filter selectors. */
   public static final ServiceEntry SAMPLE =
       new ServiceEntry(
           NodeEntry.implied("", "", "", 0),
@@ -60,7 +64,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
       Weights weights,
       boolean tagOverride) {
 
-    /** The service of a check that belongs to a node. */
+    /** The placeholder service for node checks. */
     static final Service NONE =
         new Service("", "", "", 0, Map.of(), List.of(), Map.of(), Weights.DEFAULT, false);
 
@@ -69,7 +73,8 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     }
 
     /**
-     * Adds the tagged addresses that an agent derives from an IP address, unless they were sent.
+     * Adds the tagged addresses that an agent derives from an IP address, without overriding any
+     * that the client sent.
      */
     private Service asAgentHasIt() {
       Map<String, TaggedAddress> all = new TreeMap<>(taggedAddresses);
@@ -83,9 +88,12 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     }
   }
 
-  // From the catalogue.
+  // Conversion from the catalog.
 
-  /** Converts an instance, with the weights that it has registered or that an operator has set. */
+  /**
+   * Converts an instance, using its registered weights unless an operator has overridden the
+   * weight.
+   */
   public static ServiceEntry of(Named named, Reading reading, String datacenter) {
     Instance instance = named.instance();
     String drainReason = reading.drainReason(instance);
@@ -95,7 +103,10 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     return ofOtherProtocol(named, datacenter, drainReason);
   }
 
-  /** Returns the name of the node on which readers see an instance, without converting it. */
+  /**
+   * Returns the name of the node that an instance is listed under, without the cost of a full
+   * conversion.
+   */
   public static String nodeNameOf(Instance instance) {
     return ConsulDetails.isConsuls(instance)
         ? ConsulDetails.nodeNameOf(instance)
@@ -130,7 +141,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
       }
     }
     if (instance.checks().isEmpty() && !isUpOrDrained(instance)) {
-      checks.add(statusCheck(instance, service)); // its key was written directly
+      checks.add(statusCheck(instance, service)); // the instance's key was written directly
     }
     NodeEntry node = NodeEntry.of(named, details.node(), reading, datacenter);
     Service shown = node.hasAgent() ? service.asAgentHasIt() : service;
@@ -146,7 +157,10 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     return new Weights(control.weight(), registered.warning());
   }
 
-  /** Its host is its node. The checks of a stored node hold only for Consul's own instances. */
+  /**
+   * Converts an instance from another API, using its host as the node. The checks of a stored node
+   * apply only to Consul instances.
+   */
   private static ServiceEntry ofOtherProtocol(Named named, String datacenter, String drainReason) {
     Instance instance = named.instance();
     String name = named.service().name();
@@ -158,7 +172,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     }
     List<String> tags =
         Stream.of(meta.getOrDefault("tags", "").split(",")).filter(tag -> !tag.isEmpty()).toList();
-    // An id must be unique on its node, and Eureka's is the host unless a client sends one.
+    // IDs must be unique per node, but a Eureka instance ID defaults to the host name.
     String id = instance.id().equals(host) ? name + ":" + host : instance.id();
     Weights weights = new Weights(instance.weight(), 1);
     Service service =
@@ -186,7 +200,10 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     return instance.status() == Status.UP || instance.status() == Status.DRAINED;
   }
 
-  /** Consul has no status beside the checks, so one of them carries it. */
+  /**
+   * Returns a synthetic check that carries the instance's status, which Consul can express only
+   * through checks.
+   */
   private static CheckEntry statusCheck(Instance instance, Service service) {
     CheckEntry passing = passingCheck(service);
     return isUpOrDrained(instance)
@@ -209,9 +226,9 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
         CheckEntry.MAINTENANCE_TYPE);
   }
 
-  // Questions.
+  // Queries.
 
-  /** Returns the worst state of its checks and those of its node. */
+  /** Returns the worst state among the instance's and the node's checks. */
   public State state() {
     return worst(withChecksOfNode().map(CheckEntry::state).toList());
   }
@@ -249,7 +266,7 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     return new ServiceEntry(node, service, checks.stream().map(change).toList(), index);
   }
 
-  // Shapes.
+  // JSON representations.
 
   /** Returns an element of {@code health/service}. */
   public JsonObject toHealthJson() {
@@ -295,8 +312,8 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   }
 
   /**
-   * Like {@link #checksJson}, with a passing check for an instance that has none. Traefik's watch
-   * of {@code health/state} notices a further instance only by that.
+   * Like {@link #checksJson}, but returns a passing check for an instance that has none. Traefik's
+   * watch on {@code health/state} would not otherwise notice a new instance.
    */
   public Stream<JsonObject> atLeastOneCheckJson() {
     return checks.isEmpty()

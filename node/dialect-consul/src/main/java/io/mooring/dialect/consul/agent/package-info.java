@@ -1,8 +1,10 @@
 /**
- * The routes below {@code agent} and {@code status}, and what an agent owns: its node, services and
- * checks. Clients send them as {@code ServiceDefinition} and {@code CheckDefinition}, and read them
- * as {@code ServiceEntry}, {@code CheckEntry} and {@code NodeEntry}. The catalogue stores them with
- * {@code ConsulDetails} and {@code NodeRecord}.
+ * The {@code agent} and {@code status} routes, and the data that a Consul agent owns: its node,
+ * services and checks. Start with {@code AgentWrites}.
+ *
+ * <p>Requests are parsed into {@code ServiceDefinition} and {@code CheckDefinition}, and responses
+ * are built from {@code ServiceEntry}, {@code CheckEntry} and {@code NodeEntry}. {@code
+ * ConsulDetails} and {@code NodeRecord} define the Consul-specific fields stored in the catalog.
  *
  * <p>Internal: not a supported API.
  */

@@ -19,22 +19,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the blocking queries of the catalogue about the changes that concern them.
+ * Notifies blocking catalog queries of the changes that affect them.
  *
  * <pre>
- *   a change of     concerns the queries of
- *   an instance     its namespace, its node, and its service in any case
- *   a stored node   its namespace, that node, and the services that have an instance on it
+ *   a change to     wakes the queries for
+ *   an instance     its namespace, its node, and its service (ignoring case)
+ *   a stored node   its namespace, that node, and the services with an instance on it
  * </pre>
  *
- * Confined to its loop.
+ * <p>Confined to its event loop.
  */
 final class CatalogFeeds {
 
   static final NodeIndex.Naming NAMING =
       new NodeIndex.Naming(ServiceEntry::nodeNameOf, NodeRecord::nameOf);
 
-  /** Changes that follow each other faster are read together. */
+  /** Changes within this interval are coalesced into one read. */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final RegistryAccess registry;
@@ -80,7 +80,8 @@ final class CatalogFeeds {
       subjects.add(change.service().folded());
       return subjects;
     }
-    // The index may be ahead. An instance that has left since then is a change of its own.
+    // The index may be ahead of this change. That is safe, because an instance that has since left
+    // the node produces its own change.
     NodeIndex.Snapshot indexed = index.poll(registry.view(), loop);
     if (indexed == null) {
       return null;

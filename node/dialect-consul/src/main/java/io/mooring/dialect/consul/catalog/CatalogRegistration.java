@@ -16,12 +16,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of {@code catalog/register}: a node, perhaps one service, and checks of the node or of
- * any of its services. A method throws if the part that it reads is malformed.
+ * The body of {@code catalog/register}: a node, an optional service, and checks for the node or any
+ * of its services. Each method throws if the part that it parses is malformed.
  */
 public record CatalogRegistration(Fields body) {
 
-  /** The {@code ServiceID} of a check of the node. */
+  /** The {@code ServiceID} of a node check. */
   private static final String NO_SERVICE = "";
 
   public CatalogRegistration {
@@ -47,12 +47,15 @@ public record CatalogRegistration(Fields body) {
     return body.text("Node");
   }
 
-  /** Returns whether a node that exists stays as it is, apart from its checks. */
+  /** Returns whether an existing node must be left unchanged, except for its checks. */
   boolean skipsNodeUpdate() {
     return body.isTrue("SkipNodeUpdate");
   }
 
-  /** Returns whether it says more about the node than an instance's own value can hold. */
+  /**
+   * Returns whether the request contains node data that cannot be stored in an instance's value,
+   * and therefore requires a node record.
+   */
   boolean needsRecord() {
     return !nodeChecks().isEmpty()
         || body.isSet("NodeMeta")
@@ -60,9 +63,9 @@ public record CatalogRegistration(Fields body) {
   }
 
   /**
-   * Returns the service with its checks; null if there is none.
+   * Returns the service with its checks, or null if the request has no service.
    *
-   * @param storedAddress that of the node as it is; empty for a new node
+   * @param storedAddress the node's current address, or empty for a new node
    */
   public @Nullable ServiceDefinition service(String storedAddress) {
     if (!body.isSet("Service")) {
@@ -85,7 +88,9 @@ public record CatalogRegistration(Fields body) {
     return checksOf(NO_SERVICE);
   }
 
-  /** Returns the checks of the services that the node must have already, by their ids. */
+  /**
+   * Returns, by service ID, the checks for services that must already be registered on the node.
+   */
   Map<String, List<CheckDefinition>> checksOfOtherServices() {
     Map<String, List<CheckDefinition>> byService = new LinkedHashMap<>();
     for (Fields check : ServiceDefinition.checksOf(body)) {
@@ -105,10 +110,10 @@ public record CatalogRegistration(Fields body) {
   }
 
   /**
-   * Returns the node that is to be stored.
+   * Returns the node record to store.
    *
-   * @param impliedAddress that of a node which exists without a record; otherwise empty
-   * @param isCallers whether it is the caller's own node
+   * @param impliedAddress the node's address if it exists without a record, otherwise empty
+   * @param isCallers whether this is the caller's own node
    */
   public Draft toDraft(
       Agent agent, @Nullable Draft earlier, String impliedAddress, boolean isCallers) {

@@ -53,25 +53,25 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads below {@code catalog} and {@code health}, which see the instances of all protocols.
+ * The read routes under {@code catalog} and {@code health}, which list the instances from all APIs.
  *
- * <p>Names match in any case, so one service of Consul is a list of the catalogue's services. A
- * long reply is put together from the cached encodings of single services.
+ * <p>Service names are case-insensitive, so one Consul service corresponds to a list of catalog
+ * services. Large responses are assembled from cached per-service encodings.
  */
 public final class CatalogRoutes {
 
-  /** A read in the default mode waits so long for the leader, and then takes the local state. */
+  /** How long a default-mode read waits for the leader before it falls back to the local state. */
   private static final long LEADER_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final String ANY_STATE = "any";
   private static final Set<String> STATES = Set.of(ANY_STATE, "passing", "warning", "critical");
 
-  /** What all loops of a member share. */
+  /** Caches shared by all of a member's event loops. */
   public static final class Caches {
     private final FoldedNames names = new FoldedNames();
     final SharedNodeIndex nodes;
 
-    /** What a service adds to a reply, as {@link JsonParts} takes it. */
+    /** Encoded per-service response fragments, in the format that {@link JsonParts} joins. */
     private final Encodings<byte[]> parts;
 
     public Caches(HttpMemory budget) {
@@ -80,20 +80,21 @@ public final class CatalogRoutes {
     }
   }
 
-  /** The key of a cached part. */
+  /** The cache key of a response fragment. */
   private record Part(String selector, String service) {}
 
   /**
-   * The version of a cached part, which also shows the nodes of its instances.
+   * The version of a cached fragment. It covers the instances' nodes too, because the fragment
+   * includes them.
    *
-   * @param forNodes null if the caller may read all nodes
+   * @param forNodes the caller's permissions, or null if the caller may read all nodes
    */
   private record PartVersion(
       RegistryAccess.Version ofServices,
       long nodesRevision,
       RegistryAccess.@Nullable Permissions forNodes) {}
 
-  /** A reading, and when the parts of its view have changed. */
+  /** A catalog reading, with the revisions at which the parts of its view last changed. */
   private record DatedReading(Reading reading, Revisions revisions) {
 
     PartVersion versionOf(List<Service> services) {
@@ -105,7 +106,7 @@ public final class CatalogRoutes {
     }
   }
 
-  /** Makes the elements of a list from an entry. */
+  /** Converts an entry to the JSON elements that it contributes to a list. */
   private interface Shape {
     Stream<JsonObject> of(ServiceEntry entry);
   }
@@ -168,7 +169,7 @@ public final class CatalogRoutes {
         call,
         feeds.of(new ServiceName(namespace, name)),
         first -> {
-          // Where no node was ever stored, the index of nodes would tell nothing.
+          // Skip the node index if no node has ever been stored, because it would add nothing.
           DatedReading dated =
               first.view().nodes().revision() == 0
                   ? new DatedReading(first, Revisions.of(first.view()))
@@ -177,7 +178,8 @@ public final class CatalogRoutes {
           List<Service> services = caches.names.named(reading.view(), namespace, name);
           long revision = reading.view().revision();
           if (services.isEmpty()) {
-            // All that is known of such a service is that it has no instance now.
+            // There is no record of when an empty service last changed, so use the current revision
+            // as its index.
             return Future.succeededFuture(
                 new Answer(JsonParts.array(List.of()), revision, revision));
           }
@@ -194,7 +196,10 @@ public final class CatalogRoutes {
         });
   }
 
-  /** It does not wait for the index of nodes: without that, any change counts for all parts. */
+  /**
+   * Adds last-change revisions to a reading. If the node index is not ready, this does not wait for
+   * it, and conservatively treats any change as affecting every part of the view.
+   */
   private DatedReading dated(Reading reading) {
     NodeIndex.Snapshot index = caches.nodes.poll(reading.view(), loop);
     return index == null
@@ -227,7 +232,10 @@ public final class CatalogRoutes {
         });
   }
 
-  /** Gateways learn of all changes from this query, so it also returns if the names stay. */
+  /**
+   * Serves {@code catalog/services}. Gateways rely on this blocking query to detect every change,
+   * so it returns even if the service names are unchanged.
+   */
   private Future<HttpReply> serviceNames(Call call) {
     Shape shape = selected(call, CATALOG);
     PartEncoder encoder = (name, entries) -> encodeNameAndTags(name, entries, shape);
@@ -235,7 +243,10 @@ public final class CatalogRoutes {
         call, indexed::ofCatalogueIndex, dated -> JsonParts.object(parts(call, dated, encoder)));
   }
 
-  /** Returns a field with the tags of all selected instances; nothing if none is selected. */
+  /**
+   * Encodes one field that maps the service name to the tags of all selected instances. Returns no
+   * bytes if no instance is selected.
+   */
   private byte[] encodeNameAndTags(String name, Stream<ServiceEntry> entries, Shape shape) {
     Set<String> tags = new TreeSet<>();
     boolean anySelected = false;
@@ -250,7 +261,7 @@ public final class CatalogRoutes {
     return anySelected ? json.oneField(decodedName, List.copyOf(tags)) : new byte[0];
   }
 
-  // Nodes. One without a record exists by its instances.
+  // Nodes. A node without a record exists implicitly through its instances.
 
   private Future<HttpReply> nodes(Call call) {
     Predicate<JsonObject> filter = filterOf(call, entry -> Stream.of(entry.node().toJson()));
@@ -297,7 +308,7 @@ public final class CatalogRoutes {
     return ServiceEntry.of(named, reading, call.settings().datacenter()).node();
   }
 
-  /** An unknown node is 200, as in Consul, where each route has its own body for it. */
+  /** Lists a node's services. As in Consul, an unknown node gets 200 with a route-specific body. */
   private Future<HttpReply> servicesOfNode(
       Call call, Function<Stream<JsonObject>, HttpReply> collect, @Nullable JsonObject ifUnknown) {
     Shape shape = selected(call, SERVICE);
@@ -358,19 +369,19 @@ public final class CatalogRoutes {
     return call.namesOwnNode() ? NodeEntry.ofCaller(call, reading) : null;
   }
 
-  // What the routes share.
+  // Shared helpers.
 
-  /** Makes the source of a blocking query, which decides what counts as a change. */
+  /** Creates the source for a blocking query, which determines what counts as a change. */
   private interface SourceFactory {
     BlockingQueries.Source of(Feed feed, Supplier<Future<Answer>> read);
   }
 
-  /** Encodes what one service adds to a reply. */
+  /** Encodes one service's fragment of a response. */
   private interface PartEncoder {
     byte[] encode(String serviceName, Stream<ServiceEntry> entries);
   }
 
-  /** Returns a part for each service. Only those that have changed are encoded again. */
+  /** Returns one fragment per service, re-encoding only the services that have changed. */
   private List<byte[]> parts(Call call, DatedReading dated, PartEncoder encoder) {
     Reading reading = dated.reading;
     String selector = call.selector();
@@ -383,7 +394,9 @@ public final class CatalogRoutes {
     return parts;
   }
 
-  /** Serves a query that any change in its namespace may alter, off the loop. */
+  /**
+   * Serves a query that any change in the namespace can affect. The query runs off the event loop.
+   */
   private Future<HttpReply> serveAllServices(
       Call call, SourceFactory sources, Function<DatedReading, HttpReply> query) {
     Namespace namespace = call.namespace();
@@ -399,7 +412,7 @@ public final class CatalogRoutes {
         });
   }
 
-  /** Serves a query that needs the instances of nodes, off the loop. */
+  /** Serves a query that needs the node index. The query runs off the event loop. */
   private Future<HttpReply> serveIndexed(
       Call call,
       Feed feed,
@@ -431,7 +444,8 @@ public final class CatalogRoutes {
         .compose(
             reading -> {
 
-              // A node without a service or a record exists only for its own callers.
+              // A node with no services and no record is visible only to its own callers, so they
+              // cannot share a result with other callers.
               String user = reading.permissions() + (call.namesOwnNode() ? " at home" : "");
               BlockingQueries.Source source = sources.of(feed, () -> reread(call).compose(query));
               return query
@@ -460,7 +474,7 @@ public final class CatalogRoutes {
         .recover(cause -> registry.read(requester, Consistency.LOCAL));
   }
 
-  /** Returns the entries of the services that have one name. */
+  /** Returns the entries of services whose names differ only in case. */
   private static Stream<ServiceEntry> entries(Reading reading, List<Service> services, Call call) {
     String datacenter = call.settings().datacenter();
     return entriesOf(reading, ListedInstance.allOf(services, reading, datacenter), call);
@@ -471,7 +485,10 @@ public final class CatalogRoutes {
     return listed.stream().map(one -> one.toEntry(reading, call.settings().datacenter()));
   }
 
-  /** Narrows a shape down by the parameters of a request. It refuses a bad one at once. */
+  /**
+   * Restricts a shape to what the request's parameters select. Invalid parameters are rejected
+   * immediately.
+   */
   private static Shape selected(Call call, Shape shape) {
     Predicate<JsonObject> filter = filterOf(call, shape);
     boolean onlyPassing = call.isTrue("passing");

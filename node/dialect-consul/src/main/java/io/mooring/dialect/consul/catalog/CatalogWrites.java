@@ -37,9 +37,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The writes below {@code catalog}, which name any node. What readers see on a node can be removed
- * here, whatever its protocol, or else the request is refused. As in Consul, removing what is not
- * there succeeds. Confined to its loop.
+ * The write routes under {@code catalog}, which can target any node. Anything that is listed on a
+ * node, whichever API registered it, is either removed on request or the request is rejected. As in
+ * Consul, removing something that does not exist succeeds. Confined to its event loop.
  */
 public final class CatalogWrites {
 
@@ -83,7 +83,10 @@ public final class CatalogWrites {
         .map(DONE);
   }
 
-  /** It checks all that it can before its first write, since its keys are written one by one. */
+  /**
+   * One {@code catalog/register} request. Its keys are not written atomically, so it validates as
+   * much as possible before the first write.
+   */
   private final class Registration {
     private final Call call;
     private final Reading reading;
@@ -119,7 +122,7 @@ public final class CatalogWrites {
               done -> Future.all(otherChecks.entrySet().stream().map(this::addChecks).toList()));
     }
 
-    /** Returns the address of the node; empty if it does not exist. */
+    /** Returns the node's current address, or an empty string if the node does not exist. */
     private String presentAddress() {
       Instance stored = NodeRecord.find(reading.view(), agent);
       if (stored != null) {
@@ -147,7 +150,10 @@ public final class CatalogWrites {
               });
     }
 
-    /** The permission for a service is enough to register it, as long as its node is implied. */
+    /**
+     * Writes the node record. If the caller may not write it and the request does not need one, the
+     * node stays implicit, so permission for the service alone is enough.
+     */
     private Future<?> writeNode() {
       String address = presentAddress();
       if (sent.skipsNodeUpdate() && !address.isEmpty() && sent.nodeChecks().isEmpty()) {
@@ -200,8 +206,8 @@ public final class CatalogWrites {
   }
 
   /**
-   * Removes the instances that this member knows under a service ID, and returns whether any
-   * existed. The write also brings the member up to date, which saves a linearizable read.
+   * Removes the instances that this member currently has under the service ID, and returns whether
+   * any existed. The write also brings the member up to date, which saves a linearizable read.
    */
   private Future<Boolean> removeKnown(Call call, Agent agent, String serviceId) {
     return index
@@ -219,7 +225,7 @@ public final class CatalogWrites {
     private final Reading reading;
     private final Agent agent;
 
-    /** Whether {@link #removeKnown} has found the service. */
+    /** Whether {@link #removeKnown} found the service. */
     private final boolean removedKnown;
 
     Removal(Call call, Reading reading, Agent agent, boolean removedKnown) {
@@ -229,7 +235,10 @@ public final class CatalogWrites {
       this.agent = agent;
     }
 
-    /** Removes a service if one is named, or else a check, or else the node with its services. */
+    /**
+     * Removes the service if one is given, otherwise the check if one is given, otherwise the node
+     * and its services.
+     */
     Future<?> of(String serviceId, String checkId) {
       if (!serviceId.isEmpty()) {
         return ofService(serviceId);
@@ -245,7 +254,10 @@ public final class CatalogWrites {
       return removeOthers(entry -> entry.service().id().equals(id));
     }
 
-    /** The instances of other protocols go first, since they may be refused. */
+    /**
+     * Removes the node and its instances. Instances from other APIs go first, because their removal
+     * may be rejected.
+     */
     private Future<?> ofNode() {
       boolean hasRecord = NodeRecord.find(reading.view(), agent) != null;
       return removeOthers(any -> true)
@@ -301,7 +313,7 @@ public final class CatalogWrites {
       return instances.deregister(call.requester(), named.name());
     }
 
-    /** Finds instances as the caller sees them on the node. */
+    /** Returns the matching instances among those that the caller sees on the node. */
     private Future<List<Named>> listed(Predicate<ServiceEntry> wanted) {
       return nodes
           .get(reading.view(), loop)

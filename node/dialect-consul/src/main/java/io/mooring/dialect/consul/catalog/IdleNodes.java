@@ -25,10 +25,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the nodes of hosts that have gone, since no agent leaves the cluster for them (G8). A
- * node is idle while it has no service, and no TTL check or probe that succeeds. It is removed
- * after a week of that, unless it is {@linkplain NodeRecord#isPermanent permanent}. The time is in
- * its record, so a new leader continues it as {@link Retention} describes. Confined to its loop.
+ * Removes the nodes of hosts that no longer exist, because there is no agent to leave the cluster
+ * on their behalf (G8). A node is idle while it has no services, no live TTL check and no
+ * successful probe. It is removed after being idle for a week, unless it is {@linkplain
+ * NodeRecord#isPermanent permanent}.
+ *
+ * <p>The start of the idle period is stored as a mark in the node's record, so a new leader can
+ * continue the countdown; see {@link Retention}. Confined to its event loop.
  */
 public final class IdleNodes implements LeaderTask.Duty {
 
@@ -45,7 +48,7 @@ public final class IdleNodes implements LeaderTask.Duty {
   /**
    * A node to update.
    *
-   * @param expiredMarkMs its mark if that has expired; otherwise 0
+   * @param expiredMarkMs the node's idle-since time if the retention period has passed, otherwise 0
    */
   private record Due(Agent agent, long expiredMarkMs) {}
 
@@ -78,19 +81,20 @@ public final class IdleNodes implements LeaderTask.Duty {
             })
         .compose(updated -> currentView())
         .onSuccess(view -> retention.observe(view.revision()))
-        .onFailure(cause -> scannedNs = nowNs); // a full store takes no marks
+        .onFailure(
+            cause -> scannedNs = nowNs); // a full store rejects marks, so wait for the next scan
   }
 
   private Future<CatalogueView> currentView() {
     return index.read(root(), Consistency.LINEARIZABLE).map(reading -> reading.view());
   }
 
-  /** Returns the first nodes that get a mark, lose it, or are removed. */
+  /** Returns up to {@link #WRITES_PER_TICK} nodes that need to be marked, unmarked or removed. */
   private List<Due> due(CatalogueView view, Retention.Cutoff cutoff) {
     List<Due> due = new ArrayList<>();
     for (Service nodes : view.nodes().all()) {
       if (view.isIncomplete(nodes.fullName().namespace())) {
-        continue; // the services of a node may be left out
+        continue; // a node's services may have been omitted from the view
       }
       for (Instance node : nodes.allInstances()) {
         Agent agent = new Agent(nodes.fullName().namespace(), NodeRecord.nameOf(node));

@@ -10,16 +10,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * An instance at its place in a list of Consul. It is small, while a {@link ServiceEntry} has all
- * texts unpacked; so a list converts one instance at a time, as it encodes them.
+ * A lightweight handle for one instance in a Consul list. A {@link ServiceEntry} holds all of its
+ * strings decoded, so lists sort these handles and convert one instance at a time while encoding.
  *
- * @param node the name of its node
- * @param id that of its service on its node
- * @param weight as Consul's readers get it
+ * @param node the node name
+ * @param id the service ID on that node
+ * @param weight the weight reported to Consul clients
  */
 record ListedInstance(Named named, String node, String id, int weight) {
 
-  /** Go's watches compare whole answers, so the order is stable. */
+  /** Keeps the order stable, because Go watches compare entire responses. */
   private static final Comparator<ListedInstance> BY_NODE_AND_ID =
       Comparator.comparing((ListedInstance one) -> one.node).thenComparing(one -> one.id);
 
@@ -28,9 +28,10 @@ record ListedInstance(Named named, String node, String id, int weight) {
           .thenComparing(one -> one.id);
 
   /**
-   * Lists the instances that a caller sees of the services with one name. Their weights are those
-   * that were registered, unless these have other ratios than the catalogue's: Consul's default is
-   * 1, and the catalogue's is 100.
+   * Lists the instances that the caller may see across services whose names differ only in case.
+   * Uses the registered weights if their ratios match those of the catalog's weights, and the
+   * catalog's weights otherwise. The ratios can differ because the default weight is 1 in Consul
+   * and 100 in the catalog.
    */
   static List<ListedInstance> allOf(List<Service> services, Reading reading, String datacenter) {
     List<ListedInstance> all = new ArrayList<>();
@@ -45,8 +46,8 @@ record ListedInstance(Named named, String node, String id, int weight) {
   }
 
   /**
-   * Lists those that a caller sees of the instances on a node. As in the reads below {@code agent},
-   * each has its own weight, which does not depend on other nodes.
+   * Lists the instances that the caller may see on one node. As in reads under {@code agent}, each
+   * keeps its own weight, regardless of the instances on other nodes.
    */
   static List<ListedInstance> onNode(List<Named> instances, Reading reading, String datacenter) {
     return instances.stream()

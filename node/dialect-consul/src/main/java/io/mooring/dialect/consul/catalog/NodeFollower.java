@@ -20,11 +20,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Keeps instances in line with the {@link NodeEffects} of their nodes where no request does: after
- * a probe, the end of a TTL, a request that failed halfway, or a registration that crossed a change
- * of its node. Each write is a change that it examines again, so the last one is right.
+ * Reconciles instances with their nodes' {@link NodeEffects} in the cases that no request handles:
+ * a probe result, a TTL expiry, a request that failed partway, or a registration that raced with a
+ * node change. Each of its own writes is a change that it examines again, so the state converges.
  *
- * <p>Without a stored node it reads nothing. Confined to its loop.
+ * <p>It performs no reads if no node is stored. Confined to its event loop.
  */
 public final class NodeFollower implements LeaderTask.Duty {
 
@@ -51,7 +51,8 @@ public final class NodeFollower implements LeaderTask.Duty {
     nodeCursor.deliver(view, suspects);
     if (!incomplete.equals(view.shares().incomplete())) {
       incomplete = view.shares().incomplete();
-      suspects.reset(view); // the removal of a node that was left out is no change
+      suspects.reset(
+          view); // deleting a node that was omitted from the view produces no change event
     }
     suspects.instances.removeIf(name -> !mayBeAffected(view, name));
     if (suspects.nodes.isEmpty() && suspects.instances.isEmpty()) {
@@ -68,7 +69,7 @@ public final class NodeFollower implements LeaderTask.Duty {
     return instance != null && NodeEffects.isTakenOut(instance);
   }
 
-  /** What may be out of line. */
+  /** Collects the nodes and instances that may need reconciling. */
   private static final class Suspects implements CatalogueCursor.Follower {
     private final Set<Agent> nodes = new HashSet<>();
     private final Set<InstanceName> instances = new HashSet<>();

@@ -11,8 +11,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link NodeIndex} of a member. It is built off the loops when it is first asked for, and
- * again after it has lagged too far; so it costs nothing unless it is used. Any loop.
+ * The member-wide {@link NodeIndex}. It is built off the event loops on first use, so it costs
+ * nothing if unused, and is rebuilt if it falls too far behind. May be called from any event loop.
  */
 final class SharedNodeIndex {
 
@@ -20,7 +20,7 @@ final class SharedNodeIndex {
   private final LongConsumer heapBytes;
   private @Nullable NodeIndex index;
 
-  /** Null unless an index is being built. */
+  /** Null unless a build is in progress. */
   private @Nullable CompletableFuture<Snapshot> building;
 
   /** Creates an index that reports its size to {@code heapBytes}. */
@@ -29,12 +29,12 @@ final class SharedNodeIndex {
     this.naming = naming;
   }
 
-  /** Returns the index of a loaded view, or of a later one; null while it is being built. */
+  /** Like {@link #get}, but returns null instead of waiting for a build. */
   @Nullable Snapshot poll(CatalogueView view, DialectLoop loop) {
     return get(view, loop).result();
   }
 
-  /** Returns the index of a loaded view, or of a later one. */
+  /** Returns a snapshot that is at least as recent as {@code view}, which must be fully loaded. */
   Future<Snapshot> get(CatalogueView view, DialectLoop loop) {
     CompletableFuture<Snapshot> built;
     boolean builds;
@@ -52,7 +52,7 @@ final class SharedNodeIndex {
     if (builds) {
       return build(view, loop).onComplete(built::complete, built::completeExceptionally);
     }
-    // That build may be of an earlier view.
+    // The build in progress may be for an older view, so catch up afterward.
     return loop.onLoop(built).compose(done -> get(view, loop));
   }
 

@@ -1,6 +1,7 @@
 /**
- * The routes below {@code catalog} and {@code health}, which see and change the nodes of all
- * agents. One member of the cluster runs {@code NodeFollower} and {@code IdleNodes}.
+ * The {@code catalog} and {@code health} routes, which read and modify all nodes rather than only
+ * the caller's. Start with {@code CatalogRoutes}. {@code NodeFollower} and {@code IdleNodes} are
+ * background tasks that run on one member of the cluster.
  *
  * <p>Internal: not a supported API.
  */

@@ -5,21 +5,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a read that has an index. Immutable, so that many requests can share it.
+ * A read result with its Consul index. Immutable, so that many requests can share it.
  *
- * @param reply all of it, or the beginning of one that is streamed
- * @param index the revision of the result's last change, or a later one if that is not known
- * @param revision that of the state which was read
- * @param tail null unless it is streamed
+ * @param reply the whole response, or its first part if it is streamed
+ * @param index the revision of the result's last change, or a later one if that is unknown
+ * @param revision the revision of the state that was read
+ * @param tail null unless the response is streamed
  */
 public record Answer(HttpReply reply, long index, long revision, @Nullable Tail tail) {
 
   /**
-   * The rest of a result that is too large to be in memory at once.
+   * The remainder of a result that is too large to hold in memory.
    *
-   * @param keyCount of the whole result. With the index it stands for the content: a put changes
-   *     the one, and a delete the other
-   * @param open begins to read it, for one request
+   * @param keyCount the number of keys in the whole result. Together with the index it identifies
+   *     the content, because a put changes the index and a delete changes the count
+   * @param open starts reading the remainder for one request
    */
   public record Tail(long keyCount, Supplier<HttpReply.Pages> open) {}
 
@@ -31,7 +31,10 @@ public record Answer(HttpReply reply, long index, long revision, @Nullable Tail 
     return new Answer(reply, other, revision, tail);
   }
 
-  /** Returns it with the equal reply of another, so that one copy serves both. */
+  /**
+   * Returns a copy that reuses the identical reply of {@code other}, so that only one stays in
+   * memory.
+   */
   Answer sharingReplyOf(Answer other) {
     return new Answer(other.reply, index, revision, tail);
   }
@@ -46,7 +49,7 @@ public record Answer(HttpReply reply, long index, long revision, @Nullable Tail 
     return index == other.index && tail.keyCount == other.tail.keyCount;
   }
 
-  /** Returns the whole result, for one request. */
+  /** Returns the complete response for one request. */
   HttpReply toReply() {
     return tail == null ? reply : reply.followedBy(tail.open.get());
   }

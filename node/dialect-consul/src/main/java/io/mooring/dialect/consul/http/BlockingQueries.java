@@ -14,45 +14,50 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a read wait until its result differs from the one that the client has.
+ * Implements Consul's blocking queries: a read waits until its result differs from the one that the
+ * client already has.
  *
- * <p>The client sends the index of its result, and relies on this contract:
+ * <p>The client sends the index of its last result, and relies on this contract:
  *
  * <ol>
- *   <li>Without an index, or if the result has a greater one, the answer comes at once.
- *   <li>A changed result always has a greater index than the client's. Go's watches and
- *       consul-template skip an answer with an equal index, so the change would be lost.
- *   <li>When the time is over, the answer is the whole result with the client's index. Spring
- *       refreshes an application whenever an index differs, even downwards.
- *   <li>A member that has not reached the client's index does not answer with its older state
- *       before the time is over. Then it sends its own index, and the client begins again.
- *   <li>An answer without a change is allowed at any time. With {@code ?consistent} it comes from a
- *       new read, and may be that read's error.
- *   <li>Only {@code ?stale} goes on waiting at a member that has lost the leader, or lags. The
- *       holder of a lock learns of its loss by nothing but this query, and such a member would
- *       never see the loss. The wait ends long before the shortest session can expire: with the
- *       error "no leader", or with the last list of services in the default mode.
+ *   <li>If the client sends no index, or the current result has a greater one, the response is
+ *       immediate.
+ *   <li>A changed result always has a greater index than the client's. Go watches and
+ *       consul-template ignore a response with an equal index, and would miss the change.
+ *   <li>When the wait times out, the response is the full result with the client's index. Spring
+ *       refreshes an application whenever the index changes, even if it decreases.
+ *   <li>A member that has not reached the client's index does not return its older state until the
+ *       wait times out. It then sends its own index, and the client starts over.
+ *   <li>A response with no change is allowed at any time. With {@code ?consistent}, it comes from a
+ *       fresh read, and may be that read's error.
+ *   <li>Only {@code ?stale} queries keep waiting on a member that has lost the leader or is
+ *       lagging. This query is a lock holder's only way to learn that it has lost the lock, and
+ *       such a member would never see the loss. Other waits end long before the shortest session
+ *       can expire, with a "no leader" error or, for service queries in the default mode, with the
+ *       last known list.
  * </ol>
  *
- * <p>Requests that select the same, for the same user and in the same mode, share a <i>topic</i>,
- * which reads once for all of them and keeps one copy of the result. It exists while it has a
- * waiter.
+ * <p>Requests with the same selection, user and mode share a <i>topic</i>, which performs one read
+ * for all of them and keeps one copy of the result. A topic exists as long as it has waiters.
  *
  * <pre>
- *   topic     event                                  next
- *   IDLE      its source reports a change            READING
- *   READING   the read has every reported change     IDLE
+ *   state     event                                  next state
+ *   IDLE      the source reports a change            READING
+ *   READING   the read covers all reported changes   IDLE
  *   READING   a change was reported meanwhile        PAUSING
- *   PAUSING   the pause is over                      READING
+ *   PAUSING   the pause ends                         READING
  *   any       the read or the subscription fails     all waiters are released
- *   any       the last waiter has left               CLOSED
+ *   any       the last waiter leaves                 CLOSED
  * </pre>
  *
- * <p>One for each client loop, and confined to it.
+ * <p>Each client event loop has its own instance, which is confined to that loop.
  */
 public final class BlockingQueries {
 
-  /** A topic pauses for this multiple of a read's time, so it uses a third of a thread at most. */
+  /**
+   * Between consecutive reads, a topic pauses for this multiple of the read's duration, so it uses
+   * at most a third of a thread.
+   */
   private static final int PAUSE_FACTOR = 2;
 
   /** A client sends its next query immediately, so an earlier response would make it spin. */
@@ -60,31 +65,37 @@ public final class BlockingQueries {
 
   private static final long LEADER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What the queries need of their member and their loop. */
+  /** The member state and event loop services that blocking queries depend on. */
   interface Member {
     long nowNs();
 
-    /** Runs a task after a delay, and returns what cancels it. */
+    /** Schedules a task, and returns an action that cancels it. */
     Runnable timer(long delayNs, Runnable task);
 
-    /** Returns the revision that the member has applied. */
+    /** Returns the member's applied revision. */
     long revision();
 
-    /** Returns whether the member has had no leader for longer than an election takes, or lags. */
+    /**
+     * Returns whether the member is lagging, or has been without a leader for longer than an
+     * election takes.
+     */
     boolean hasLostLeader();
   }
 
   /** The data that a query selects. */
   public interface Source {
-    /** Reads the present result, with the permissions that the user has now. It may throw. */
+    /** Reads the current result with the user's current permissions. May throw. */
     Future<Answer> read();
 
-    /** Reports what may change the result after a revision, and returns what ends the reports. */
+    /**
+     * Subscribes to changes after the revision that may affect the result. Returns an action that
+     * unsubscribes.
+     */
     Runnable subscribe(long afterRevision, Subscriber subscriber);
 
     /**
-     * Returns whether a greater index is a change by itself, as in the KV. That of a list of
-     * instances also rises with instances that the query does not select.
+     * Returns whether a greater index by itself counts as a change, as it does for KV reads. The
+     * index of an instance list also increases for instances that the query does not select.
      */
     boolean hasExactIndex();
 
@@ -92,20 +103,26 @@ public final class BlockingQueries {
     boolean needsLeader();
   }
 
-  /** Receives the reports of a {@link Source}, never during its call of subscribe. */
+  /**
+   * Receives notifications from a {@link Source}. Never called from within {@link
+   * Source#subscribe}.
+   */
   public interface Subscriber {
-    /** The result may have changed. A read has the change once it has reached the revision. */
+    /**
+     * Signals that the result may have changed. A read at or after the revision includes the
+     * change.
+     */
     void onChange(long revision);
 
-    /** No further change will be reported. */
+    /** Signals that no more changes will be reported. */
     void onEnd();
   }
 
   /**
-   * What a client asks for.
+   * The parameters of a blocking query.
    *
-   * @param topic equal for two requests only if they select the same for the same user
-   * @param index that of the result which the client has
+   * @param topic equal for two requests only if they select the same data for the same user
+   * @param index the index of the client's last result
    */
   record Request(String topic, ReadMode mode, long index, long waitNs) {}
 
@@ -121,7 +138,10 @@ public final class BlockingQueries {
   private final Member member;
   private final Map<TopicKey, Topic> topics = new HashMap<>();
 
-  /** The waiters that are not {@code ?stale}. A timer checks for the leader while there are any. */
+  /**
+   * All waiters except {@code ?stale} ones. While there are any, a timer checks for loss of the
+   * leader.
+   */
   private final Set<Waiter> relyingOnLeader = new LinkedHashSet<>();
 
   private boolean checkingLeader;
@@ -131,15 +151,18 @@ public final class BlockingQueries {
     this.member = member;
   }
 
-  /** Returns whether a client with an index, or 0, must wait, or else gets its first answer. */
+  /**
+   * Returns whether the request must wait instead of receiving {@code first} immediately. {@code
+   * clientIndex} is 0 if the client sent none.
+   */
   boolean mustWait(long clientIndex, Answer first) {
     return !closed && clientIndex != 0 && first.index() <= clientIndex;
   }
 
   /**
-   * Begins the wait of a request that {@link #mustWait}.
+   * Registers a request that {@link #mustWait}.
    *
-   * @param first what the request has read
+   * @param first the result of the request's initial read
    */
   Waiter add(Request request, Answer first, Source source) {
     Topic topic =
@@ -169,23 +192,29 @@ public final class BlockingQueries {
     planLeaderCheck();
   }
 
-  /** Answers all requests that wait, and lets no more wait. */
+  /** Responds to all waiting requests, and prevents new ones from waiting. */
   void close() {
     closed = true;
     List.copyOf(topics.values()).forEach(Topic::releaseAll);
   }
 
-  /** One request that waits. */
+  /** A waiting request. */
   final class Waiter {
     private final Topic topic;
     private final ReadMode mode;
     private final long clientIndex;
     private final long startNs = member.nowNs();
 
-    /** The client knows this state, so only a later one can be news. */
+    /**
+     * The client already knows the state at this revision, so only a later one can count as a
+     * change.
+     */
     private final long knownRevision;
 
-    /** Whether the client was ahead of this member, which thus never saw the client's result. */
+    /**
+     * Whether the client's index was ahead of this member, in which case the member has not seen
+     * the client's result.
+     */
     private final boolean clientWasAhead;
 
     private final Promise<Answer> answer = Promise.promise();
@@ -200,29 +229,30 @@ public final class BlockingQueries {
       this.cancelTimeout = member.timer(request.waitNs(), this::release);
     }
 
-    /** Completes with the result, and the index that the client is to get. */
+    /** Completes with the result and the index to send to the client. */
     Future<Answer> answer() {
       return answer.future();
     }
 
-    /** Returns the reply that stays in memory while it waits. */
+    /** Returns the topic's reply, which stays in memory while the request waits. */
     HttpReply sharedReply() {
       return topic.latest.reply();
     }
 
-    /** Ends the wait of a client that has gone. */
+    /** Ends the wait because the client has disconnected. */
     void cancel() {
       if (leave()) {
         answer.fail(Exchange.error(Code.CANCELLED, "the client disconnected"));
       }
     }
 
-    /** Ends the wait without a known change, as when its time is over. */
+    /** Ends the wait although no change is known, for example on timeout. */
     private void release() {
       if (!leave()) {
         return;
       }
-      // The tail of a streamed result is read at its revision, which may be compacted by now.
+      // A streamed result needs a fresh read, because its tail is read at the result's revision,
+      // which may have been compacted by now.
       if (mode == ReadMode.CONSISTENT || topic.latest.tail() != null) {
         topic.readSource().map(this::withIndexAfterNewRead).onComplete(answer);
       } else {
@@ -260,7 +290,10 @@ public final class BlockingQueries {
       return contentChanged || indexTells || clientWasAhead;
     }
 
-    /** A delete may leave the index where it was; the revision is greater in any case. */
+    /**
+     * Ensures that the index exceeds the client's. A delete may leave the index unchanged, but the
+     * revision is always greater.
+     */
     private Answer withGreaterIndex(Answer news) {
       return news.index() > clientIndex ? news : news.withIndex(news.revision());
     }
@@ -271,7 +304,7 @@ public final class BlockingQueries {
       }
     }
 
-    /** Returns false if the wait had ended before. */
+    /** Unregisters this waiter. Returns false if the wait had already ended. */
     private boolean leave() {
       if (!topic.remove(this)) {
         return false;
@@ -289,10 +322,13 @@ public final class BlockingQueries {
     private final Runnable unsubscribe;
     private State state = State.IDLE;
 
-    /** The newest result. Each waiter's client has its content, unless it was ahead. */
+    /**
+     * The most recent result. Every waiting client already has this content, unless it was ahead of
+     * this member.
+     */
     private Answer latest;
 
-    /** The revision of the newest reported change. A stale read may not have it yet. */
+    /** The revision of the latest reported change, which a stale read may not include yet. */
     private long reportedRevision;
 
     /** Whether a change was reported after the current read began. */
@@ -305,7 +341,10 @@ public final class BlockingQueries {
       this.unsubscribe = source.subscribe(first.revision(), this);
     }
 
-    /** Of the waiter's first result and the topic's, the newer may be news for the other side. */
+    /**
+     * Adds a waiter. If its initial result is newer than the topic's, it may release the other
+     * waiters; if the topic's is newer, it may release this one.
+     */
     void add(Waiter waiter, Answer first) {
       waiters.add(waiter);
       if (first.revision() > latest.revision()) {
@@ -345,7 +384,8 @@ public final class BlockingQueries {
       long startNs = member.nowNs();
       readSource()
           .onSuccess(result -> onRead(result, member.nowNs() - startNs))
-          .onFailure(cause -> releaseAll()); // the next request meets the error, if it lasts
+          .onFailure(
+              cause -> releaseAll()); // if the error persists, the client's next request gets it
     }
 
     Future<Answer> readSource() {

@@ -14,19 +14,19 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A request to a route, with the rules that hold for all of Consul's requests. A method throws if
- * the part that it reads is malformed.
+ * A routed request, with the parsing rules common to all Consul routes. Each method throws if the
+ * part that it parses is malformed.
  *
- * @param rest the decoded path after the route: a name, an id or a key; may be empty
+ * @param rest the decoded remainder of the path after the route: a name, ID or key; may be empty
  * @param node the name of the caller's node; see {@code CallerNodes}
  */
 public record Call(Exchange exchange, ConsulSettings settings, String rest, String node) {
 
-  /** The parameters that decide when and how a result is read, and not what it is. */
+  /** Parameters that affect when and how a result is read, but not its content. */
   private static final Set<String> NOT_SELECTING =
       Set.of("index", "wait", "token", "stale", "consistent", "cached", "pretty");
 
-  /** Throws if the parameters that any route takes are wrong. */
+  /** Validates the parameters that all routes accept. */
   void checkCommonParameters() {
     settings.requireLocal(text("dc"), text("partition"), text("peer"));
     if (has("stale") && has("consistent")) {
@@ -38,7 +38,7 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     return exchange.requester();
   }
 
-  /** Returns the caller with a new deadline, for a query that has waited. */
+  /** Returns the requester with a fresh deadline, for rereading after a wait. */
   public Requester renewedRequester() {
     return requester().withTimeout(ConsulApi.TIMEOUT_NS);
   }
@@ -59,12 +59,12 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     return exchange.parameters().getOrDefault(parameter, List.of());
   }
 
-  /** Returns the first value of a parameter; empty if there is none. */
+  /** Returns the first value of a parameter, or an empty string if it is absent. */
   public String text(String parameter) {
     return exchange.parameter(parameter);
   }
 
-  /** Returns a parameter that counts by its presence, and may have a value. */
+  /** Parses a boolean parameter, which is true if it is present without a value. */
   public boolean isTrue(String parameter) {
     return switch (text(parameter).toLowerCase(Locale.ROOT)) {
       case "", "1", "t", "true" -> has(parameter);
@@ -73,7 +73,7 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     };
   }
 
-  /** Returns a number of 64 bits without a sign; 0 if there is none. */
+  /** Parses an unsigned 64-bit parameter. Returns 0 if it is absent. */
   public long unsigned(String parameter) {
     String digits = text(parameter);
     try {
@@ -83,17 +83,19 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     }
   }
 
-  /** Throws if more than one of some parameters is present. */
+  /** Throws if more than one of the given parameters is present. */
   public void refuseTogether(String... parameters) {
     if (Stream.of(parameters).filter(this::has).count() > 1) {
       throw Exchange.invalid("Conflicting flags: " + String.join(", ", parameters));
     }
   }
 
-  /** Returns the index of the result that the client has; 0 for none. */
+  /** Returns the index of the client's last result, or 0 if it sent none. */
   public long clientIndex() {
     long index = unsigned("index");
-    return index < 0 ? Long.MAX_VALUE : index; // no revision reaches the upper half of its range
+    return index < 0
+        ? Long.MAX_VALUE
+        : index; // no revision reaches the upper half of the unsigned range
   }
 
   public ReadMode mode() {
@@ -106,7 +108,7 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
   public Namespace namespace() {
     String name = has("ns") ? text("ns") : exchange.header("X-Consul-Namespace");
     if (name.isEmpty() || name.equals(Namespace.DEFAULT.name())) {
-      return settings.namespace(); // clients of Consul's enterprise edition always send "default"
+      return settings.namespace(); // Consul Enterprise clients always send "default"
     }
     if (!Namespace.isName(name)) {
       throw Exchange.invalid("Invalid namespace");
@@ -131,7 +133,10 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     return body;
   }
 
-  /** Throws if a part of the body names another datacenter or namespace than the request. */
+  /**
+   * Throws if an object in the body names a different datacenter or namespace than the request
+   * does.
+   */
   public void requireInScope(Fields fields) {
     settings.requireLocal(
         fields.text("Datacenter"), fields.text("Partition"), fields.text("PeerName"));
@@ -142,7 +147,7 @@ public record Call(Exchange exchange, ConsulSettings settings, String rest, Stri
     }
   }
 
-  /** Returns a text that is equal for two requests only if they select the same. */
+  /** Returns a key that is equal for two requests only if they select the same data. */
   public String selector() {
     Map<String, Object> selecting = new TreeMap<>(exchange.parameters());
     selecting.keySet().removeAll(NOT_SELECTING);

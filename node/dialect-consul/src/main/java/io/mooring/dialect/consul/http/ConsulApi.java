@@ -24,21 +24,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Consul's routes on one client loop, with its tokens and its wording of errors. */
+/**
+ * The Consul route table of one client event loop. Also parses Consul tokens and translates errors
+ * to Consul's statuses and messages.
+ */
 public final class ConsulApi implements WebApi {
 
-  /** Consul gives up on a missing leader after this time. */
+  /** The request timeout, which matches how long Consul waits for a leader. */
   public static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(7);
 
   private static final String ROOT = "/v1/";
   private static final String BEARER = "Bearer ";
 
-  /** Serves the requests of a route. It may throw an {@code EtcdException}. */
+  /** Handles requests for one route. May throw an {@code EtcdException}. */
   public interface Handler {
     Future<HttpReply> serve(Call call);
   }
 
-  /** The paths that depend on the caller's node begin with one of these. */
+  /** Prefixes of the paths whose behavior depends on the caller's node. */
   private static final List<String> NODE_PATHS =
       List.of(
           "agent/",
@@ -55,16 +58,16 @@ public final class ConsulApi implements WebApi {
   private final Map<String, Set<String>> methodsByPattern = new HashMap<>();
 
   /**
-   * Creates an API that serves only the root page.
+   * Creates an API that initially serves only the root page.
    *
-   * @param callerNode names the node of a caller after its host
+   * @param callerNode derives a caller's node name from its host name
    */
   public ConsulApi(
       RegistryAccess registry, ConsulSettings settings, Function<Call, Future<String>> callerNode) {
     this.callerNode = callerNode;
     this.registry = registry;
     this.settings = settings;
-    // Load balancers use this page as their health check, and some match its text.
+    // Load balancers use this page as a health check, and some match its text.
     routes
         .add(
             RouteTable.ANY_METHOD,
@@ -76,7 +79,8 @@ public final class ConsulApi implements WebApi {
   /**
    * Adds a route.
    *
-   * @param path below {@code /v1/}. One that ends with a slash takes any {@link Call#rest}
+   * @param path relative to {@code /v1/}. If it ends with a slash, it matches any suffix, which
+   *     becomes {@link Call#rest}
    */
   public RouteTable.Route add(String method, String path, Handler handler) {
     boolean takesRest = path.endsWith("/");
@@ -100,8 +104,9 @@ public final class ConsulApi implements WebApi {
   }
 
   /**
-   * Refuses the methods that a pattern does not get. As in Consul, the longest path decides first:
-   * {@code GET agent/service/register} is no read of a service with that id.
+   * Adds a fallback route that returns 405 for the pattern, and returns its mutable set of allowed
+   * methods. As in Consul, the longest path is matched before the method, so {@code GET
+   * agent/service/register} does not read a service with the ID {@code register}.
    */
   private Set<String> claim(String pattern) {
     Set<String> methods = new TreeSet<>();
@@ -120,7 +125,10 @@ public final class ConsulApi implements WebApi {
     return routes;
   }
 
-  /** A token is {@code USER:PASSWORD}, since Consul's clients cannot renew one. */
+  /**
+   * Extracts the credentials. A token has the form {@code USER:PASSWORD}, because Consul clients
+   * cannot renew tokens.
+   */
   @Override
   public Login login(HttpServerRequest request) {
     Login login = ofToken(request.getHeader("X-Consul-Token"));
@@ -161,21 +169,30 @@ public final class ConsulApi implements WebApi {
     return HttpReply.text(404, "Mooring does not support this Consul API endpoint");
   }
 
-  /** Consul redirects these paths. A 404 would tell a client that there are no keys. */
+  /**
+   * Normalizes the paths that Consul redirects. A 404 would make the client conclude that there are
+   * no keys.
+   */
   @Override
   public String routedPath(String rawPath) {
     String path = rawPath.startsWith(ROOT + "/") ? rawPath.replaceFirst("^/v1/+", ROOT) : rawPath;
     return path.equals(ROOT + "kv") ? path + "/" : path;
   }
 
-  /** It has the words of older and of newer servers. OpenTofu looks for the latter. */
+  /**
+   * The message combines the wording of older and newer Consul servers. OpenTofu matches the newer
+   * one.
+   */
   @Override
   public WireError tooLarge(int maxBytes) {
     return new TransportError(
         Code.OUT_OF_RANGE, "Value exceeds " + maxBytes + " byte limit: request body too large");
   }
 
-  /** Clients match some of these texts, and repeat a request after 429 and 500. */
+  /**
+   * Maps an error to Consul's status and message. Clients match some of these messages, and retry
+   * after 429 and 500.
+   */
   @Override
   public HttpReply refusal(WireError error) {
     if (error == EtcdError.AUTH_FAILED) {

@@ -8,23 +8,23 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * What the flags decide.
+ * Consul API settings, parsed from the flags.
  *
- * @param namespace that of requests which name none
+ * @param namespace the namespace for requests that do not specify one
  */
 public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes) {
 
-  /** What the node of a request is. */
+  /** How the caller's node is named. */
   enum Nodes {
-    /** The caller's address. */
+    /** After the caller's IP address. */
     CALLER,
-    /** The name of the caller's host. */
+    /** After the caller's host name. */
     HOST,
-    /** One for all callers. */
+    /** All callers share one node. */
     SHARED
   }
 
-  /** The name of the dialect, in its flags and in the origin of its instances. */
+  /** The API's name, as used in its flags and in the origin of its instances. */
   public static final String DIALECT = "consul";
 
   public static final String DATACENTER_FLAG = "datacenter";
@@ -40,7 +40,7 @@ public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes
         Nodes.valueOf(flags.option(NODES_FLAG).toUpperCase(Locale.ROOT)));
   }
 
-  /** Throws unless a request means this cluster. Each name may be empty. */
+  /** Throws unless the request targets this cluster. Any of the names may be empty. */
   void requireLocal(String wantedDatacenter, String partition, String peer) {
     if (!wantedDatacenter.isEmpty() && !wantedDatacenter.equals(datacenter)) {
       throw Exchange.error(
@@ -51,7 +51,7 @@ public record ConsulSettings(Namespace namespace, String datacenter, Nodes nodes
     }
   }
 
-  /** Returns whether all callers are one node, whatever their hosts are. */
+  /** Returns whether all callers share one node, regardless of their hosts. */
   public boolean sharesNode() {
     return nodes == Nodes.SHARED;
   }

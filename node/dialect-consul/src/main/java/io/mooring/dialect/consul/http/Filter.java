@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses the parameter {@code filter}.
+ * Parses the {@code filter} query parameter into a predicate. The grammar is:
  *
  * <pre>
  * expression = term {"or" term}     term = factor {"and" factor}
@@ -29,24 +29,27 @@ public final class Filter {
 
   private static final int MAX_DEPTH = 32;
 
-  /** Bounds the program of a regular expression, which repeats what is counted. */
+  /**
+   * Limits the product of a regular expression's repetition counts, because compiling it expands
+   * counted repetitions.
+   */
   private static final int MAX_REPEATS = 1_000;
 
-  /** A class such as {@code \pL} has a table as large as so many instructions. */
+  /** The size of the table for a Unicode class such as {@code \pL}, expressed in instructions. */
   private static final int UNICODE_CLASS_INSTRUCTIONS = 50;
 
-  /** An instruction of a regular expression, with its state while it is matched. */
+  /** Estimated memory per regular expression instruction, including its state during matching. */
   private static final int INSTRUCTION_BYTES = 200;
 
-  /** The tokens and predicates that one character of a filter may cause. */
+  /** Estimated memory for tokens and predicates, per character of the filter. */
   private static final int CHAR_BYTES = 32;
 
   private static final Set<String> MAPS =
       Set.of("Meta", "ServiceMeta", "NodeMeta", "TaggedAddresses", "ServiceTaggedAddresses");
 
   /**
-   * The fields of the mesh, with the values that they have for every service here. Answers leave
-   * them out, but filters that exclude proxies select them.
+   * The service mesh fields, with the values that they have for every service in Mooring. Responses
+   * omit them, but filters that exclude proxies refer to them.
    */
   private static final JsonObject NO_MESH =
       new JsonObject(
@@ -67,7 +70,10 @@ public final class Filter {
   private static final String OPERATORS = "?*+|(){^$\\";
   private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
 
-  /** RE2/J searches the other case of these letters for ever, also within a range. */
+  /**
+   * Matches characters whose case folding sends RE2/J into an infinite loop, and ranges that may
+   * include them.
+   */
   private static final Pattern UNFOLDABLE =
       Pattern.compile(
           "[\\u1c80-\\u1c88]|\\\\x\\{0*1[cC]8[0-8]}"
@@ -75,7 +81,10 @@ public final class Filter {
 
   private final List<String> tokens = new ArrayList<>();
 
-  /** Where each token starts. Errors give positions, because a token may be a secret. */
+  /**
+   * The start offset of each token. Errors report positions instead of quoting tokens, because a
+   * token may be a secret.
+   */
   private final List<Integer> starts = new ArrayList<>();
 
   private final JsonObject sample;
@@ -97,11 +106,12 @@ public final class Filter {
   }
 
   /**
-   * Returns the test of elements; for a blank text one that all pass.
+   * Parses a filter into a predicate on JSON elements. A blank filter matches everything.
    *
-   * @param sample an element with every field
-   * @param reserve gets the bytes that the test will hold, before they are allocated; may throw
-   * @throws EtcdException if the text is malformed, or selects a field that there is not
+   * @param sample an element that contains every valid field
+   * @param reserve called with the number of bytes that the predicate will retain, before they are
+   *     allocated; may throw
+   * @throws EtcdException if the filter is malformed or selects an unknown field
    */
   public static Predicate<JsonObject> parse(String text, JsonObject sample, LongConsumer reserve) {
     if (text.isBlank()) {
@@ -218,7 +228,8 @@ public final class Filter {
     for (Matcher count = COUNT.matcher(expression); count.find() && repeats <= MAX_REPEATS; ) {
       repeats *= Math.max(1, Long.parseLong(count.group(1)));
     }
-    // A count repeats one character or class, or else a group, which ends at a parenthesis.
+    // A count applies to one character or class, or to a group, which cannot extend past the last
+    // closing parenthesis.
     long repeated = expression.lastIndexOf(')') + 2L;
     long size =
         expression.length()
@@ -247,7 +258,10 @@ public final class Filter {
     }
   }
 
-  /** Reads a selector or a value, which only the operator tells apart. */
+  /**
+   * Parses a selector or a value. They have the same syntax, and only the operator distinguishes
+   * them.
+   */
   private List<String> path() {
     List<String> path = new ArrayList<>(List.of(word()));
     while (true) {
@@ -280,7 +294,10 @@ public final class Filter {
     return token;
   }
 
-  /** Returns the test of elements that applies another to what a selector finds in them. */
+  /**
+   * Returns a predicate that applies {@code test} to the value that the selector finds in an
+   * element.
+   */
   private Predicate<JsonObject> selecting(List<String> selector, Predicate<Object> test) {
     List<String> inMesh = inMesh(selector);
     if (!inMesh.isEmpty() && isIn(NO_MESH, inMesh)) {
@@ -293,7 +310,10 @@ public final class Filter {
     return json -> anyMatch(json, selector, test);
   }
 
-  /** Returns a selector from the service on, without a prefix; empty if it is of no service. */
+  /**
+   * Returns the selector relative to the service, without any {@code Service} prefix, or an empty
+   * list if it does not refer to a service.
+   */
   private List<String> inMesh(List<String> selector) {
     List<String> path = new ArrayList<>(selector);
     if (sample.getValue("Service") instanceof JsonObject) {
@@ -306,13 +326,16 @@ public final class Filter {
     return sample.containsKey("Port") ? path : List.of();
   }
 
-  /** A map has any key, and the shape of its values is that of the first. */
+  /**
+   * Returns whether the selector is valid for the sample. A map accepts any key, and its first
+   * value defines the structure of all of them.
+   */
   private static boolean isIn(JsonObject sample, List<String> selector) {
     Object shape = sample;
     String parent = "";
     for (String field : selector) {
       if (parent.equals("Upstreams") || parent.equals("Paths")) {
-        return true; // no service has one, so the fields of these lists match nothing
+        return true; // these lists are always empty, so accept any field and match nothing
       }
       if (shape instanceof JsonArray list && !list.isEmpty()) {
         shape = list.getValue(0);
@@ -330,7 +353,9 @@ public final class Filter {
     return true;
   }
 
-  /** A path through a list matches if any element does. A missing key is an empty list. */
+  /**
+   * A path through a list matches if any element does. A missing key is treated as an empty list.
+   */
   private static boolean anyMatch(Object value, List<String> path, Predicate<Object> test) {
     if (path.isEmpty()) {
       return test.test(value);

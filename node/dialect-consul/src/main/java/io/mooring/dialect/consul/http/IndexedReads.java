@@ -20,19 +20,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Finishes the reads that have an index: it takes {@code ?index} and {@code ?wait} from a request,
- * connects {@link BlockingQueries} to the catalogue or the store, and adds Consul's headers.
- * Confined to its loop.
+ * Completes reads that return a Consul index: parses {@code ?index} and {@code ?wait}, connects
+ * {@link BlockingQueries} to the catalog or the store, and adds Consul's response headers. Confined
+ * to its event loop.
  */
 public final class IndexedReads {
 
   private static final long DEFAULT_WAIT_NS = TimeUnit.MINUTES.toNanos(5);
   private static final long MAX_WAIT_NS = TimeUnit.MINUTES.toNanos(10);
 
-  /** Up to this part is added to a wait at random, so that clients do not return together. */
+  /**
+   * Each wait is extended by a random amount of up to its length divided by this, so that clients
+   * do not all return at the same time.
+   */
   private static final int JITTER_PART = 16;
 
-  /** Reports the changes that concern one query; see {@link Source#subscribe}. */
+  /** Reports the changes that affect one query; see {@link Source#subscribe}. */
   @FunctionalInterface
   public interface Feed {
     Runnable subscribe(long afterRevision, Subscriber subscriber);
@@ -51,29 +54,30 @@ public final class IndexedReads {
     loop.onStop(blocking::close);
   }
 
-  /** Returns the source of a query of the catalogue. */
+  /** Returns the source for a catalog query. */
   public Source ofCatalogue(Feed feed, Supplier<Future<Answer>> read) {
     return new FedSource(feed, read, /* exactIndex= */ false, /* readsStore= */ false);
   }
 
-  /** Like {@link #ofCatalogue}, for a query that returns whenever its index rises. */
+  /** Like {@link #ofCatalogue}, for a query that returns whenever its index increases. */
   public Source ofCatalogueIndex(Feed feed, Supplier<Future<Answer>> read) {
     return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ false);
   }
 
-  /** Returns the source of a query of the store. */
+  /** Returns the source for a query that reads the store. */
   public Source ofStore(Feed feed, Supplier<Future<Answer>> read) {
     return new FedSource(feed, read, /* exactIndex= */ true, /* readsStore= */ true);
   }
 
-  /** Returns the source of a query whose result changes only together with some keys. */
+  /** Returns the source for a query whose result can change only when the watched keys do. */
   public Source ofKeys(Keys watched, Supplier<Future<Answer>> read) {
     return ofStore((revision, subscriber) -> watch(watched, revision, subscriber), read);
   }
 
   /**
-   * Throws if a request needs the leader, and this member has lost it. {@code consul lock} repeats
-   * a failed read several times before it stops its child, so each must fail at once.
+   * Throws if the request needs a leader and this member is leaderless or lagging. {@code consul
+   * lock} retries a failed read several times before it stops its child process, so each attempt
+   * must fail immediately.
    */
   public void requireLeader(Call call) {
     if (call.mode() != ReadMode.STALE && registry.hasLostLeader()) {
@@ -81,20 +85,27 @@ public final class IndexedReads {
     }
   }
 
-  /** Replies with a first answer, unless the client has that already and wants to wait. */
+  /**
+   * Responds with the initial result, or waits for a change if the client's index shows that it
+   * already has that result.
+   */
   public Future<HttpReply> reply(Call call, Answer first, Source source) {
     return reply(call, "", first, source);
   }
 
-  /** Like the other, where queries with the same login and parameters differ by a variant. */
+  /**
+   * Like the other overload, but adds {@code variant} to the key that identifies equal queries,
+   * alongside the credentials and parameters.
+   */
   public Future<HttpReply> reply(Call call, String variant, Answer first, Source source) {
     long index = call.clientIndex();
     long waitNs = waitNs(call);
     if (!blocking.mustWait(index, first)) {
       return Future.succeededFuture(toReply(first));
     }
-    // The keys that a source watches may depend on whether anything was found. A topic reads
-    // with the login of its first query, so all of its queries must have sent that.
+    // The topic key includes the status, because the keys that a source watches may depend on
+    // whether anything was found. It includes the credentials, because a topic reads with those of
+    // its first query.
     String login = call.requester().fingerprint();
     String topic = JsonArray.of(call.selector(), login, variant, first.reply().status()).encode();
     BlockingQueries.Waiter waiter =
@@ -119,7 +130,10 @@ public final class IndexedReads {
     return waitNs + jitter.nextLong(waitNs / JITTER_PART + 1);
   }
 
-  /** Clients fail without these headers, also after 404, and spin on an index of 0. */
+  /**
+   * Adds Consul's index headers. Clients fail without them, even on a 404, and busy-loop if the
+   * index is 0.
+   */
   private HttpReply toReply(Answer answer) {
     long leaderlessMs = TimeUnit.NANOSECONDS.toMillis(registry.leaderlessNs());
     return answer
@@ -129,7 +143,7 @@ public final class IndexedReads {
         .with("X-Consul-LastContact", Long.toString(leaderlessMs));
   }
 
-  /** It watches as root: each read checks the caller's permission. */
+  /** Watches the keys as root, which is safe because each read checks the caller's permissions. */
   private Runnable watch(Keys watched, long afterRevision, Subscriber subscriber) {
     KeyWatch.Listener listener =
         new KeyWatch.Listener() {

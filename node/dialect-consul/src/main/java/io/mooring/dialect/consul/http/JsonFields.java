@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** How the dialect reads JSON: bodies as Consul does, and stored values without trusting them. */
+/**
+ * JSON parsing for the Consul API. Request bodies follow Consul's rules, and stored values are
+ * treated as untrusted.
+ */
 public final class JsonFields {
 
   private static final Fields.Syntax BODY =
@@ -21,7 +24,7 @@ public final class JsonFields {
 
   private JsonFields() {}
 
-  /** Returns whether a text is a UUID in lower case, as the ids of sessions and nodes are. */
+  /** Returns whether the text is a lowercase UUID, the format of session and node IDs. */
   public static boolean isUuid(String text) {
     return UUID.matcher(text).matches();
   }
@@ -30,7 +33,10 @@ public final class JsonFields {
     return new Fields(json, BODY);
   }
 
-  /** Any client with the permission may have written the value, so a malformed field is absent. */
+  /**
+   * Wraps a stored value. Any client with write permission may have written it, so malformed fields
+   * are treated as absent.
+   */
   public static Fields stored(JsonObject json) {
     return Fields.tolerant(json, Fields.Names.EXACT);
   }
@@ -44,12 +50,15 @@ public final class JsonFields {
         });
   }
 
-  /** Returns a number from 0 to a maximum; 0 if it is absent. */
+  /** Returns an integer between 0 and {@code max}, or 0 if the field is absent. */
   public static int count(Fields fields, String name, int max) {
     return (int) fields.number(name, 0, max, 0);
   }
 
-  /** Returns a map with exact keys. The texts of an array are joined, as in a header. */
+  /**
+   * Returns an object field as a string map, preserving the spelling of its keys. Array values are
+   * joined with commas, as in an HTTP header.
+   */
   public static Map<String, String> textMap(Fields fields, String name) {
     Map<String, String> map = new TreeMap<>();
     for (Map.Entry<String, Object> entry : fields.object(name).json()) {

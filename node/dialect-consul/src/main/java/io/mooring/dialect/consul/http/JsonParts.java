@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Encodes lists that grow with the catalogue, within the member's budget, and puts replies together
- * from such parts without copying them. A part has any number of elements or fields with commas
- * between them, and may be empty. Any thread.
+ * Encodes lists that grow with the catalog, within the member's memory budget, and assembles
+ * responses from the encoded parts without copying them. A part is zero or more comma-separated
+ * array elements or object fields. Thread-safe.
  */
 public final class JsonParts {
 
@@ -32,12 +32,14 @@ public final class JsonParts {
     this.budget = budget;
   }
 
-  /** Encodes a part of an array. */
+  /** Encodes array elements as a part. */
   public byte[] elements(Stream<JsonObject> elements) {
     return encode(elements.map(JsonObject::encode));
   }
 
-  /** Encodes a part of an object that has elements by their ids. Of equal ids the first counts. */
+  /**
+   * Encodes elements as object fields keyed by their IDs. If IDs repeat, the first element wins.
+   */
   public byte[] fieldsBy(String idField, Stream<JsonObject> elements) {
     Set<String> ids = new HashSet<>();
     return encode(
@@ -46,7 +48,7 @@ public final class JsonParts {
             .map(element -> field(element.getString(idField), element)));
   }
 
-  /** Encodes a part of an object that has one field. */
+  /** Encodes a single object field as a part. */
   public byte[] oneField(String name, Object value) {
     return encode(Stream.of(field(name, value)));
   }
@@ -76,7 +78,10 @@ public final class JsonParts {
     return join(OPEN_OBJECT, parts, CLOSE_OBJECT);
   }
 
-  /** Returns an object with the field of a part, and a last field whose value is a reply's body. */
+  /**
+   * Returns an object that consists of the part {@code first}, followed by a field whose value is
+   * the body of {@code lastValue}.
+   */
   public static HttpReply object(byte[] first, String lastName, HttpReply lastValue) {
     List<byte[]> body = new ArrayList<>(List.of(OPEN_OBJECT, first, COMMA));
     body.add((Json.encode(lastName) + ":").getBytes(UTF_8));

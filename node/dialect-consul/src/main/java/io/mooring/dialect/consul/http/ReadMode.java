@@ -2,18 +2,21 @@ package io.mooring.dialect.consul.http;
 
 import io.mooring.catalogue.store.Consistency;
 
-/** Consul's modes of consistency, which a read selects with a parameter. */
+/** Consul's consistency modes, selected by a query parameter. */
 public enum ReadMode {
-  /** {@code ?stale}: the state of this member, with or without a leader. */
+  /** {@code ?stale}: reads this member's state, with or without a leader. */
   STALE,
 
-  /** Linearizable; but without a leader, services come from the state of this member. */
+  /**
+   * Linearizable, except that service queries fall back to this member's state if there is no
+   * leader.
+   */
   DEFAULT,
 
-  /** {@code ?consistent}: linearizable, or refused. Consul's locks rely on it. */
+  /** {@code ?consistent}: linearizable, or else the read fails. Consul locks rely on this mode. */
   CONSISTENT;
 
-  /** Returns how KV and sessions are read in this mode. */
+  /** Returns the consistency of KV and session reads in this mode. */
   public Consistency ofStore() {
     return this == STALE ? Consistency.LOCAL : Consistency.LINEARIZABLE;
   }

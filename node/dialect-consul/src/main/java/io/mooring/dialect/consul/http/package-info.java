@@ -1,7 +1,7 @@
 /**
- * What all of Consul's routes share: settings and limits, tokens, errors, JSON and filters. Reads
- * with an index pass {@code IndexedReads}, which lets them wait in {@code BlockingQueries}. It
- * knows no route.
+ * Code shared by all Consul routes: settings, limits, tokens, errors, JSON and filters. It does not
+ * depend on any route. Start with {@code ConsulApi}. Reads that return an index go through {@code
+ * IndexedReads}, which hands those that must wait to {@code BlockingQueries}.
  *
  * <p>Internal: not a supported API.
  */

@@ -23,15 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the indexes of the KV for writes through etcd's API, such as those of the console. It
- * watches all values, and adds the {@link IndexMarks} that Consul's routes would have written. It
- * tells the {@code OrphanCollector} of deletes through any API. Confined to its loop.
+ * Advances the Consul KV indexes for writes made through the etcd API, such as edits in the
+ * console. It watches all KV values and adds the {@link IndexMarks} that the Consul routes would
+ * have written. It also notifies the {@code OrphanCollector} of deletes made through any API.
+ * Confined to its event loop.
  */
 public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
 
-  /** Removes the {@link OwnKeys} that deletes have left behind. */
+  /** Removes the {@link OwnKeys} that deletes leave behind. */
   public interface Orphans {
-    /** Looks at all keys, since deletes may have been missed. */
+    /** Scans all keys, because deletes may have been missed. */
     void scanAll();
 
     void onAnchorDeleted();
@@ -43,12 +44,12 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
 
   private static final int MAX_PENDING = 1_000;
 
-  /** A new leader looks at most so many revisions back for writes without a mark. */
+  /** Maximum number of past revisions that a new leader searches for unmarked writes. */
   private static final int MAX_REPLAYED = 10_000;
 
   private static final String REVISION = "revision";
 
-  /** The puts, or else the deletes, of one revision in one directory. */
+  /** Either the puts or the deletes of one revision in one directory. */
   private record Write(long revision, String directory, boolean deleted) {}
 
   private final DialectLoop loop;
@@ -57,14 +58,14 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
   private final Transactions transactions;
   private final Orphans orphans;
 
-  /** Writes through any API, oldest first, that are not known to have their marks. */
+  /** Writes through any API that may still be missing their marks, oldest first. */
   private final Set<Write> pending = new LinkedHashSet<>();
 
   private final List<KeyWatch> watches = new ArrayList<>();
   private boolean onDuty;
   private boolean marking;
 
-  /** Whether a watch has been told that it must wait. */
+  /** Whether a watch has been paused because {@link #pending} is full. */
   private boolean paused;
 
   public DirectWrites(DialectLoop loop, RegistryAccess registry, Orphans orphans) {
@@ -80,7 +81,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
     onDuty = true;
   }
 
-  /** Opens the watches if they have ended, and repeats a mark that has failed. */
+  /** Opens the watches if they are closed, and retries a failed mark. */
   @Override
   public Future<?> tick() {
     if (!watches.isEmpty()) {
@@ -180,8 +181,9 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
   }
 
   /**
-   * A put only has to raise {@link OwnKeys#LAST_WRITE}, and any later write of that does as well.
-   * So one read settles all the pending puts up to its revision.
+   * Returns whether the write still needs marks. A put only has to advance {@link
+   * OwnKeys#LAST_WRITE}, which any later write to that key also does, so one read settles all
+   * pending puts up to that key's revision.
    */
   private Future<Boolean> needsMarks(Write write) {
     if (write.deleted()) {
@@ -200,7 +202,10 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
             });
   }
 
-  /** Consul's routes write the marks in the same revision, which a compaction may have removed. */
+  /**
+   * Returns whether the write was marked in its own revision, as the Consul routes do. If that
+   * revision has been compacted, checks the current marks instead.
+   */
   private Future<Boolean> hasMarks(Write write) {
     Read lastWrite = Read.key(OwnKeys.LAST_WRITE).atRevision(write.revision());
     return transactions
@@ -213,7 +218,10 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
                     : Future.failedFuture(cause));
   }
 
-  /** Whether the present marks cover a revision. Those of an empty directory are further up. */
+  /**
+   * Returns whether the current marks cover the revision. An empty directory is covered by the mark
+   * of an ancestor.
+   */
   private Future<Boolean> isMarkedSince(long revision, String directory) {
     Read lastWrite = Read.key(OwnKeys.LAST_WRITE);
     Read mark = Read.key(OwnKeys.deleteMark(directory));
@@ -237,7 +245,7 @@ public final class DirectWrites implements LeaderTask.Duty, KeyWatch.Listener {
         new Transaction()
             .touch(OwnKeys.LAST_WRITE)
             .put(OwnKeys.LAST_DIRECT_WRITE, JsonObject.of(REVISION, write.revision()).encode());
-    // A store that has been emptied meanwhile stays empty.
+    // Do not recreate marks in a store that has since been emptied.
     Transaction unlessEmptied = new Transaction();
     if (write.deleted()) {
       marks.onReserve();

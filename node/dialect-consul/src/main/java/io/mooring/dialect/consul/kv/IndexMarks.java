@@ -7,14 +7,14 @@ import io.mooring.catalogue.store.Transaction;
 import java.util.List;
 
 /**
- * The keys that remember deletes for the indexes of the KV.
+ * Marks are keys that record deletes, so that Consul KV indexes can reflect them.
  *
- * <p>The index of a prefix is the greatest revision of its values and of the marks of its
- * directories. So it is the same on every member, and after any restart or compaction; Spring
- * refreshes an application whenever it differs. Whatever has no values has the index of the last
- * write of any value, as in Consul.
+ * <p>The index of a prefix is the highest revision among its values and its directories' marks. It
+ * is therefore the same on every member and survives restarts and compaction, which matters because
+ * Spring refreshes an application whenever the index changes. As in Consul, a key or prefix with no
+ * values has the index of the last write to any value.
  *
- * <p>An instance holds the reads of the marks for one key or prefix.
+ * <p>An instance of this class holds the mark reads for one key or prefix.
  */
 final class IndexMarks {
 
@@ -31,7 +31,10 @@ final class IndexMarks {
     return List.of(newestBelow, ofDirectory, lastWrite);
   }
 
-  /** Returns the revision of the last delete that may have had the prefix; 0 for none. */
+  /**
+   * Returns the revision of the last delete that may have affected the prefix, or 0 if there is
+   * none.
+   */
   long lastDelete(ReadResult found) {
     return Math.max(found.one(newestBelow).modRevision(), found.one(ofDirectory).modRevision());
   }
@@ -40,9 +43,12 @@ final class IndexMarks {
     return found.one(lastWrite).modRevision();
   }
 
-  /** Returns the step that marks the delete of a key, for the transaction that deletes it. */
+  /**
+   * Returns the step that marks a key's deletion, to be nested in the transaction that deletes it.
+   */
   static Transaction forDeleteOf(String key) {
-    // Conditions see the store before the delete, so they test the keys on both sides of it.
+    // Conditions are evaluated before the delete, so test the ranges on either side of the key to
+    // see whether the directory will be empty.
     String directory = OwnKeys.directoryOf(key);
     Transaction ifLast = new Transaction().ifAbsent(keysAfter(key, directory));
     if (!key.equals(directory)) {
@@ -56,18 +62,18 @@ final class IndexMarks {
     return Keys.between(key + '\0', afterDirectory);
   }
 
-  /** Returns the step that marks a delete which has happened in a directory. */
+  /** Returns the step that marks a delete that has already been applied in the directory. */
   static Transaction forPastDeleteIn(String directory) {
     return mark(new Transaction().ifAbsent(Keys.prefix(directory)), directory);
   }
 
-  /** A directory that is empty loses its marks, and its parent gets one. */
+  /** Marks the directory or, if it is empty, deletes its marks and marks its parent instead. */
   private static Transaction mark(Transaction ifEmpty, String directory) {
     return markEmptied(ifEmpty, directory)
         .otherwise(new Transaction().touch(OwnKeys.deleteMark(directory)));
   }
 
-  /** Adds the marks for the delete of all keys with a prefix. */
+  /** Adds the mark updates for deleting all keys under a prefix. */
   static Transaction markEmptied(Transaction transaction, String prefix) {
     return transaction
         .delete(Keys.prefix(OwnKeys.deleteMark(prefix)))

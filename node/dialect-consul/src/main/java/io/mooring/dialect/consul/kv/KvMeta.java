@@ -9,28 +9,29 @@ import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Consul keeps beside a value.
+ * The metadata that Consul keeps with a KV value.
  *
- * @param flags 64 bits without a sign, which only clients interpret
- * @param lockIndex how often the key has been locked
- * @param session the holder of its lock; empty unless it is locked
+ * @param flags an unsigned 64-bit integer that only clients interpret
+ * @param lockIndex the number of times the key has been locked
+ * @param session the ID of the session that holds the lock, or empty if the key is unlocked
  */
 public record KvMeta(long flags, long lockIndex, String session) {
 
   static final KvMeta NONE = new KvMeta(0, 0, "");
 
   /**
-   * In a full store, a release may write a value of this size even if the stored one is smaller.
+   * When the store is full, a lock release may write a value up to this size even if the stored
+   * value is smaller.
    */
   private static final int RELEASE_VALUE_BYTES = 1 << 10;
 
-  /** Reads the meta key of a value. */
+  /** Parses a value's metadata key. */
   public static KvMeta of(StoredKey value, @Nullable StoredKey meta) {
     if (meta == null || !value.exists()) {
       return NONE;
     }
     if (meta.modRevision() < value.createRevision()) {
-      return NONE; // it is absent, or belongs to a value that was deleted through etcd's API
+      return NONE; // absent, or left over from a value that was deleted through the etcd API
     }
     Fields fields = JsonFields.stored(meta.json());
     return new KvMeta(
@@ -45,7 +46,10 @@ public record KvMeta(long flags, long lockIndex, String session) {
     return new KvMeta(other, lockIndex, session);
   }
 
-  /** Acquiring a lock again does not count. */
+  /**
+   * Returns the metadata after an acquire. Reacquiring by the same session does not increment the
+   * lock index.
+   */
   KvMeta lockedBy(String holder) {
     return session.equals(holder) ? this : new KvMeta(flags, lockIndex + 1, holder);
   }
@@ -55,8 +59,9 @@ public record KvMeta(long flags, long lockIndex, String session) {
   }
 
   /**
-   * Adds the put of a value to a transaction that replaces this meta with another. A full store
-   * takes it if it frees a lock, unless it brings a larger value: that is new data like any other.
+   * Adds the value's put to a transaction that changes this metadata to {@code next}. A lock
+   * release is allowed even when the store is full, unless it grows the value beyond {@link
+   * #RELEASE_VALUE_BYTES}, which counts as new data.
    */
   Transaction putValue(Transaction transaction, StoredKey stored, ByteString value, KvMeta next) {
     transaction.put(stored.key(), value);
@@ -64,7 +69,7 @@ public record KvMeta(long flags, long lockIndex, String session) {
     return isLocked() && !next.isLocked() && fits ? transaction.onReserve() : transaction;
   }
 
-  /** Adds the write of this to a transaction that writes the value of a key. */
+  /** Adds the write of this metadata to a transaction that writes the key's value. */
   Transaction writeTo(Transaction transaction, String key) {
     if (equals(NONE)) {
       return transaction.delete(OwnKeys.meta(key));

@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads values of the KV in pages, with their metas and their index. Confined to its loop. */
+/**
+ * Reads KV values page by page, with their metadata and Consul index. Confined to its event loop.
+ */
 final class KvReader {
 
   private static final ByteString META = ByteString.copyFromUtf8(OwnKeys.META);
@@ -29,7 +31,7 @@ final class KvReader {
   private static final Comparator<ByteString> KEY_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** One key of the store, or all that begin with it. */
+  /** A single store key, or a prefix. */
   record Scope(String key, boolean isPrefix) {
 
     Keys keys() {
@@ -37,7 +39,7 @@ final class KvReader {
     }
   }
 
-  /** What a read fetches of each value. */
+  /** Whether a read fetches values or only keys. */
   enum Content {
     KEYS,
     KEYS_AND_VALUES
@@ -46,7 +48,7 @@ final class KvReader {
   /**
    * What to read.
    *
-   * @param clientIndex that of the result which the client has; 0 for none
+   * @param clientIndex the index of the client's last result, or 0 if it sent none
    */
   record Query(Scope scope, Content content, Consistency consistency, long clientIndex) {
 
@@ -98,14 +100,14 @@ final class KvReader {
                     found.revision()));
   }
 
-  /** The reads that decide the index of a scope; see {@link IndexMarks}. */
+  /** The reads that determine a scope's index; see {@link IndexMarks}. */
   private static final class IndexReads {
     private final IndexMarks marks;
 
-    /** Null for one key, which is its own newest. */
+    /** Reads the most recently modified key under a prefix. Null for a single key. */
     private final @Nullable Read newest;
 
-    /** The number of keys in the client's result; null if it has none. */
+    /** Counts the keys as of the client's index. Null if the client sent no index. */
     private final @Nullable Read clientsCount;
 
     private final long clientIndex;
@@ -133,8 +135,9 @@ final class KvReader {
     }
 
     /**
-     * A delete through etcd's API gets its mark later. If the marks know of no change since the
-     * client's result, no key was put since, so fewer keys than then reveal such a delete.
+     * Returns the scope's index. A delete through the etcd API is marked asynchronously, so it
+     * needs a separate check: if the marks show no change since the client's result, no key has
+     * been put, and a lower key count reveals such a delete.
      */
     long indexIn(ReadResult found, Read values) {
       long marked = markedIndex(found, values);
@@ -156,7 +159,10 @@ final class KvReader {
     }
   }
 
-  /** The reads of one page: the first values of a range, and the first metas of the same range. */
+  /**
+   * The reads for one page: the first values in a range, and the first metadata keys for the same
+   * range.
+   */
   private final class PageReads {
     private final Keys keys;
     private final Content content;
@@ -164,7 +170,7 @@ final class KvReader {
     private final Read values;
     private final Read metas;
 
-    /** Reads at a revision; for 0, at the newest. */
+    /** Creates reads at the given revision, or at the latest one if it is 0. */
     PageReads(Keys keys, Content content, PageSize size, long revision) {
       this.keys = keys;
       this.content = content;
@@ -196,8 +202,8 @@ final class KvReader {
     }
 
     /**
-     * Returns the key up to which both reads are complete; null if they are for the whole range.
-     * The metas end first only where some have outlasted their values.
+     * Returns the last key that both reads cover, or null if both cover the whole range. The
+     * metadata read can end first only if some metadata keys have outlived their values.
      */
     private @Nullable ByteString lastCompleteKey(ReadResult found) {
       List<ByteString> ends = new ArrayList<>();

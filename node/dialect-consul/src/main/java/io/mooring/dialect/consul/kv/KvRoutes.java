@@ -29,7 +29,9 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The routes below {@code kv}. A caller needs the permission for the keys of the values. */
+/**
+ * The routes under {@code kv}. Permissions are checked against the store keys that hold the values.
+ */
 public final class KvRoutes {
 
   private final StoreAccess store;
@@ -50,7 +52,7 @@ public final class KvRoutes {
     api.add("DELETE", "kv/", this::delete);
   }
 
-  /** Consul redirects a key with leading slashes to the same without them. */
+  /** Returns the requested prefix without leading slashes, which Consul removes with a redirect. */
   private static Scope prefixOf(Call call) {
     return new Scope(
         OwnKeys.valuesOf(call.namespace()) + call.rest().replaceFirst("^/+", ""), true);
@@ -75,16 +77,23 @@ public final class KvRoutes {
         .compose(first -> indexed.reply(call, first, source(call, query, first)));
   }
 
-  /** Spring waits for its prefixes in turn, so any write must end the wait for an unused one. */
+  /**
+   * Returns the source for a blocking query. Spring waits on its prefixes one at a time, so any KV
+   * write must end a wait on a prefix that has no keys.
+   */
   private BlockingQueries.Source source(Call call, Query query, Answer first) {
     boolean unusedPrefix = query.scope().isPrefix() && first.reply().status() == 404;
     Keys watched = unusedPrefix ? Keys.key(OwnKeys.LAST_WRITE) : query.scope().keys();
-    // A topic reads for many clients, and notices a delete by its result.
+    // Omit the client's index: a topic reads for many clients, and detects deletes by comparing
+    // results.
     return indexed.ofKeys(
         watched, () -> read(call.renewedRequester(), call, query.withoutClientIndex()));
   }
 
-  /** A page is encoded in the turn in which it is parsed, so that no queue holds parsed pages. */
+  /**
+   * Reads and encodes the result. A page is encoded in the same event loop task that parses it, so
+   * parsed pages never accumulate in a queue.
+   */
   private Future<Answer> read(Requester requester, Call call, Query query) {
     return store
         .requireRead(requester, query.scope().keys())
@@ -106,7 +115,7 @@ public final class KvRoutes {
     }
     if (call.has("raw") && !scope.isPrefix()) {
       byte[] value = found.first().items().get(0).value().value().toByteArray();
-      // A browser must not run a value as a page of this site.
+      // Prevent browsers from rendering the value as a page from this origin.
       return found.answer(
           HttpReply.of(200, "text/plain", List.of(value))
               .with("X-Content-Type-Options", "nosniff")
@@ -115,13 +124,16 @@ public final class KvRoutes {
     return found.map(pairs -> pairs.stream().map(pair -> toJson(pair, root)).toList()).asArray();
   }
 
-  /** Cuts a key after the first separator that follows the prefix. */
+  /** Truncates a key after the first separator that follows the prefix. */
   private static String upToSeparator(String key, Scope scope, String separator) {
     int at = separator.isEmpty() ? -1 : key.indexOf(separator, scope.key().length());
     return at < 0 ? key : key.substring(0, at + separator.length());
   }
 
-  /** Keys with the same name follow each other, also from one page to the next. */
+  /**
+   * Maps keys to names and removes duplicates. Duplicates are adjacent, but may span a page
+   * boundary.
+   */
   private static Page<String> distinctNames(
       Page<Pair> page, Function<Pair, String> nameOf, @Nullable String previous) {
     List<String> names =
@@ -134,7 +146,7 @@ public final class KvRoutes {
     return page.replace(names, next -> distinctNames(next, nameOf, last));
   }
 
-  /** Returns a pair as Consul's readers get it, with its key below the root of its namespace. */
+  /** Encodes a pair for Consul clients, with its key relative to the namespace's KV root. */
   static JsonObject toJson(Pair pair, String root) {
     byte[] value = pair.value().value().toByteArray();
     JsonObject json =
@@ -194,7 +206,10 @@ public final class KvRoutes {
     return write(call, scope, root -> writer.delete(root, scope.key()));
   }
 
-  /** A condition that fails is 200 with {@code false}, as in Consul. */
+  /**
+   * Checks the caller's permission, and then runs the write as root. As in Consul, a failed
+   * condition returns 200 with the body {@code false}.
+   */
   private Future<HttpReply> write(
       Call call, Scope scope, Function<Requester, Future<Boolean>> asRoot) {
     indexed.requireLeader(call);

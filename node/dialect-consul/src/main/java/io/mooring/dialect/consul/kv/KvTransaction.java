@@ -23,15 +23,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns Consul's operations into one transaction of the store.
+ * Translates a Consul transaction into a single store transaction.
  *
- * <p>In Consul each operation sees those before it. The store tests all conditions first, and
- * writes a key only once. So an attempt reads the keys, runs the operations on copies, and writes
- * the differences on condition that no key has changed. A meta changes only with its value, so the
- * condition on the value covers both.
+ * <p>In Consul, each operation sees the effects of the earlier ones, whereas the store evaluates
+ * all conditions first and can write each key only once. Each attempt therefore reads the keys,
+ * runs the operations on in-memory copies, and writes the differences on the condition that no key
+ * has changed. Metadata changes only together with its value, so the condition on the value covers
+ * both.
  *
- * <p>No condition can tell that a tree has lost no key. But {@code get-tree} decides nothing, so it
- * needs none: its result is made afterwards, from the tree at the revision before the write.
+ * <p>No condition can detect that a key was deleted from a tree. However, {@code get-tree} cannot
+ * affect the outcome, so it needs no condition: its result is built afterward, from the tree at the
+ * revision before the write.
  */
 final class KvTransaction {
 
@@ -39,25 +41,25 @@ final class KvTransaction {
       Comparator.comparing(
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
 
-  /** An operation whose condition does not hold, by its position from 0. */
+  /** An operation whose condition failed, identified by its zero-based position. */
   record Failure(int position, String reason) {}
 
-  /** What an operation returns. */
+  /** The result of one operation. */
   interface Result {
 
     /**
-     * Returns its pairs.
+     * Returns the resulting pairs.
      *
-     * @param revision that of the write, which is the index of what it puts
-     * @param trees by their prefixes, as they were before the write
+     * @param revision the revision of the write, which becomes the index of the keys that it puts
+     * @param trees the trees as they were before the write, by prefix
      */
     Stream<Pair> pairs(long revision, Map<String, List<Pair>> trees);
   }
 
   /**
-   * What an attempt has found. With a failure, nothing is written.
+   * The outcome of an attempt. If there are any failures, nothing is written.
    *
-   * @param trees those that it has read for {@code get-tree}, by their prefixes
+   * @param trees the trees read for {@code get-tree}, by prefix
    */
   record Outcome(
       List<Result> results,
@@ -70,10 +72,10 @@ final class KvTransaction {
   private final List<TxnOperation> operations;
   private final Map<String, KeyReads> keyReads = new HashMap<>();
 
-  /** By the position of their operation. */
+  /** Keyed by the position of the lock operation. */
   private final Map<Integer, LockReads> lockReads = new TreeMap<>();
 
-  /** The number of keys in each tree that is to be deleted, by its prefix. */
+  /** Counts the keys in each tree to be deleted, by prefix. */
   private final Map<String, Read> treeCounts = new HashMap<>();
 
   private final TreeReads treeReads;
@@ -109,7 +111,9 @@ final class KvTransaction {
     return reads;
   }
 
-  /** Returns the reads for {@code get-tree} at a revision; for 0, at the newest. */
+  /**
+   * Returns the reads for {@code get-tree} at the given revision, or at the latest one if it is 0.
+   */
   TreeReads treeReadsAt(long revision) {
     Stream<String> prefixes =
         operations.stream().filter(one -> one.verb() == Verb.GET_TREE).map(TxnOperation::key);
@@ -120,7 +124,7 @@ final class KvTransaction {
     return new Attempt(found).decide();
   }
 
-  /** Reads whole trees, with their values and metas. */
+  /** Reads whole trees, with their values and metadata. */
   static final class TreeReads {
     private final Map<String, KeyReads> byPrefix = new HashMap<>();
 
@@ -151,7 +155,7 @@ final class KvTransaction {
     }
   }
 
-  /** One key, as it was read and as the operations so far have left it. */
+  /** The working copy of a key: its stored state, and its state after the operations so far. */
   private static final class Copy {
     private final StoredKey stored;
     private final KvMeta storedMeta;
@@ -159,7 +163,7 @@ final class KvTransaction {
     private ByteString value;
     private KvMeta meta;
 
-    /** Whether it has a value that the transaction puts. */
+    /** Whether the current value was put by this transaction. */
     private boolean written;
 
     Copy(StoredKey stored, StoredKey storedMeta) {
@@ -184,7 +188,10 @@ final class KvTransaction {
       meta = KvMeta.NONE;
     }
 
-    /** The index of an absent key is 0. No client knows the one that this transaction gives. */
+    /**
+     * Returns whether the key has the given index. An absent key has index 0. A key written by this
+     * transaction never matches, because no client can know its new index.
+     */
     boolean hasIndex(long index) {
       return exists ? !written && stored.modRevision() == index : index == 0;
     }
@@ -238,7 +245,10 @@ final class KvTransaction {
       return writes ? Decision.commit(toTransaction(), outcome) : Decision.done(outcome);
     }
 
-    /** Consul tests the lock delays first, and then runs no operation. */
+    /**
+     * Records a failure for each lock whose key is in its lock delay. Consul checks this first, and
+     * runs no operations if it fails.
+     */
     private void refuseLocksInDelay() {
       lockReads.forEach(
           (position, lock) -> {
@@ -258,14 +268,17 @@ final class KvTransaction {
       }
     }
 
-    /** An empty tree gets no mark, or requests could write in a full store without end. */
+    /**
+     * An empty tree gets no delete mark. Otherwise, requests could keep writing to a full store
+     * indefinitely.
+     */
     private void deleteTree(String prefix) {
       boolean isEmpty = found.count(Objects.requireNonNull(treeCounts.get(prefix))) == 0;
       (isEmpty ? emptyTrees : deletedTrees).add(prefix);
       copiesBelow(prefix).forEach(Copy::delete);
     }
 
-    /** Lays what the operations so far have done over the stored tree. */
+    /** Overlays the effects of the operations so far on the stored tree. */
     private Result snapshotOfTree(String prefix) {
       List<String> deleted = List.copyOf(deletedTrees);
       Set<String> removed = new HashSet<>();
@@ -311,7 +324,7 @@ final class KvTransaction {
       results.add((revision, trees) -> Stream.of(pair.apply(revision)));
     }
 
-    /** Returns why an operation cannot run, in Consul's words; null if it can. */
+    /** Returns the reason why the operation fails, in Consul's wording, or null if it can run. */
     private @Nullable String objection(int position, TxnOperation operation, Copy copy) {
       String key = "key \"" + operation.name() + "\"";
       boolean hasIndex = copy.hasIndex(operation.index());
@@ -378,7 +391,10 @@ final class KvTransaction {
       return step;
     }
 
-    /** It leaves out the keys that the transaction puts: the store refuses both for one key. */
+    /**
+     * Deletes a tree except for the keys that the transaction puts, because the store rejects a put
+     * and a delete of the same key.
+     */
     private Transaction treeDeletion(String prefix) {
       List<Keys> ranges = new ArrayList<>();
       for (String base : List.of("", OwnKeys.META)) {
@@ -401,7 +417,10 @@ final class KvTransaction {
       return step;
     }
 
-    /** The {@code OrphanCollector} moves the mark of a directory that has become empty. */
+    /**
+     * Adds the directory's delete mark, at most once. If the directory is now empty, the {@code
+     * OrphanCollector} moves the mark later.
+     */
     private void mark(Transaction step, String directory) {
       if (markedDirectories.add(directory)) {
         step.touch(OwnKeys.deleteMark(directory));

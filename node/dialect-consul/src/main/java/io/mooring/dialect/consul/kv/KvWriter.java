@@ -17,17 +17,20 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Writes, locks and deletes values of the KV, together with their {@link OwnKeys}. A result of
- * false means that a condition of the caller does not hold. Confined to its loop.
+ * Writes, locks and deletes KV values, and updates their {@link OwnKeys}. A false result means that
+ * the caller's condition failed. Confined to its event loop.
  *
- * <p>Locks are advisory, as in Consul: a plain put succeeds, and keeps the holder.
+ * <p>As in Consul, locks are advisory: a plain put to a locked key succeeds and keeps the holder.
  */
 public final class KvWriter {
 
-  /** Up to this size, a second copy of a value in the log costs less than a read of its key. */
+  /**
+   * Up to this size, a second copy of the value in the Raft log, for comparison, is cheaper than
+   * reading the key first.
+   */
   private static final int SMALL_VALUE_BYTES = 4 << 10;
 
-  /** A value for a whole key of the store. Flags that are left out are 0 again. */
+  /** A value to write to a full store key. If the client omits the flags, they are reset to 0. */
   record Put(String key, ByteString value, long flags) {}
 
   private final Transactions transactions;
@@ -36,7 +39,9 @@ public final class KvWriter {
     this.transactions = transactions;
   }
 
-  /** Most puts are small, and to keys without flags or a lock. Those need no read. */
+  /**
+   * Writes a value. The common case, a small value for a key with no flags or lock, needs no read.
+   */
   Future<Boolean> put(Requester root, Put put) {
     if (put.flags() != 0 || put.value().size() > SMALL_VALUE_BYTES) {
       return readAndPut(root, put);
@@ -49,7 +54,7 @@ public final class KvWriter {
         .commit(root, ifPlain)
         .compose(
             result -> result.succeeded() ? Future.succeededFuture(true) : readAndPut(root, put),
-            // A full store refuses the transaction even if the value is stored already.
+            // A full store rejects the transaction even if the value is unchanged.
             cause ->
                 Transactions.isStoreFull(cause)
                     ? readAndPut(root, put)
@@ -60,7 +65,7 @@ public final class KvWriter {
     return update(root, put.key(), current -> write(current, put, current.meta, new Transaction()));
   }
 
-  /** Writes if the key has an index; for 0, if it is absent. */
+  /** Writes if the key has the given index or, for index 0, if it is absent. */
   Future<Boolean> putIfIndex(Requester root, Put put, long index) {
     return update(
         root,
@@ -73,7 +78,7 @@ public final class KvWriter {
         });
   }
 
-  /** Writes and locks, unless another session holds the key or its lock delay is running. */
+  /** Writes and locks the key, unless another session holds it or its lock delay is in effect. */
   Future<Boolean> acquire(Requester root, Put put, String sessionId) {
     String key = put.key();
     KeyReads reads = new KeyReads(key);
@@ -97,7 +102,7 @@ public final class KvWriter {
         });
   }
 
-  /** Writes and unlocks, if the session holds the key. No lock delay follows. */
+  /** Writes and unlocks the key if the session holds it. This does not start a lock delay. */
   Future<Boolean> release(Requester root, Put put, String sessionId) {
     return update(
         root,
@@ -111,7 +116,10 @@ public final class KvWriter {
         });
   }
 
-  /** Completes a transaction with the put. Writing what is there changes no index. */
+  /**
+   * Adds the put to the transaction and commits it. If the value and metadata are unchanged,
+   * nothing is written and no index changes.
+   */
   private static Decision<Boolean> write(
       Current current, Put put, KvMeta lock, Transaction transaction) {
     KvMeta meta = lock.withFlags(put.flags());
@@ -122,8 +130,9 @@ public final class KvWriter {
     current.meta.putValue(
         transaction.ifUnchanged(current.metaKey), current.value, put.value(), meta);
     if (current.value.exists() && meta.equals(current.meta)) {
-      // The meta keeps its revision, so that plain puts do not fail each other's condition. It is
-      // written only if the value has been deleted through etcd's API meanwhile.
+      // Leave the metadata key's revision unchanged, so that concurrent plain puts do not fail each
+      // other's condition. Rewrite it only if the value has since been deleted through the etcd
+      // API.
       Transaction ifDeleted = new Transaction().ifAbsent(Keys.key(put.key()));
       transaction.nested(meta.writeTo(ifDeleted, put.key()));
     } else {
@@ -132,7 +141,7 @@ public final class KvWriter {
     return Decision.commit(transaction.touch(OwnKeys.LAST_WRITE), true);
   }
 
-  /** Deletes a key. As in Consul, that succeeds for an absent one. */
+  /** Deletes a key. As in Consul, deleting an absent key succeeds. */
   Future<Boolean> delete(Requester root, String key) {
     return deleteIfPresent(root, key, new Transaction());
   }
@@ -163,9 +172,9 @@ public final class KvWriter {
   }
 
   /**
-   * Unlocks or deletes a key of a session that has ended, if the session still holds it.
+   * Unlocks or deletes a key that an invalidated session still holds.
    *
-   * @param delayLeaseId the key cannot be locked until this lease expires; 0 for no delay
+   * @param delayLeaseId the key cannot be locked until this lease expires; 0 for no lock delay
    */
   public Future<Boolean> abandon(
       Requester root, String key, String sessionId, boolean delete, long delayLeaseId) {
@@ -180,7 +189,7 @@ public final class KvWriter {
           if (delete) {
             addDeletion(transaction, key);
           } else {
-            transaction.put(key, current.value.value()); // raises the index of the key
+            transaction.put(key, current.value.value()); // advances the key's index
             current.meta.unlocked().writeTo(transaction, key);
           }
           if (delayLeaseId != 0) {
@@ -197,7 +206,7 @@ public final class KvWriter {
         root, List.of(reads.value, reads.meta), found -> decide.apply(reads.in(found)));
   }
 
-  /** A key as an attempt has read it. */
+  /** A key's state as read by one attempt. */
   private record Current(StoredKey value, StoredKey metaKey, KvMeta meta) {}
 
   private record KeyReads(Read value, Read meta) {

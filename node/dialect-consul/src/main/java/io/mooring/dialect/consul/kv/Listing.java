@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a read of KV or sessions has found; see {@link Answer} for the index and the revision.
+ * The result of a KV or session read. See {@link Answer} for the index and revision.
  *
- * @param keyCount the keys of the store that all pages together read
+ * @param keyCount the total number of store keys across all pages
  */
 public record Listing<T>(Page<T> first, long keyCount, long index, long revision) {
 
@@ -31,7 +31,7 @@ public record Listing<T>(Page<T> first, long keyCount, long index, long revision
     return new Answer(reply, index, revision);
   }
 
-  /** Returns the items as an array of JSON. It is streamed if there is more than one page. */
+  /** Encodes the items as a JSON array, which is streamed if there is more than one page. */
   public Answer asArray() {
     Supplier<Future<Page<T>>> second = first.next();
     if (second == null) {
@@ -58,7 +58,7 @@ public record Listing<T>(Page<T> first, long keyCount, long index, long revision
     return text.toString().getBytes(UTF_8);
   }
 
-  /** Encodes the further pages of an array, and its closing bracket. */
+  /** Encodes the remaining pages of an array, and its closing bracket. */
   private static final class ArrayTail<T> implements HttpReply.Pages {
     private @Nullable Supplier<Future<Page<T>>> unread;
     private boolean hasElement;

@@ -7,7 +7,10 @@ import io.mooring.catalogue.store.Transaction;
 import io.mooring.dialect.consul.http.JsonFields;
 import java.util.List;
 
-/** What decides, beside the key's {@link KvMeta}, whether a session may lock a key. */
+/**
+ * The reads that, together with the key's {@link KvMeta}, determine whether a session may lock a
+ * key.
+ */
 final class LockReads {
 
   private final Namespace namespace;
@@ -28,7 +31,7 @@ final class LockReads {
     return List.of(record, alive, delay);
   }
 
-  /** Returns whether the session is live, and belongs to the key's namespace. */
+  /** Returns whether the session is alive and belongs to the key's namespace. */
   boolean hasValidSession(ReadResult found) {
     return found.one(alive).exists()
         && JsonFields.stored(found.one(record).json())
@@ -40,12 +43,18 @@ final class LockReads {
     return "invalid session \"" + sessionId + "\"";
   }
 
-  /** Returns whether the session holds the key, or else none does and no lock delay is running. */
+  /**
+   * Returns whether the session already holds the key, or the key is unlocked and not in a lock
+   * delay.
+   */
   boolean isAvailable(ReadResult found, KvMeta meta) {
     return meta.isLocked() ? meta.session().equals(sessionId) : !found.one(delay).exists();
   }
 
-  /** Adds the conditions that the answers above still hold. */
+  /**
+   * Adds conditions that the session's liveness and the lock delay have not changed since they were
+   * read.
+   */
   Transaction ifUnchanged(Transaction transaction, ReadResult found) {
     return transaction.ifUnchanged(found.one(alive)).ifUnchanged(found.one(delay));
   }

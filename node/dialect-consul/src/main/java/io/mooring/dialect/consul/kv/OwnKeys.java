@@ -3,36 +3,38 @@ package io.mooring.dialect.consul.kv;
 import io.mooring.catalogue.Namespace;
 
 /**
- * The keys of Consul's KV and sessions. A value is the plain value of {@code ROOT/consul/kv/NAME},
- * where {@code ROOT} is that of its namespace; its two revisions are Consul's two indexes. All else
- * is below {@code /mooring/consul/}, where {@code KEY} is the whole key of a value:
+ * The key layout of Consul's KV store and sessions. A value is stored as is at {@code
+ * ROOT/consul/kv/NAME}, where {@code ROOT} is the namespace's root, and the key's create and mod
+ * revisions are Consul's two indexes. Everything else is under {@code /mooring/consul/}, where
+ * {@code KEY} is a value's full store key:
  *
  * <pre>
  *   meta/KEY            flags, lock index and session, unless all are zero; see {@link KvMeta}
  *   held/SESSION/KEY    the session has locked the key
- *   delay/KEY           on a lease: the key cannot be locked
+ *   delay/KEY           leased: the key cannot be locked while this exists
  *   deleted/DIRECTORY/  a mark: its revision is that of the last delete in the directory
- *   last-write          a mark: its revision is the index of whatever does not exist
- *   last-direct-write   names the revision after which {@link DirectWrites} goes on marking
- *   sessions/SESSION    the record of a {@code Session}
- *   alive/SESSION       on the session's lease, if it has one: the session has not ended
- *   lease/LEASE         on that lease: the name of a lock, which the expiry guard never holds
- *   depends/SESSION     on that lease, too: the checks that end it; see {@code SessionChecks}
+ *   last-write          a mark: its revision is the index of any key or prefix with no values
+ *   last-direct-write   the revision after which {@link DirectWrites} resumes marking
+ *   sessions/SESSION    the {@code Session} record
+ *   alive/SESSION       on the session's lease, if it has one: the session is still valid
+ *   lease/LEASE         on the same lease: a lock name, so the expiry guard never defers it
+ *   depends/SESSION     on the same lease: checks that invalidate it; see {@code SessionChecks}
  *   last-session        a mark: its revision is the index of all sessions
  * </pre>
  *
- * A namespace other than the default gets {@code ROOT/mooring/consul/anchor} with its first
- * session. Its sessions end when that is deleted, as it is together with the namespace.
+ * <p>The first session in a non-default namespace creates {@code ROOT/mooring/consul/anchor}.
+ * Deleting that key, as deleting the namespace does, invalidates the namespace's sessions.
  *
- * <p>Only root may use these, so transactions run as root, after the route has checked the caller's
- * permission for the values. Members of earlier releases read and write them, too.
+ * <p>Only root may access these internal keys, so a route first checks the caller's permission for
+ * the values and then runs its transaction as root. Members of earlier releases also read and write
+ * these keys.
  */
 public final class OwnKeys {
 
   private static final String OWN = "/mooring/consul/";
   private static final String VALUES = "/consul/kv/";
 
-  // A whole key begins with a slash, so the prefixes to which one is appended have none.
+  // A full key starts with a slash, so the prefixes that precede one have no trailing slash.
   public static final String META = OWN + "meta";
   public static final String DELETED = OWN + "deleted";
   private static final String DELAY = OWN + "delay";
@@ -45,17 +47,17 @@ public final class OwnKeys {
   static final String LAST_DIRECT_WRITE = OWN + "last-direct-write";
   public static final String LAST_SESSION = OWN + "last-session";
 
-  /** The field of a session's record that names the namespace in which it may lock keys. */
+  /** The session record field that names the namespace in which the session may lock keys. */
   public static final String SESSION_NAMESPACE = "namespace";
 
   private OwnKeys() {}
 
-  /** Returns the directory of all values of a namespace. */
+  /** Returns the directory that contains all KV values of a namespace. */
   public static String valuesOf(Namespace namespace) {
     return namespace.root() + VALUES;
   }
 
-  /** Returns whether a key of the store is a value, or a directory of values. */
+  /** Returns whether a store key is a KV value or a directory of values. */
   public static boolean isValue(String key) {
     return key.startsWith(valuesOf(Namespace.ofKey(key)));
   }
@@ -96,12 +98,15 @@ public final class OwnKeys {
     return OWN + "lease/" + Long.toHexString(leaseId);
   }
 
-  /** Returns a key up to its last slash. A key that ends with one is its own directory. */
+  /**
+   * Returns the key up to and including its last slash. A key that ends with a slash is its own
+   * directory.
+   */
   static String directoryOf(String key) {
     return key.substring(0, key.lastIndexOf('/') + 1);
   }
 
-  /** Returns the nearest directory that has more keys than those with a prefix. */
+  /** Returns the nearest directory whose key range strictly contains the prefix. */
   public static String parentOf(String prefix) {
     return directoryOf(prefix.substring(0, prefix.length() - 1));
   }

@@ -7,21 +7,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a list. All pages of a list show the store at one revision. Immutable.
+ * One page of a list. All pages of a list are read at the same revision. Immutable.
  *
- * @param items may be empty, also if further pages follow
- * @param next reads the following page, each time it is called; null for the last
+ * @param items may be empty even if more pages follow
+ * @param next reads the next page again on every call; null for the last page
  */
 public record Page<T>(List<T> items, @Nullable Supplier<Future<Page<T>>> next) {
 
-  /** Returns the list whose pages have other items. */
+  /** Converts the items of this page and, lazily, of all following pages. */
   <U> Page<U> map(Function<List<T>, List<U>> convert) {
     return replace(convert.apply(items), following -> following.map(convert));
   }
 
-  /** Returns a page with other items, whose successor is made from that of this one. */
+  /**
+   * Returns a page with different items, whose next page is derived from this one's by {@code
+   * convertNext}.
+   */
   <U> Page<U> replace(List<U> otherItems, Function<Page<T>, Page<U>> convertNext) {
-    Supplier<Future<Page<T>>> read = next; // a lambda that names the field would keep the items
+    Supplier<Future<Page<T>>> read =
+        next; // a lambda that used the field would capture this page and retain its items
     if (read == null) {
       return new Page<>(otherItems, null);
     }

@@ -6,8 +6,8 @@ import io.mooring.catalogue.store.Transactions;
 import io.vertx.core.Future;
 
 /**
- * The number of keys that a page asks for. The store limits a read by keys and not by bytes, so a
- * page that turns out too large is dropped before it is parsed, and read again with fewer keys.
+ * The number of keys to request per page. The store limits reads by key count rather than by bytes,
+ * so an oversized page is discarded before it is parsed, and read again with fewer keys.
  */
 record PageSize(int keyCount) {
 
@@ -17,14 +17,15 @@ record PageSize(int keyCount) {
   private static final int MAX_BYTES = 1 << 20;
   private static final int SHRINK_FACTOR = 4;
 
-  /** Reads a page of at most so many keys. */
+  /** Reads a page of at most the given size. */
   interface Attempt<T> {
     Future<T> read(Transactions transactions, PageSize size);
   }
 
   <T> Future<T> read(Transactions transactions, Attempt<T> attempt) {
     if (keyCount == 1) {
-      return attempt.read(transactions, this); // the size of a request bounds one key
+      return attempt.read(
+          transactions, this); // a single key is already bounded by the request size limit
     }
     PageSize smaller = new PageSize(Math.max(1, keyCount / SHRINK_FACTOR));
     return attempt
@@ -41,7 +42,7 @@ record PageSize(int keyCount) {
         && refusal.error().code() == Code.RESOURCE_EXHAUSTED;
   }
 
-  /** Returns the size to try after a page of this size has fitted. */
+  /** Returns the size to try after a page of this size was read successfully. */
   PageSize next() {
     return new PageSize(Math.min(2 * keyCount, MAX_KEYS));
   }

@@ -11,11 +11,11 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * One element of the body of {@code PUT txn}.
+ * One operation in the body of {@code PUT txn}.
  *
- * @param key a whole key of the store; for the verbs of trees a prefix
- * @param index the one that the key must have, for the verbs that compare it
- * @param session empty unless the verb needs one
+ * @param key a full store key, or a prefix for the tree verbs
+ * @param index the expected index, for the verbs that compare it
+ * @param session empty unless the verb requires one
  */
 public record TxnOperation(
     Verb verb, String key, ByteString value, long flags, long index, String session) {
@@ -63,9 +63,9 @@ public record TxnOperation(
   }
 
   /**
-   * Reads the field {@code KV} of an element.
+   * Parses the {@code KV} field of an operation.
    *
-   * @param root the directory of the values of the request's namespace
+   * @param root the KV directory of the request's namespace
    */
   public static TxnOperation parse(Fields kv, String root) {
     Verb verb = Verb.parse(kv.text("Verb"));
@@ -99,12 +99,12 @@ public record TxnOperation(
     }
   }
 
-  /** Returns its key as the client has sent it. */
+  /** Returns the key as the client sent it. */
   String name() {
     return key.substring(OwnKeys.valuesOf(Namespace.ofKey(key)).length());
   }
 
-  /** Returns the keys for which its caller needs the permission. */
+  /** Returns the keys for which the caller needs permission. */
   Keys keys() {
     return verb.takesPrefix() ? Keys.prefix(key) : Keys.key(key);
   }

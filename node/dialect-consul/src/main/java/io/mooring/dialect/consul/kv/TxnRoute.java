@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** {@code PUT txn}, for keys of the KV. Vault and OpenTofu write all their data with it. */
+/**
+ * The {@code PUT txn} route, which supports only KV operations. Vault and OpenTofu write all their
+ * data through it.
+ */
 public final class TxnRoute {
 
   private final StoreAccess store;
@@ -60,8 +63,9 @@ public final class TxnRoute {
   }
 
   /**
-   * Others may have changed a tree between the reads and the write. The first reads have refused
-   * one that is too large, so these have no limit: the write has taken effect.
+   * Rereads the trees at the revision before the write, because other clients may have changed them
+   * since the initial reads. This read has no size limit: the initial reads already rejected
+   * oversized trees, and the write has taken effect.
    */
   private Future<Map<String, List<Pair>>> treesBeforeWrite(
       Requester asRoot, KvTransaction transaction, Updated<Outcome> updated) {
@@ -74,7 +78,7 @@ public final class TxnRoute {
   }
 
   private static List<TxnOperation> parse(Call call, String root) {
-    // Go's client encodes a list without operations as null.
+    // The Go client encodes an empty operation list as null.
     Object sent = Objects.requireNonNullElseGet(call.exchange().jsonValue(), JsonArray::new);
     if (!(sent instanceof JsonArray body)) {
       throw Exchange.invalid("the body must be a JSON array");
@@ -94,7 +98,7 @@ public final class TxnRoute {
       call.requireInScope(element.object("KV"));
       TxnOperation operation = TxnOperation.parse(element.object("KV"), root);
       if (operation.value().size() > ConsulLimits.VALUE_BYTES) {
-        // OpenTofu splits its state when an error says "too large".
+        // OpenTofu splits its state into chunks when an error contains "too large".
         throw Exchange.error(
             Code.OUT_OF_RANGE,
             "Value is too large: it exceeds " + ConsulLimits.VALUE_BYTES + " bytes");

@@ -1,6 +1,7 @@
 /**
- * The routes below {@code kv}, and {@code txn}. {@code OwnKeys} has the layout of the keys, also of
- * those of sessions. One member of the cluster runs {@code DirectWrites}.
+ * The {@code kv} and {@code txn} routes. Start with {@code OwnKeys}, which describes the key layout
+ * of both KV entries and sessions, and then read {@code KvRoutes}. {@code DirectWrites} is a
+ * background task that runs on one member of the cluster.
  *
  * <p>Internal: not a supported API.
  */

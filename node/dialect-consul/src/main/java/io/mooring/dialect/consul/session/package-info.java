@@ -1,6 +1,7 @@
 /**
- * The routes below {@code session}, and the end of sessions and their locks. One member of the
- * cluster runs {@code SessionSweeper}, {@code SessionChecks} and {@code OrphanCollector}.
+ * The {@code session} routes, session invalidation, and the release of invalidated sessions' locks.
+ * Start with {@code Sessions}. {@code SessionSweeper}, {@code SessionChecks} and {@code
+ * OrphanCollector} are background tasks that run on one member of the cluster.
  *
  * <p>Internal: not a supported API.
  */
