@@ -7,20 +7,20 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mark of a clean shutdown: a file with the end of the log at that time. While it exists, the
- * log must end exactly there, and damage is never taken for a torn tail (S5). It is removed,
- * durably, before the first write after a start.
+ * The clean-shutdown marker, a file that records where the log ended when it was closed. While the
+ * marker exists, the log must end exactly there, and corruption is never mistaken for a torn tail
+ * (S5). The marker is durably deleted before the first write after startup.
  *
  * <pre>
- *    0  magic "MOORCLN\n"                  8
- *    8  format version                    4
- *   12  zero                              4
- *   16  id of the last segment            8
- *   24  offset at which its last group ended  8
- *   32  number of that group              8
- *   40  last index                        8
- *   48  zero                              4
- *   52  CRC32C of the bytes before        4
+ *    0  magic "MOORCLN\n"                     8
+ *    8  format version                        4
+ *   12  zero                                  4
+ *   16  ID of the last segment                8
+ *   24  end offset of its last group          8
+ *   32  number of that group                  8
+ *   40  last index                            8
+ *   48  zero                                  4
+ *   52  CRC32C of the preceding bytes         4
  * </pre>
  */
 record CleanMark(long segmentId, long position, long groupNumber, long lastIndex) {
@@ -50,7 +50,7 @@ record CleanMark(long segmentId, long position, long groupNumber, long lastIndex
     store.syncDirectory();
   }
 
-  /** Reads the mark; null if it is not among the files. */
+  /** Reads the marker, or returns null if {@code names} does not include it. */
   static @Nullable CleanMark read(FileStore store, Iterable<String> names) throws IOException {
     for (String name : names) {
       if (name.equals(NAME)) {

@@ -8,7 +8,7 @@ import java.util.Arrays;
 /** Reads a file through a buffer, which grows only if a single record does not fit. */
 final class FileWindow {
 
-  /** The result of {@link #at} for bytes behind the end of the file. */
+  /** Returned by {@link #at} for a range that extends past the end of the file. */
   static final int BEYOND_END = -1;
 
   private static final int NO_DATA = -1;
@@ -35,15 +35,15 @@ final class FileWindow {
     return size;
   }
 
-  /** The buffer; valid for the range that {@link #at} has returned last. */
+  /** Returns the buffer, which is valid for the range most recently loaded by {@link #at}. */
   ByteBuffer buffer() {
     return buffer;
   }
 
   /**
-   * Loads a range of the file.
+   * Loads a range of the file into the buffer.
    *
-   * @return its position in the buffer; {@link #BEYOND_END} if the file is too short
+   * @return the range's position in the buffer, or {@link #BEYOND_END} if the file is too short
    */
   int at(long offset, int bytes) {
     if (offset + bytes > size) {
@@ -55,12 +55,15 @@ final class FileWindow {
     return (int) (offset - bufferOffset);
   }
 
-  /** Offset behind the last byte after {@code from} that is not zero; {@code from} if none is. */
+  /**
+   * Returns the offset just past the last nonzero byte, or {@code from} if only zeros follow {@code
+   * from}.
+   */
   long endOfData(long from) {
     return endOfData(from, size);
   }
 
-  /** The same, for the bytes before another offset. */
+  /** Like {@link #endOfData(long)}, but ignores the bytes at and after {@code before}. */
   long endOfData(long from, long before) {
     long limit = Math.min(before, size);
     long end = from;
@@ -77,7 +80,7 @@ final class FileWindow {
 
   private int lastNonZero(int from, int to) {
     if (Arrays.equals(buffer.array(), from, to, ZEROS, 0, to - from)) {
-      return NO_DATA; // the usual case, and fast even before the JVM has compiled anything
+      return NO_DATA; // the common case, and fast even before JIT compilation
     }
     int at = to - 1;
     while (buffer.get(at) == 0) {

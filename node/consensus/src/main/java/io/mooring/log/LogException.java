@@ -6,8 +6,8 @@ import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log is damaged, or the disk has failed. The member stops; operators read the text of this
- * exception.
+ * Thrown when the log is corrupt or the disk has failed. The member stops, and the message is shown
+ * to operators.
  */
 public final class LogException extends RuntimeException {
 
@@ -20,28 +20,28 @@ public final class LogException extends RuntimeException {
     this.damage = damage;
   }
 
-  /** The log cannot be used, although it may be sound. */
+  /** Creates an exception for a log that cannot be used but may be intact. */
   public LogException(String message) {
     this(message, null, false);
   }
 
-  /** The log lacks something that was written to it. */
+  /** Creates an exception for a log that has lost data. */
   public static LogException damaged(String message) {
     return new LogException(message, null, true);
   }
 
-  /** Whether this proves that the log has lost or changed what was written. */
+  /** Whether this error proves that data written to the log was lost or altered. */
   public boolean isDamage() {
     return damage;
   }
 
-  /** A file operation has failed. */
+  /** Creates an exception for a failed file operation. */
   static LogException io(String file, String operation, IOException cause) {
     return new LogException(
         "Raft log " + file + ": " + operation + " failed: " + IoReason.of(cause), cause, false);
   }
 
-  /** A file differs from what was written. */
+  /** Creates an exception for a file whose content differs from what was written. */
   static LogException corrupt(String file, long offset, long index, String what) {
     return damaged(
         "Raft log "

@@ -13,24 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads committed entries while the log is written to, for members that are behind. Confined to the
- * background loop; its tasks block, but each reads little.
+ * Reads committed entries for lagging members while the log is being written. Confined to the
+ * background loop. Its tasks block, but each reads only a small amount.
  *
- * <p>The files also contain entries that a new leader has replaced. No entry is replaced once it is
- * committed, and each group records the commit index of its time. So an entry is final when a group
- * up to which the file was read records it as committed. Until then it waits, and a later group may
- * still replace it.
+ * <p>Segments also contain entries that a new leader has since replaced. A committed entry is never
+ * replaced, and each group records the commit index at the time it was written. An entry is
+ * therefore final once the scan reaches a group whose commit index covers it. Until then the entry
+ * stays buffered, because a later group may still replace it.
  */
 final class LogHistory {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogHistory.class);
 
-  /** Members that can be read for at the same time without searching their position again. */
+  /** Number of members that can be served concurrently without seeking to their positions again. */
   private static final int MAX_CURSORS = 4;
 
   private final FileStore store;
 
-  /** Recently used ones are at the end. */
+  /** Least recently used first. */
   private final List<Cursor> cursors = new ArrayList<>();
 
   LogHistory(FileStore store) {
@@ -38,14 +38,14 @@ final class LogHistory {
   }
 
   /**
-   * Reads the entries behind an index.
+   * Reads the entries that follow {@code previousIndex}.
    *
-   * @param segments of the log; all entries up to {@code committedIndex} are in them
-   * @param previousIndex index of the entry before the first one to read
-   * @param committedIndex last index that is known to be committed; no entry above it is returned
-   * @param lastGroup number of the last group that is known to be durable
+   * @param segments the log's segments, which contain every entry up to {@code committedIndex}
+   * @param previousIndex the index of the entry before the first one to read
+   * @param committedIndex the highest index known to be committed; no later entry is returned
+   * @param lastGroup the number of the last group known to be durable
    * @param maxBytes the size at which to stop; the last entry may exceed it
-   * @return null when the log does not have all of it any more
+   * @return null if the entries are no longer in the log or cannot be read
    */
   @Nullable LogPart read(
       List<Segment> segments,
@@ -73,7 +73,8 @@ final class LogHistory {
       }
       return part;
     } catch (IOException | LogException e) {
-      // The entries are durable here or in a snapshot, so the other member gets a snapshot instead.
+      // Not fatal: the entries are durable here or in a snapshot, and the lagging member is sent a
+      // snapshot instead.
       LOG.warn("Raft log: cannot read entries after {}: {}", previousIndex, e.getMessage());
       return null;
     } finally {
@@ -83,13 +84,13 @@ final class LogHistory {
     }
   }
 
-  /** Closes all files. Further reads open them again. */
+  /** Closes all files. Later reads reopen them. */
   void close() {
     cursors.forEach(Cursor::close);
     cursors.clear();
   }
 
-  /** A position in the log, from which one member is read for. */
+  /** The read position for one lagging member. */
   private final class Cursor {
 
     /** Index of the entry before the first one to return. */
@@ -99,21 +100,21 @@ final class LogHistory {
     private @Nullable EntryId previous;
 
     /**
-     * The entry before the segment in which this position began. It may have been replaced since,
-     * and then the log has the new one.
+     * The entry before the segment in which this cursor started. If it has since been replaced, the
+     * scan will find its replacement.
      */
     private final EntryId beforeSegment;
 
     private Segment segment;
     private LogTail reached;
 
-    /** Entries that were read and not returned, without gaps. */
+    /** Consecutive entries that have been read but not yet returned. */
     private final ArrayDeque<Entry> read = new ArrayDeque<>();
 
     private FileStore.@Nullable File file;
     private @Nullable SegmentScanner scanner;
 
-    /** Begins in the segment that has the entry before the first one to return. */
+    /** Starts in the segment that contains the entry at {@code previousIndex}. */
     Cursor(List<Segment> segments, long previousIndex) {
       segment = segments.get(0);
       for (Segment each : segments) {
@@ -170,12 +171,12 @@ final class LogHistory {
       }
       close();
       if (!fresh) {
-        return true; // its buffer may be older than the last group; a new one is not
+        return true; // the old scanner's buffer may predate the last group; retry with a new one
       }
       int following = segments.indexOf(segment) + 1;
       boolean isLast = following == segments.size();
       long expected = isLast ? lastGroup : segments.get(following).before().groupNumber();
-      // The last segment may have been written to since the caller asked.
+      // The last segment may have grown since the read was requested.
       if (reached.groupNumber() < expected || !isLast && reached.groupNumber() > expected) {
         throw LogException.corrupt(
             segment.name(), reached.position(), reached.last().index() + 1, "groups are missing");
@@ -195,7 +196,7 @@ final class LogHistory {
       return made;
     }
 
-    /** Closes this position if the log does not have its segment any more. */
+    /** Closes this cursor and returns true if its segment has been removed from the log. */
     boolean closeIfDeleted(List<Segment> segments) {
       boolean deleted = !segments.contains(segment);
       if (deleted) {

@@ -3,7 +3,7 @@ package io.mooring.log;
 import io.mooring.base.Histogram;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Duration and size of the writes of one {@link SegmentLog}. Any thread may read. */
+/** Write latency and volume metrics for one {@link SegmentLog}. Readable from any thread. */
 public final class LogMeter {
 
   final Histogram fsyncNs = Histogram.doubling(1_000_000, 14);
@@ -14,27 +14,27 @@ public final class LogMeter {
 
   LogMeter() {}
 
-  /** Duration of the sync of a group, in nanoseconds. */
+  /** Time to fsync a group, in nanoseconds. */
   public Histogram fsyncNs() {
     return fsyncNs;
   }
 
-  /** Duration of the write of a group without its sync, in nanoseconds. */
+  /** Time to write a group, excluding the fsync, in nanoseconds. */
   public Histogram writeNs() {
     return writeNs;
   }
 
-  /** Whether the disk was too full to prepare the next segment when the log last tried. */
+  /** Whether the last attempt to preallocate a segment failed because the disk was full. */
   public boolean lacksSpace() {
     return lacksSpace;
   }
 
-  /** Segments that the log does not need any more and that are not deleted yet. */
+  /** Number of obsolete segments that are waiting to be deleted. */
   public int undeletedSegments() {
     return undeletedSegments;
   }
 
-  /** Bytes written in all groups. */
+  /** Total size of all groups written. */
   public long writtenBytes() {
     return writtenBytes.sum();
   }

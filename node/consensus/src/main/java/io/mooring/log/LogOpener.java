@@ -14,9 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates a log, or opens one: checks the headers of all segments, then all records from the
- * anchor's segment on, and repairs the tail. It changes only bytes that no completed sync covered,
- * and it can be interrupted by a crash at any point and repeated.
+ * Creates or opens a log. Opening verifies every segment header, verifies every record from the
+ * anchor's segment onward, and repairs a torn tail. The anchor is the last entry that the engine
+ * has applied.
+ *
+ * <p>The repair changes only bytes that no completed fsync covered, and is safe to rerun after a
+ * crash at any point.
  */
 final class LogOpener {
 
@@ -33,14 +36,14 @@ final class LogOpener {
   private final ReplacedTails replacedTails = new ReplacedTails();
 
   /**
-   * An open log.
+   * The result of opening a log.
    *
-   * @param segments oldest first; the last one is written to
-   * @param file the last segment
-   * @param anchor the entry at the anchor index; null if the log does not have it
-   * @param anchorPosition before the anchor's group
-   * @param replacedTails of the anchor's segment and the later ones
-   * @param closedCleanly whether the mark of a clean shutdown exists
+   * @param segments oldest first; the last one is the active segment
+   * @param file the active segment's file
+   * @param anchor the entry at the anchor index, or null if the log does not contain it
+   * @param anchorPosition the position just before the anchor's group
+   * @param replacedTails the entries that were replaced in the anchor's segment or later
+   * @param closedCleanly whether the clean-shutdown marker exists
    */
   record Opened(
       List<Segment> segments,
@@ -80,9 +83,10 @@ final class LogOpener {
   }
 
   /**
-   * Turns a temporary file of zeros into a segment: header, sync, name, directory (S7).
+   * Turns a zero-filled temporary file into a segment: writes the header, syncs the file, renames
+   * it, and syncs the directory (S7).
    *
-   * @param replaces whether it may replace an existing file of its name
+   * @param replaces whether an existing file with the segment's name may be replaced
    */
   static void install(
       FileStore store, FileStore.File file, String temporary, Segment segment, boolean replaces)
@@ -111,7 +115,7 @@ final class LogOpener {
     }
   }
 
-  // Files and their headers.
+  // Segment files and headers.
 
   private List<Segment> readSegments(List<String> names) throws IOException {
     List<String> segmentNames = new ArrayList<>();
@@ -139,8 +143,8 @@ final class LogOpener {
   }
 
   /**
-   * Deletes the segments before a restart of the log; {@link SegmentLog#restart} may have been
-   * interrupted before it had deleted them.
+   * Deletes segments that precede the log's latest restart, in case {@link SegmentLog#restart} was
+   * interrupted before it could delete them.
    */
   private void dropBeforeBeginning(List<Segment> segments) throws IOException {
     int begin = segments.size() - 1;
@@ -151,7 +155,7 @@ final class LogOpener {
     if (garbage.isEmpty()) {
       return;
     }
-    // The new log must be durable first: its file may have been renamed without a directory sync.
+    // Make the new log durable first: its segment may have been renamed without a directory sync.
     store.syncDirectory();
     for (Segment old : garbage) {
       store.delete(old.name());
@@ -161,7 +165,8 @@ final class LogOpener {
   }
 
   /**
-   * Removes a last segment without any content: it was never used, since its header comes first.
+   * Removes the last segment if it is all zeros. The header is written first, so such a segment was
+   * never used.
    */
   private void dropUnwritten(List<String> names) throws IOException {
     if (names.isEmpty()) {
@@ -170,7 +175,7 @@ final class LogOpener {
     String last = names.get(names.size() - 1);
     try (FileStore.File file = store.open(last)) {
       FileWindow window = new FileWindow(last, file);
-      // Usually the header is there; only if it is all zeros, the rest of the file is read.
+      // The header is normally present. Read the rest of the file only if the header is all zeros.
       if (window.endOfData(0, Segment.HEADER_BYTES) > 0 || window.endOfData(0) > 0) {
         return;
       }
@@ -191,7 +196,7 @@ final class LogOpener {
       try {
         segment = decodeHeader(names.get(0));
       } catch (LogException damaged) {
-        return; // open() reports the damage
+        return; // open() reports the corruption
       }
       checkOwner(names.get(0), segment);
     }
@@ -210,7 +215,7 @@ final class LogOpener {
     if (newest == null) {
       return EntryId.ZERO;
     }
-    // After a kill of the process, the name of that segment may exist only in the page cache.
+    // If the process was killed, the segment's directory entry may exist only in the page cache.
     try {
       store.syncDirectory();
     } catch (IOException e) {
@@ -307,7 +312,9 @@ final class LogOpener {
     }
   }
 
-  /** Checks a segment that has a successor, and was therefore synced to its end. */
+  /**
+   * Verifies the end of a segment that has a successor, and must therefore have been fully synced.
+   */
   private static void checkEnd(Segment segment, SegmentScanner scanner, Segment next) {
     LogTail tail = scanner.tail();
     SegmentScanner.Damage damage = scanner.damage();
@@ -325,8 +332,9 @@ final class LogOpener {
   }
 
   /**
-   * Checks the end of the log, and cuts a group that a crash has torn. Damage is a torn group only
-   * if nothing valid follows it: a later group would prove that this one had been synced (S5).
+   * Verifies the end of the log, and truncates a group that was torn by a crash. Invalid bytes
+   * count as a torn group only if no later group follows them, because a later group proves that
+   * this one had been synced (S5).
    */
   private void repairTail(
       Segment segment, FileStore.File file, SegmentScanner scanner, @Nullable CleanMark mark)
@@ -358,11 +366,10 @@ final class LogOpener {
           tail.position(),
           tail.last().index(),
           what);
-      // If a crash interrupts this, any part of the zeros leaves a tail torn at the same place
-      // (S6).
+      // If a crash interrupts this, the partly zeroed tail is still torn at the same offset (S6).
       zero(file, tail.position(), end);
     }
-    // After a kill of the process, the last group may exist only in the page cache.
+    // If the process was killed, the last group may exist only in the page cache.
     file.sync();
     store.syncDirectory();
   }
@@ -379,7 +386,7 @@ final class LogOpener {
     return LogException.corrupt(segment.name(), offset, tail.last().index() + 1, what);
   }
 
-  /** Deletes a temporary file; returns false for any other. */
+  /** Deletes the file and returns true if it is one of the log's temporary files. */
   private static boolean removeTemporary(FileStore store, String name) throws IOException {
     if (!SegmentLog.isTemporary(name)) {
       return false;

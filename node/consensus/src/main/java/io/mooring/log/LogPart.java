@@ -5,9 +5,9 @@ import io.mooring.raft.core.EntryId;
 import java.util.List;
 
 /**
- * Consecutive committed entries.
+ * A run of consecutive committed entries.
  *
- * @param previous the entry right before them
- * @param entries at least one
+ * @param previous the entry immediately before them
+ * @param entries never empty
  */
 public record LogPart(EntryId previous, List<Entry> entries) {}

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries forward, a bounded number of bytes at a time, and checks them again. Recovery uses
- * it before the log is written to.
+ * Reads entries sequentially in batches of bounded size, verifying them again. Used during
+ * recovery, before anything is appended to the log.
  */
 public final class LogReader implements AutoCloseable {
 
@@ -18,12 +18,12 @@ public final class LogReader implements AutoCloseable {
   private final List<Segment> segments;
   private final long fromIndex;
 
-  /** Null until the first read has scanned the log for them. */
+  /** Null until the first read has scanned the log for replaced entries. */
   private @Nullable ReplacedTails replacedTails;
 
   private int segmentNumber;
 
-  /** Where to begin in the first segment; null for its beginning. */
+  /** The starting position in the first segment, or null to start at its beginning. */
   private @Nullable Position position;
 
   private FileStore.@Nullable File file;
@@ -32,11 +32,14 @@ public final class LogReader implements AutoCloseable {
   /**
    * A position between two groups.
    *
-   * @param before state of the log after the groups before it
+   * @param before the state of the log after the preceding group
    */
   record Position(Segment segment, LogTail before) {}
 
-  /** Reads from the given index onward. Opens no file, so an event loop may call it. */
+  /**
+   * Creates a reader that starts at {@code fromIndex}. Opens no file, so it is safe to call on an
+   * event loop.
+   */
   LogReader(FileStore store, List<Segment> segments, long fromIndex) {
     this.store = store;
     this.segments = List.copyOf(segments);
@@ -48,10 +51,10 @@ public final class LogReader implements AutoCloseable {
   }
 
   /**
-   * Reads onward from an index whose position is already known.
+   * Creates a reader for an index whose position is already known.
    *
-   * @param position at or before the group of that index
-   * @param replacedTails of the groups after it
+   * @param position at or before the group that contains {@code fromIndex}
+   * @param replacedTails the entries replaced by the groups after that position
    */
   LogReader(
       FileStore store,
@@ -74,7 +77,7 @@ public final class LogReader implements AutoCloseable {
       try (FileStore.File each = store.open(segment.name())) {
         SegmentScanner scan = new SegmentScanner(segment, each, found);
         while (scan.nextGroup(Long.MAX_VALUE) != null) {
-          // The scanner notes the replaced tails.
+          // The scanner records replaced entries as a side effect.
         }
       } catch (IOException e) {
         throw LogException.io(segment.name(), "reading", e);
@@ -84,10 +87,10 @@ public final class LogReader implements AutoCloseable {
   }
 
   /**
-   * Reads the next entries.
+   * Reads the next batch of entries.
    *
-   * @param maxBytes the size at which to stop; groups are returned whole, so it may be exceeded
-   * @return empty at the end of the log
+   * @param maxBytes the size at which to stop; it may be exceeded, because groups are not split
+   * @return an empty list at the end of the log
    */
   public List<Entry> next(long maxBytes) {
     if (replacedTails == null) {

@@ -4,14 +4,14 @@ import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.HardState;
 
 /**
- * The state of the log after a whole group.
+ * The state of the log after a complete group.
  *
- * @param position offset in the segment at which the next group begins
- * @param chain chain value of the last record
- * @param groupNumber number of that group; 0 before the first
- * @param last last entry
- * @param hardState newest
- * @param commitIndex newest that was recorded
+ * @param position the offset in the segment at which the next group starts
+ * @param chain the chained checksum of the last record
+ * @param groupNumber the group's number, or 0 before the first group
+ * @param last the last entry
+ * @param hardState the latest term and vote
+ * @param commitIndex the latest recorded commit index
  */
 record LogTail(
     long position,
@@ -21,7 +21,7 @@ record LogTail(
     HardState hardState,
     long commitIndex) {
 
-  /** The state at the beginning of a segment. */
+  /** Returns the state at the start of a segment. */
   static LogTail startOf(Segment segment) {
     LogTail before = segment.before();
     return new LogTail(

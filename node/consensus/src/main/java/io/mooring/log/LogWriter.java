@@ -16,9 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs operations of the log on the log thread and reports their end on the raft loop. The core has
- * one append in flight, which bounds the queue between the threads. A failure reaches the fatal
- * handler of the log thread and stops the member; its future never completes.
+ * Runs log operations on the log thread and reports their completion on the Raft event loop. The
+ * core has at most one append in flight, which bounds the queue between the two threads.
+ *
+ * <p>A failed operation reaches the log thread's fatal handler, which stops the member. Its future
+ * never completes.
  */
 public final class LogWriter {
 
@@ -27,7 +29,7 @@ public final class LogWriter {
   private final SegmentLog log;
   private final BooleanSupplier diskFull;
 
-  /** Hands an open log on a disk with enough space to the log thread. */
+  /** Hands an open log to the log thread, assuming that the disk is never full. */
   public LogWriter(Loop raftLoop, Loop logLoop, SegmentLog log) {
     this(raftLoop, logLoop, log, () -> false);
   }
@@ -35,7 +37,7 @@ public final class LogWriter {
   /**
    * Hands an open log to the log thread.
    *
-   * @param diskFull whether the disk has no room for entries that only other members may need
+   * @param diskFull whether the disk is too full to retain entries that only other members may need
    */
   public LogWriter(Loop raftLoop, Loop logLoop, SegmentLog log, BooleanSupplier diskFull) {
     this.raftLoop = raftLoop;
@@ -44,7 +46,7 @@ public final class LogWriter {
     this.diskFull = diskFull;
   }
 
-  /** The log as it was opened. To be read before the first append only. */
+  /** Returns the log as it was opened. Use it only before the first append. */
   public SegmentLog opened() {
     return log;
   }
@@ -52,7 +54,7 @@ public final class LogWriter {
   /**
    * Writes and syncs a group.
    *
-   * @param onPersisted runs on the raft loop once it is durable
+   * @param onPersisted runs on the Raft event loop once the group is durable
    */
   public void append(Append append, Consumer<Persisted> onPersisted) {
     logLoop.execute(
@@ -63,14 +65,15 @@ public final class LogWriter {
   }
 
   /**
-   * Deletes entries that this member does not need, except those that others may need. These are
-   * given up when the disk is full; a member that lacks them gets a snapshot.
+   * Deletes entries that this member no longer needs, but retains those that other members may
+   * need. When the disk is full those are deleted too, and a member that is missing them is sent a
+   * snapshot.
    *
-   * @param index first index that this member needs; see {@link SegmentLog#truncateBefore}
-   * @param heldIndex first index that other members may need
-   * @param minHeldBytes size of the newest entries that are held whatever their indexes are
-   * @param maxHeldBytes size of the log above which those are deleted, too
-   * @param done runs on the raft loop, with the index of the entry before the oldest one left
+   * @param index the first index that this member needs; see {@link SegmentLog#truncateBefore}
+   * @param heldIndex the first index that other members may need
+   * @param minHeldBytes how much of the newest log to retain regardless of {@code heldIndex}
+   * @param maxHeldBytes the log size above which entries are no longer retained for other members
+   * @param done runs on the Raft event loop with the index before the oldest remaining entry
    */
   public void truncateBefore(
       long index, long heldIndex, long minHeldBytes, long maxHeldBytes, LongConsumer done) {
@@ -84,7 +87,10 @@ public final class LogWriter {
         });
   }
 
-  /** See {@link SegmentLog#restart}; resumes on the raft loop. No append may be in flight. */
+  /**
+   * Runs {@link SegmentLog#restart} and completes on the Raft event loop. No append may be in
+   * flight.
+   */
   public Future<Void> restart(EntryId installed, HardState hardState) {
     return onLogLoop(
         () -> {
@@ -93,16 +99,16 @@ public final class LogWriter {
         });
   }
 
-  /** Reads the next entries during recovery; resumes on the raft loop. */
+  /** Reads the next entries during recovery, and completes on the Raft event loop. */
   public Future<List<Entry>> read(LogReader reader, long maxBytes) {
     return onLogLoop(() -> reader.next(maxBytes));
   }
 
   /**
-   * Reads entries for a member that is behind, on neither of the two loops; see {@link
-   * SegmentLog#readCommitted}.
+   * Reads entries for a lagging member without blocking the log thread or the Raft event loop. See
+   * {@link SegmentLog#readCommitted}.
    *
-   * @param done runs on the raft loop, with null when the log does not have the entries
+   * @param done runs on the Raft event loop, with null if the log does not contain the entries
    */
   public void readCommitted(
       long previousIndex, long committedIndex, long maxBytes, Consumer<@Nullable LogPart> done) {
@@ -115,7 +121,7 @@ public final class LogWriter {
                 part -> raftLoop.execute(() -> done.accept(part))));
   }
 
-  /** Closes the log; resumes on the raft loop. */
+  /** Closes the log, and completes on the Raft event loop. */
   public Future<Void> close(boolean clean) {
     return onLogLoop(
         () -> {

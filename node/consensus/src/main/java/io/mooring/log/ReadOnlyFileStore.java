@@ -14,19 +14,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * A log's directory that is only read. Opening a log deletes files, and overwrites a torn tail with
- * zeros. This store remembers those two changes, so that its readers find what a start would, and
- * refuses all others. Its methods block.
+ * A read-only view of a log directory. Opening a log can delete files and overwrite a torn tail
+ * with zeros. This store emulates those two changes in memory, so that readers see the log as a
+ * starting member would, and rejects all other changes. Its methods block.
  */
 public final class ReadOnlyFileStore implements FileStore {
 
   private final Path directory;
   private final Set<String> deleted = ConcurrentHashMap.newKeySet();
 
-  /** The offset from which a file reads as zeros, by its name. */
+  /** For each file name, the offset from which the file reads as zeros. */
   private final Map<String, Long> cuts = new ConcurrentHashMap<>();
 
-  /** Reads a directory that exists. */
+  /** Creates a view of an existing directory. */
   public ReadOnlyFileStore(Path directory) {
     this.directory = directory;
   }
@@ -67,7 +67,7 @@ public final class ReadOnlyFileStore implements FileStore {
     deleted.add(name);
   }
 
-  /** Returns 0, so that the log prepares no segment. */
+  /** Returns 0, which keeps the log from preallocating segments. */
   @Override
   public long freeBytes() {
     return 0;

@@ -14,29 +14,30 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A directory on disk with files of mode 0600 (S17). A new directory has mode 0700; an existing one
- * keeps its mode, since others may use it, too. Its methods block.
+ * A directory on disk whose files have mode 0600 (S17). A new directory is created with mode 0700.
+ * An existing one keeps its mode, because it may be shared. Its methods block.
  */
 public final class RealFileStore implements FileStore {
 
   private final Path directory;
   private final boolean syncs;
 
-  /** Opens a directory, or creates it with its parents. */
+  /** Opens a directory, creating it and its parents if necessary. */
   public RealFileStore(Path directory) throws IOException {
     this(directory, true);
   }
 
   /**
-   * Opens a directory, or creates it with its parents.
+   * Opens a directory, creating it and its parents if necessary.
    *
-   * @param syncs false to leave the moment of writing to the kernel, which is fast and survives the
-   *     death of the process, but not that of the machine
+   * @param syncs false to skip fsync, which is fast and survives a process crash, but not a machine
+   *     crash
    */
   public RealFileStore(Path directory, boolean syncs) throws IOException {
     this.directory = directory;
     this.syncs = syncs;
-    if (!Files.isDirectory(directory)) { // creating fails where a link to a directory stands
+    if (!Files.isDirectory(
+        directory)) { // createDirectories can fail on a symbolic link to a directory.
       Files.createDirectories(directory, FileModes.privateDirectory());
     }
   }
@@ -119,7 +120,7 @@ public final class RealFileStore implements FileStore {
 
     @Override
     public void sync() throws IOException {
-      // fdatasync: it writes the data and a changed size, but not the times of the file.
+      // fdatasync: flushes the data and any size change, but not the file's timestamps.
       if (syncs) {
         channel.force(false);
       }

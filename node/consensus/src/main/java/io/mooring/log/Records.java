@@ -5,36 +5,36 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The layout of records and groups. A segment consists of its header, groups, and zeros up to its
- * end. A group is written and synced at once: a group record, then the entries. Each record begins
- * at a multiple of 8. All numbers are big endian.
+ * The on-disk layout of records and groups. A segment consists of a header, a sequence of groups,
+ * and zeros up to the end of the file. A group is the unit of writing and syncing: a group record
+ * followed by one record per entry. Records are aligned to 8 bytes, and all numbers are big-endian.
  *
  * <pre>
  *   record
- *     0  payload bytes                                          4
+ *     0  payload length                                         4
  *     4  type: 1 group, 2 empty, 3 command, 4 config            1
  *     5  Raft group: 0                                          3
- *     8  index of the entry; number of the group, from 1        8
- *    16  term of the entry; hard state's term for a group       8
- *    24  segment id                                             8
- *    32  CRC32C of the bytes before                             4
- *    36  chain: CRC32C of the whole record, padding too, with   4
- *        the previous record's chain standing here
- *    40  payload, then zeros to a multiple of 8
+ *     8  entry index, or group number (from 1)                  8
+ *    16  entry term, or the hard state's term for a group       8
+ *    24  segment ID                                             8
+ *    32  CRC32C of the preceding bytes                          4
+ *    36  chain: CRC32C of the whole record including padding,   4
+ *        computed with the previous record's chain in this field
+ *    40  payload, zero-padded to a multiple of 8
  *
- *   payload of a group
- *     0  bytes of the whole group                               8
- *     8  offset at which the previous group ended, synced       8
+ *   group payload
+ *     0  length of the whole group                              8
+ *     8  end offset of the previous group, which was synced     8
  *    16  hard state: vote                                       8
  *    24  commit index                                           8
  * </pre>
  *
- * <p>The header has its own checksum, so that the length is known to be correct before the payload
- * is read. The chain makes a record valid only behind exactly the records that were written before
- * it.
+ * <p>The header has its own checksum, so the length is verified before the payload is read. The
+ * chained checksum makes a record valid only if it follows exactly the records that were written
+ * before it.
  *
- * <p>The number of the Raft group lets several keyspaces share one log later. This version has only
- * Raft group 0, and refuses a log with any other.
+ * <p>The Raft group field would let several keyspaces share one log. This version uses only Raft
+ * group 0, and rejects a log that contains any other.
  */
 final class Records {
 
@@ -42,7 +42,7 @@ final class Records {
   static final int GROUP_PAYLOAD_BYTES = 32;
   static final int GROUP_BYTES = HEADER_BYTES + GROUP_PAYLOAD_BYTES;
 
-  /** Far above any request; bounds the allocation for a damaged length. */
+  /** Far larger than any request. Bounds the allocation if a length field is corrupt. */
   static final int MAX_PAYLOAD_BYTES = 128 << 20;
 
   static final byte TYPE_GROUP = 1;
@@ -67,7 +67,7 @@ final class Records {
     return type >= TYPE_GROUP && type < TYPE_FIRST_ENTRY + KINDS.length;
   }
 
-  /** Size of a record with its padding. */
+  /** Returns the size of a record, including its header and padding. */
   static int recordBytes(int payloadBytes) {
     return (int) align(HEADER_BYTES + (long) payloadBytes);
   }
@@ -77,15 +77,15 @@ final class Records {
   }
 
   /**
-   * Begins to encode a group at the buffer's position.
+   * Returns an encoder that writes a group at the buffer's position.
    *
-   * @param chain chain value of the last record before it
+   * @param chain the chained checksum of the preceding record
    */
   Encoder encoder(ByteBuffer out, long segmentId, int chain) {
     return new Encoder(out, segmentId, chain);
   }
 
-  /** Encodes the records of one group, each chained to the one before. */
+  /** Encodes the records of one group, chaining each checksum to the previous one. */
   final class Encoder {
 
     private final ByteBuffer out;
@@ -113,13 +113,13 @@ final class Records {
       out.putInt(start + CHAIN_OFFSET, chain);
     }
 
-    /** Chain value of the last record. */
+    /** Returns the chained checksum of the last record. */
     int chain() {
       return chain;
     }
   }
 
-  /** Whether the bytes at a position are a valid record header of a segment. */
+  /** Whether the bytes at {@code start} are a valid record header for the given segment. */
   boolean isHeader(ByteBuffer in, int start, long segmentId) {
     return in.getLong(start + 24) == segmentId
         && isType(in.get(start + 4))
@@ -128,7 +128,10 @@ final class Records {
         && in.getInt(start + CRC_OFFSET) == crc(in, start, start + CRC_OFFSET);
   }
 
-  /** Whether a record with a valid header is whole, and follows the one with the given chain. */
+  /**
+   * Whether a record with a valid header is intact, and follows the record whose chained checksum
+   * is {@code chain}.
+   */
   boolean follows(ByteBuffer in, int start, int chain) {
     int stored = in.getInt(start + CHAIN_OFFSET);
     in.putInt(start + CHAIN_OFFSET, chain);

@@ -9,37 +9,38 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A segment file, as the header at its beginning describes it: its owner, and how it continues the
- * segment before. The header is written and synced before the file gets its name, so it is never
- * torn. All numbers are big endian.
+ * A segment file's header, which identifies the segment's owner and links it to the previous
+ * segment. The header is written and synced before the file gets its final name, so it is never
+ * torn. All numbers are big-endian.
  *
  * <pre>
  *     0  magic "MOORLOG\n"                    8
  *     8  format version                       4
- *    12  bytes of this header                 4
- *    16  segment id, random                   8
- *    24  sequence, from 1, rising by 1        8
- *    32  cluster id                           8
- *    40  member id                            8
+ *    12  header length                        4
+ *    16  segment ID, random                   8
+ *    24  sequence number, consecutive from 1  8
+ *    32  cluster ID                           8
+ *    40  member ID                            8
  *    48  index of the entry before the first  8
  *    56  term of that entry                   8
- *    64  id of the segment before, or 0       8
- *        when the log begins here
- *    72  where its last group ended           8
+ *    64  ID of the previous segment, or 0     8
+ *        if the log begins here
+ *    72  end offset of its last group         8
  *    80  hard state: term                     8
  *    88  hard state: vote                     8
  *    96  commit index                         8
  *   104  number of the last group             8
- *   112  chain value to continue from         4
+ *   112  chained checksum to continue from    4
  *   116  zero                                 8
- *   124  CRC32C of the bytes before           4
+ *   124  CRC32C of the preceding bytes        4
  * </pre>
  *
- * @param id part of each record, so that bytes of another segment are never taken for its own
- * @param sequence shows whether a segment is missing
- * @param previousId id of the segment before; 0 if the log begins here, so that all segments of a
- *     lower sequence are garbage
- * @param before state of the log at the end of the segment before
+ * @param id stored in every record, so that bytes from another segment are never mistaken for this
+ *     segment's
+ * @param sequence used to detect a missing segment
+ * @param previousId the ID of the previous segment, or 0 if the log begins here, in which case all
+ *     segments with a lower sequence number are obsolete
+ * @param before the state of the log at the end of the previous segment
  */
 record Segment(
     long id, long sequence, long clusterId, long memberId, long previousId, LogTail before) {
@@ -51,7 +52,7 @@ record Segment(
   private static final int CRC_OFFSET = 124;
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{16}\\.seg");
 
-  // Names.
+  // File names.
 
   static boolean isName(String name) {
     return NAME.matcher(name).matches();
@@ -75,14 +76,16 @@ record Segment(
     return previous().index() + 1;
   }
 
-  /** Whether the log begins here, so that no segment of a lower sequence is part of it. */
+  /**
+   * Whether the log begins here, which makes all segments with a lower sequence number obsolete.
+   */
   boolean begins() {
     return previousId == 0;
   }
 
-  // The three ways to begin a segment.
+  // The three ways to create a segment.
 
-  /** The first segment of a new log. */
+  /** Returns the first segment of a new log. */
   static Segment first(LogConfig config) {
     return new Segment(
         config.segmentIds().getAsLong(),
@@ -93,19 +96,22 @@ record Segment(
         new LogTail(0, 0, 0, EntryId.ZERO, HardState.NONE, 0));
   }
 
-  /** The segment that continues this one after its last group. */
+  /** Returns the segment that follows this one, whose last group ends at {@code tail}. */
   Segment next(long nextId, LogTail tail) {
     return new Segment(nextId, sequence + 1, clusterId, memberId, id, tail);
   }
 
-  /** The segment that replaces the log, this segment included, by a new one behind a snapshot. */
+  /**
+   * Returns the first segment of a log that starts after an installed snapshot. It supersedes the
+   * whole existing log, including this segment.
+   */
   Segment restart(long nextId, LogTail tail, EntryId installed, HardState newest) {
     LogTail restarted =
         new LogTail(0, tail.chain(), tail.groupNumber(), installed, newest, installed.index());
     return new Segment(nextId, sequence + 1, clusterId, memberId, 0, restarted);
   }
 
-  // Bytes.
+  // Encoding.
 
   ByteBuffer encode() {
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES);
@@ -122,15 +128,15 @@ record Segment(
   }
 
   /**
-   * Reads a header.
+   * Decodes a header.
    *
-   * @throws LogException when the bytes are damaged or of a newer format
+   * @throws LogException if the header is corrupt or has a newer format
    */
   static Segment decode(String file, ByteBuffer in) {
     if (in.remaining() < HEADER_BYTES || in.getLong(0) != MAGIC) {
       throw LogException.corrupt(file, 0, 0, "not a log segment");
     }
-    // The checksum comes first, or a flipped bit would pass for a newer format.
+    // Verify the checksum first, or a flipped bit could be mistaken for a newer format.
     if (in.getInt(CRC_OFFSET) != crc(in) || in.getInt(12) != HEADER_BYTES) {
       throw LogException.corrupt(file, 0, 0, "checksum mismatch in the segment header");
     }

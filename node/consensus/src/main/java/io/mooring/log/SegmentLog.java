@@ -15,24 +15,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable log of one member. Entries are written in groups, each with one write and one sync,
- * to segment files. After a failure the log refuses all further writes (S2, S3).
+ * A member's durable Raft log. Entries are appended to segment files in groups, with one write and
+ * one fsync per group. After a failure, the log rejects all further writes (S2, S3).
  *
- * <p>Confined to the log thread, except opening, which comes before. The format is drawn at {@link
- * Segment} and {@link Records}.
+ * <p>Once opened, it is confined to the log thread. {@link Segment} and {@link Records} describe
+ * the file format.
  */
 public final class SegmentLog {
 
-  /** The lock of a directory that is apart from its member's data. The log leaves it alone. */
+  /**
+   * The lock file of a log directory that is separate from the data directory. The log ignores it.
+   */
   public static final String LOCK_FILE = "LOG-LOCK";
 
-  /** Names the data directory of such a directory. The log leaves it alone. */
+  /** The file in a separate log directory that names its data directory. The log ignores it. */
   public static final String OWNER_FILE = "LOG-OWNER";
 
-  /** Enough for a member that is hardly used, such as that of a test. */
+  /** Initial write buffer size, which is enough for a nearly idle member, such as one in a test. */
   private static final int START_BUFFER_BYTES = 32 << 10;
 
-  /** The next size, so that growing groups do not replace the buffer again and again. */
+  /** Minimum size of a grown buffer, which avoids repeated reallocation as groups get larger. */
   private static final int BUSY_BUFFER_BYTES = 1 << 20;
 
   private final FileStore store;
@@ -43,20 +45,23 @@ public final class SegmentLog {
   private final LogHistory history;
   private final Records records = new Records();
 
-  /** Oldest first; the last one is written to. */
+  /** Oldest first. The last one is the active segment. */
   private final List<Segment> segments;
 
   private FileStore.File file;
   private LogTail tail;
   private final LogOpener.Opened opened;
 
-  /** Size to which the current segment was filled with zeros; the log switches segments there. */
+  /**
+   * The preallocated size of the active segment. The log switches segments when it reaches this
+   * size.
+   */
   private long fileBytes;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(START_BUFFER_BYTES);
   private boolean failed;
 
-  /** Whether the mark of a clean shutdown exists; it is removed before the first write. */
+  /** Whether the clean-shutdown marker exists. It is deleted before the first write. */
   private boolean marked;
 
   private SegmentLog(FileStore store, LogConfig config, Loop background, LogOpener.Opened opened) {
@@ -74,36 +79,36 @@ public final class SegmentLog {
     preparer.begin(current().sequence() + 1);
   }
 
-  /** Whether a directory holds a log. */
+  /** Whether the directory contains a log. */
   public static boolean exists(FileStore store) throws IOException {
     return store.list().stream().anyMatch(Segment::isName);
   }
 
-  /** Returns whether a file holds a part of a log. Its directory may have files of others. */
+  /** Whether a file belongs to a log. The directory may also contain unrelated files. */
   public static boolean isFile(String name) {
     return Segment.isName(name) || name.equals(CleanMark.NAME);
   }
 
-  /** Returns whether a file is one that a log writes before it renames it. */
+  /** Whether a file is one of the temporary files that a log writes and then renames. */
   public static boolean isTemporary(String name) {
     return name.matches("(first|CLEAN|LOG-OWNER|(prepared|unfilled)-[0-9]+)\\.tmp");
   }
 
   /**
-   * Creates an empty log, durably.
+   * Durably creates an empty log.
    *
-   * @param background prepares and deletes segments; its tasks block
+   * @param background preallocates and deletes segments; its tasks block
    */
   public static SegmentLog create(FileStore store, LogConfig config, Loop background) {
     return new SegmentLog(store, config, background, LogOpener.create(store, config));
   }
 
   /**
-   * Opens a log. A tail torn by a crash is repaired; any other damage is refused.
+   * Opens a log. A tail torn by a crash is repaired, and any other corruption is rejected.
    *
-   * @param background prepares and deletes segments; its tasks block
-   * @param anchorIndex last index that the engine has applied; earlier segments are not read
-   * @throws LogException with file, offset and index of the damage
+   * @param background preallocates and deletes segments; its tasks block
+   * @param anchorIndex the last index that the engine has applied; earlier segments are not scanned
+   * @throws LogException with the file, offset and index of the corruption
    */
   public static SegmentLog open(
       FileStore store, LogConfig config, Loop background, long anchorIndex) {
@@ -112,60 +117,61 @@ public final class SegmentLog {
   }
 
   /**
-   * Refuses the log of another member. {@link #open} does so, too, but it needs the applied index
-   * of the engine, and opening an engine already writes to the directory.
+   * Rejects a log that belongs to another member. {@link #open} does the same, but it needs the
+   * engine's applied index, and opening an engine already writes to the directory.
    *
-   * @throws LogException with the ids of both members
+   * @throws LogException with the IDs of both members
    */
   public static void checkOwner(FileStore store, LogConfig config) throws IOException {
     new LogOpener(store, config, 0).checkOwner();
   }
 
   /**
-   * The entry behind which {@link #restart} has last restarted the log. Reads only the headers, and
-   * makes that restart durable, so that the caller may act on it.
+   * Returns the entry after which {@link #restart} last restarted the log. Reads only the segment
+   * headers, and makes that restart durable so that the caller can rely on it.
    *
-   * @return {@link EntryId#ZERO} if there was no restart, or if its segment has been truncated
-   *     since
+   * @return {@link EntryId#ZERO} if the log was never restarted, or that segment has since been
+   *     deleted
    */
   public static EntryId beginning(FileStore store, LogConfig config) throws IOException {
     return new LogOpener(store, config, 0).beginning();
   }
 
-  /** Newest durable term and vote. */
+  /** The latest durable term and vote. */
   public HardState hardState() {
     return tail.hardState();
   }
 
-  /** Duration and size of writes. Any thread. */
+  /** Returns the write metrics. Any thread. */
   public LogMeter meter() {
     return meter;
   }
 
-  /** Last durable entry. */
+  /** The last durable entry. */
   public EntryId last() {
     return tail.last();
   }
 
-  /** The recorded commit index; the real one may be higher. */
+  /** The recorded commit index. The actual commit index may be higher. */
   public long commitIndex() {
     return tail.commitIndex();
   }
 
-  /** The entry right before the oldest one in the log. */
+  /** The entry immediately before the oldest one in the log. */
   public EntryId previous() {
     return segments.get(0).previous();
   }
 
-  /** The entry at the anchor index when the log was opened; null if the log did not have it. */
+  /** The entry that was at the anchor index when the log was opened, or null if there was none. */
   public @Nullable EntryId anchor() {
     return opened.anchor();
   }
 
   /**
-   * The entry right before the anchor's segment. Opening has scanned that segment, so a replay can
-   * begin there at no extra cost and keep some applied entries for other members. If a new leader
-   * has replaced that entry since, it exists in no log any more, and the anchor itself is returned.
+   * Returns the entry immediately before the anchor's segment. That segment was scanned when the
+   * log was opened, so replay can start there at no extra cost and retain some applied entries for
+   * other members. If a new leader has since replaced that entry, it no longer exists in any log,
+   * and the anchor itself is returned.
    */
   public EntryId beforeAnchor() {
     EntryId anchor = Check.present(opened.anchor(), "the log does not have its anchor (S10)");
@@ -181,7 +187,9 @@ public final class SegmentLog {
         : anchor;
   }
 
-  /** Reads entries, beginning at an index. The reader must be closed before the first append. */
+  /**
+   * Returns a reader that starts at {@code fromIndex}. It must be closed before the first append.
+   */
   public LogReader reader(long fromIndex) {
     EntryId anchor = opened.anchor();
     LogReader.Position position = opened.anchorPosition();
@@ -191,12 +199,12 @@ public final class SegmentLog {
   }
 
   /**
-   * Reads committed entries in the background, while the log is written to.
+   * Reads committed entries in the background, concurrently with appends.
    *
-   * @param previousIndex index of the entry before the first one to read
-   * @param committedIndex last index that is known to be committed and durable here
+   * @param previousIndex the index of the entry before the first one to read
+   * @param committedIndex the highest index known to be committed and durable on this member
    * @param maxBytes the size at which to stop; the last entry may exceed it
-   * @param done runs on the background loop, with null when the log does not have the entries
+   * @param done runs on the background loop, with null if the log does not contain the entries
    */
   public void readCommitted(
       long previousIndex, long committedIndex, long maxBytes, Consumer<@Nullable LogPart> done) {
@@ -206,7 +214,7 @@ public final class SegmentLog {
         () -> done.accept(history.read(now, previousIndex, committedIndex, lastGroup, maxBytes)));
   }
 
-  /** Writes a group and syncs it; it is durable when this returns. */
+  /** Writes and syncs a group, which is durable when this method returns. */
   public void append(Append append) {
     Check.that(!failed, "append after a failure (S2)");
     failed = true;
@@ -239,9 +247,10 @@ public final class SegmentLog {
   }
 
   /**
-   * Limits how much of the log is held for other members.
+   * Limits how much of the log is retained for other members.
    *
-   * @return the index, or a higher one if the log from there on would exceed a number of bytes
+   * @return {@code index}, or a higher index if the log from {@code index} onward would exceed
+   *     {@code maxBytes}
    */
   long held(long index, long maxBytes) {
     long segmentsHeld = Math.max(1, maxBytes / config.segmentBytes());
@@ -250,8 +259,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Deletes the segments whose entries are all below an index. The caller guarantees that the
-   * engine has every entry below it durably (R25, S11).
+   * Deletes the segments whose entries are all below {@code index}. The caller guarantees that the
+   * engine has durably stored every entry below it (R25, S11).
    */
   public void truncateBefore(long index) {
     Check.that(index <= tail.last().index() + 1, "truncation beyond the log (R25)", index);
@@ -261,12 +270,12 @@ public final class SegmentLog {
   }
 
   /**
-   * Replaces the log by an empty one behind an installed snapshot. A crash leaves the old log or
-   * the new one: the new one takes effect in the moment in which its first segment gets its name,
-   * since that segment declares all earlier ones invalid.
+   * Replaces the log with an empty one that starts after an installed snapshot. A crash leaves
+   * either the old log or the new one: the new log takes effect atomically when its first segment
+   * is renamed, because that segment's header invalidates all earlier segments.
    *
-   * @param installed the last entry that the snapshot contains; committed
-   * @param hardState the newest, possibly not durable before
+   * @param installed the last entry in the snapshot, which is committed
+   * @param hardState the latest term and vote, which may not be durable yet
    */
   public void restart(EntryId installed, HardState hardState) {
     Check.that(!failed, "restart after a failure (S2)");
@@ -292,8 +301,8 @@ public final class SegmentLog {
   }
 
   /**
-   * Deletes the segments of the old log. Those with names that the new log will use are deleted
-   * before this returns, the others in the background.
+   * Deletes the old log's segments. Those whose names the new log could reuse are deleted before
+   * this method returns, and the rest in the background.
    */
   private void deleteAll(List<Segment> old, Segment beginning) throws IOException {
     boolean deleted = false;
@@ -313,7 +322,7 @@ public final class SegmentLog {
   /**
    * Closes the files.
    *
-   * @param clean whether to leave the mark of a clean shutdown; it is left out after a failure
+   * @param clean whether to write the clean-shutdown marker, which is never written after a failure
    */
   public void close(boolean clean) {
     preparer.close();
@@ -330,7 +339,7 @@ public final class SegmentLog {
     }
   }
 
-  /** The segment that is written to. */
+  /** Returns the active segment. */
   private Segment current() {
     return segments.get(segments.size() - 1);
   }
@@ -352,8 +361,8 @@ public final class SegmentLog {
     return bytes;
   }
 
-  /** Encodes a group into the buffer; returns the state of the log after it. */
-  @SuppressWarnings("ReferenceEquality") // identity is meant
+  /** Encodes a group into the buffer and returns the state of the log after it. */
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   private LogTail encode(Append append, long bytes) {
     if (buffer.capacity() < bytes) {
       buffer = ByteBuffer.allocateDirect(Math.toIntExact(Math.max(bytes, BUSY_BUFFER_BYTES)));
@@ -373,7 +382,7 @@ public final class SegmentLog {
     EntryId last = tail.last();
     for (Entry entry : append.entries()) {
       if (entry == append.entries().get(0) && entry.index() <= last.index()) {
-        // A new leader replaces entries that were never committed; see ReplacedTails.
+        // A new leader is replacing uncommitted entries; see ReplacedTails.
         Check.that(
             entry.index() > tail.commitIndex(), "replaces a committed entry (R9)", entry.index());
       } else {
@@ -390,22 +399,23 @@ public final class SegmentLog {
         tail.position() + bytes, encoder.chain(), number, last, hardState, append.commitIndex());
   }
 
-  /** Continues in a new segment. */
   private void switchSegment() throws IOException {
     begin(current().next(config.segmentIds().getAsLong(), tail), false);
   }
 
   /**
-   * Makes a segment the current one. Its header and name are durable before the first record (S7).
+   * Makes a segment the active one. Its header and file name are durable before its first record is
+   * written (S7).
    */
   private void begin(Segment segment, boolean replaces) throws IOException {
     SegmentPreparer.Prepared prepared = preparer.take();
-    // On a slow disk the prepared file may not be ready. An unfilled one is correct, only slower.
+    // On a slow disk the preallocated file may not be ready. An empty file works too, but is
+    // slower.
     String temporary =
         prepared == null ? "unfilled-" + segment.sequence() + ".tmp" : prepared.name();
     FileStore.File next = prepared == null ? store.create(temporary) : prepared.file();
     try {
-      file.close(); // first, since Windows cannot replace an open file
+      file.close(); // close it first, because Windows cannot replace an open file
       LogOpener.install(store, next, temporary, segment, replaces);
     } catch (IOException e) {
       next.close(); // the process may outlive this member

@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the next segment in the background: a file full of zeros. A sync is much faster when it
- * overwrites zeros than when it grows a file, because the file system need not allocate blocks. The
- * file is written and synced in slices of 1 MiB, so that syncs of the log can run between them. Old
- * segments are also deleted here, since freeing their blocks takes time.
+ * Preallocates the next segment in the background by filling a file with zeros. An fsync is much
+ * faster after overwriting zeros than after growing a file, because the file system has no blocks
+ * to allocate. The file is written and synced in 1 MiB slices, so that the log's own fsyncs can run
+ * in between.
+ *
+ * <p>Obsolete segments are deleted here as well, because freeing their blocks takes time.
  */
 final class SegmentPreparer {
 
@@ -23,15 +25,15 @@ final class SegmentPreparer {
   private static final int SLICE_BYTES = 1 << 20;
 
   /**
-   * The size of one write. Linux caches a file in folios as large as its writes, and visits the
-   * whole folio for each later write and sync of a few bytes in it.
+   * The size of each write. Linux caches a file in folios as large as the writes that created them,
+   * and then processes the whole folio whenever a few of its bytes are written and synced.
    */
   private static final int WRITE_BYTES = 64 << 10;
 
-  /** Shared by the logs of a process; each write takes a duplicate. */
+  /** Shared by all logs in the process. Each write uses a duplicate. */
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(WRITE_BYTES).asReadOnlyBuffer();
 
-  /** Pause after which a failed deletion is repeated, and a preparation that found no space. */
+  /** Delay before retrying a failed deletion, or a preallocation that ran out of space. */
   static final long RETRY_NS = 5_000_000_000L;
 
   private final FileStore store;
@@ -42,7 +44,10 @@ final class SegmentPreparer {
   /** Hands a finished file, synced under a temporary name, to the log thread. */
   private final AtomicReference<@Nullable Prepared> done = new AtomicReference<>();
 
-  /** Set at once, so that a log that was opened only to be read prepares no file. */
+  /**
+   * Set synchronously by {@link #close}, so that a log that was opened only for reading
+   * preallocates nothing.
+   */
   private volatile boolean closing;
 
   // Confined to the background loop.
@@ -52,7 +57,7 @@ final class SegmentPreparer {
   private boolean closed;
   private FileStore.@Nullable File filling;
 
-  /** A file of zeros. */
+  /** A zero-filled temporary file. */
   record Prepared(String name, FileStore.File file) {}
 
   SegmentPreparer(FileStore store, Loop background, long segmentBytes, LogMeter meter) {
@@ -63,23 +68,28 @@ final class SegmentPreparer {
   }
 
   /**
-   * Prepares a file, unless one is in progress or ready. The log calls this whenever it switches
-   * segments, so a failed attempt is retried then; one that found no space also after a pause.
+   * Preallocates a file, unless one is in progress or ready. The log calls this on every segment
+   * switch, which also retries a failed attempt. An attempt that ran out of space is additionally
+   * retried after {@link #RETRY_NS}.
    *
-   * @param number part of the temporary name; never reused
+   * @param number part of the temporary file name; never reused
    */
   void begin(long number) {
     background.execute(() -> create("prepared-" + number + ".tmp"));
   }
 
-  /** Returns the prepared file, or null if it is not ready yet; a later switch can then take it. */
+  /**
+   * Returns the preallocated file, or null if it is not ready, in which case a later segment switch
+   * can take it.
+   */
   @Nullable Prepared take() {
     return done.getAndSet(null);
   }
 
   /**
-   * Deletes a file, and makes that durable before it deletes the next one, in the order of the
-   * calls. A failed deletion is repeated after a pause, and the files behind it wait.
+   * Queues a file for deletion. Files are deleted in order, and each deletion is made durable
+   * before the next begins. A failed deletion is retried after {@link #RETRY_NS}, and blocks the
+   * later ones.
    */
   void delete(String name) {
     background.execute(
@@ -103,10 +113,10 @@ final class SegmentPreparer {
         return;
       }
       try {
-        // Otherwise a crash could keep an older segment and lose a newer one.
+        // Otherwise a crash could preserve an older segment but lose a newer one.
         store.syncDirectory();
       } catch (IOException e) {
-        // Another sync could succeed without a change on the disk (S2), so the rest stays.
+        // A retried fsync could succeed without persisting anything (S2), so stop deleting.
         LOG.warn(
             "Raft log {}: no more segments will be deleted until the next restart: {}",
             name,
@@ -118,7 +128,7 @@ final class SegmentPreparer {
     }
   }
 
-  /** Closes the prepared file; the next start deletes it. */
+  /** Closes the preallocated file, which is deleted at the next startup. */
   void close() {
     closing = true;
     background.execute(
@@ -136,7 +146,7 @@ final class SegmentPreparer {
       return;
     }
     if (store.freeBytes() < 2 * segmentBytes) {
-      // What is left is more useful to the engine: the log can do without a prepared file.
+      // Leave the remaining space to the engine. The log works without a preallocated file.
       retryLater(name);
       return;
     }
@@ -171,7 +181,10 @@ final class SegmentPreparer {
     }
   }
 
-  /** A full disk is not fatal here: the current segment still has room for a while. */
+  /**
+   * Handles a failed preallocation. A full disk is not fatal here, because the active segment still
+   * has some space.
+   */
   private void failed(String name, IOException e) {
     LOG.warn("Raft log {}: cannot prepare the next segment: {}", name, e.getMessage());
     if (IoReason.isFullDisk(e)) {
@@ -183,7 +196,7 @@ final class SegmentPreparer {
     try {
       store.delete(name);
     } catch (IOException ignored) {
-      // It is a temporary file; the next start deletes it.
+      // Temporary files are deleted at the next startup.
     }
   }
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the groups of one segment in order, and checks every record (S4, S16). */
+/** Reads the groups of one segment in order, verifying every record (S4, S16). */
 final class SegmentScanner {
 
   private final Records records = new Records();
@@ -19,17 +19,17 @@ final class SegmentScanner {
   private @Nullable Damage damage;
   private final ReplacedTails replacedTails;
 
-  /** The result of {@link #findLaterGroup} if there is none. */
+  /** Returned by {@link #findLaterGroup} if there is no later group. */
   static final long NOT_FOUND = -1;
 
-  /** The result of {@link #record} after damage. */
+  /** Returned by {@link #record} for a corrupt record. */
   private static final int DAMAGED = -1;
 
-  /** Where and why a scan had to end. */
+  /** The offset and description of the corruption that stopped a scan. */
   record Damage(long offset, String what) {}
 
   /**
-   * Begins at the start of a segment.
+   * Creates a scanner at the start of a segment.
    *
    * @param replacedTails collects the groups that replace earlier entries
    */
@@ -37,7 +37,7 @@ final class SegmentScanner {
     this(segment, file, LogTail.startOf(segment), replacedTails);
   }
 
-  /** Begins between two groups. */
+  /** Creates a scanner at a position between two groups. */
   SegmentScanner(Segment segment, FileStore.File file, LogTail from, ReplacedTails replacedTails) {
     this.segment = segment;
     this.window = new FileWindow(segment.name(), file);
@@ -50,16 +50,18 @@ final class SegmentScanner {
     return tail;
   }
 
-  /** The damage that ended the scan; null if it ended at zeros or at the end of the file. */
+  /**
+   * The corruption that stopped the scan, or null if it stopped at zeros or at the end of the file.
+   */
   @Nullable Damage damage() {
     return damage;
   }
 
   /**
-   * Checks the whole next group and moves behind it.
+   * Verifies the entire next group, advances past it, and returns its entries.
    *
-   * @param fromIndex entries below it are checked but not returned
-   * @return null at the end, or at damage
+   * @param fromIndex entries below this index are verified but not returned
+   * @return null at the end of the data or on corruption
    */
   @Nullable List<Entry> nextGroup(long fromIndex) {
     long start = tail.position();
@@ -122,10 +124,10 @@ final class SegmentScanner {
   }
 
   /**
-   * Searches for the beginning of any group behind the tail. The log writes a group only after the
-   * one before it was synced, so a later group proves that the tail is damaged and not torn.
+   * Searches for a group header after the tail. The log writes a group only after syncing the
+   * previous one, so a later group proves that the tail is corrupt rather than torn.
    *
-   * @return its offset, or {@link #NOT_FOUND}
+   * @return the group's offset, or {@link #NOT_FOUND}
    */
   long findLaterGroup() {
     int step = 8;
@@ -142,7 +144,7 @@ final class SegmentScanner {
     return NOT_FOUND;
   }
 
-  /** Offset behind the last byte after the tail that is not zero. */
+  /** Returns the offset just past the last nonzero byte after the tail. */
   long endOfData() {
     return window.endOfData(tail.position());
   }
@@ -158,7 +160,10 @@ final class SegmentScanner {
     return true;
   }
 
-  /** The position of a valid record in the buffer; {@link #DAMAGED} if there is none. */
+  /**
+   * Loads and verifies a record. Returns its position in the buffer, or {@link #DAMAGED} if it is
+   * invalid.
+   */
   private int record(long offset, int chain) {
     int at = window.at(offset, Records.HEADER_BYTES);
     if (at == FileWindow.BEYOND_END) {
@@ -171,7 +176,8 @@ final class SegmentScanner {
     }
     int raftGroup = Records.raftGroup(window.buffer(), at);
     if (raftGroup != 0) {
-      // The header is intact, so this is no torn tail, which a start would cut off.
+      // The header is intact, so this must not be treated as a torn tail, which startup would
+      // truncate.
       throw new LogException(
           "Raft log "
               + segment.name()
@@ -179,7 +185,8 @@ final class SegmentScanner {
               + raftGroup
               + ": it was written by a newer release");
     }
-    // The header's checksum covers the length. The file's size bounds it before it is allocated.
+    // The header checksum covers the length, which is also checked against the file size before any
+    // allocation.
     int bytes = Records.recordBytes(window.buffer().getInt(at));
     at = window.at(offset, bytes);
     if (at == FileWindow.BEYOND_END) {
@@ -201,7 +208,10 @@ final class SegmentScanner {
         && term <= maxTerm;
   }
 
-  /** Whether a new leader's entry replaces uncommitted ones; it never replaces others (R9). */
+  /**
+   * Whether the record is a new leader's entry that replaces uncommitted entries. Committed entries
+   * are never replaced (R9).
+   */
   private boolean isReplacement(ByteBuffer in, int at, EntryId last, long maxTerm) {
     return in.get(at + 4) >= Records.TYPE_FIRST_ENTRY
         && in.getLong(at + 8) <= last.index()

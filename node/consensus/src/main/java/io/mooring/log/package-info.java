@@ -1,7 +1,8 @@
 /**
- * The durable log of one member: segment files with checksums, one sync for each group of entries,
- * and the repair of a tail that a crash has torn. It runs on the log thread; segments are prepared
- * and deleted on a thread of their own. It never interprets the data of an entry.
+ * A member's durable Raft log: checksummed segment files, one fsync per group of entries, and
+ * repair of a tail that was torn by a crash. Writes run on the log thread, while a separate thread
+ * preallocates and deletes segments. This package never interprets an entry's data. Start with
+ * {@link SegmentLog}.
  *
  * <p>Internal: not a supported API.
  */

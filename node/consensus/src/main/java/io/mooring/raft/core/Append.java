@@ -4,15 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One batch for the log on disk, to be written, synced and then reported by {@link Raft#persisted}.
- * The core hands out the next batch only after that, so everything that arrives meanwhile shares
- * one sync.
+ * A batch for the on-disk log. The driver writes and syncs it, and then calls {@link
+ * Raft#persisted}. The core hands out the next batch only after that call, so everything that
+ * arrives in the meantime shares one fsync.
  *
- * @param hardState to be stored with it; null if the stored one is still valid
- * @param entries following the last persisted one, without a gap; may be empty
- * @param commitIndex last committed index among the entries on disk; a restart applies them up to
- *     there before it contacts other members
- * @param persisted the durable state after the sync
+ * @param hardState the term and vote to store, or null if they are unchanged
+ * @param entries consecutive entries that follow the last persisted one; may be empty
+ * @param commitIndex the highest committed index among the entries on disk. After a restart, the
+ *     member applies entries up to this index before it contacts other members
+ * @param persisted the durable state after the fsync
  */
 public record Append(
     @Nullable HardState hardState, List<Entry> entries, long commitIndex, Persisted persisted) {}

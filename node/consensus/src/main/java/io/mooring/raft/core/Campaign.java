@@ -4,9 +4,9 @@ import io.mooring.base.Check;
 import java.util.TreeMap;
 
 /**
- * Asks the voters for their votes and counts the answers, first as pre-candidate and then as
- * candidate. A campaign without a result within an election timeout is repeated, so that a cluster
- * recovers from split votes and lost messages.
+ * Requests and counts votes, first as a pre-candidate and then as a candidate. A campaign that has
+ * no result within an election timeout is restarted, so that the cluster recovers from split votes
+ * and lost messages.
  */
 abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Campaign.Candidate {
 
@@ -14,7 +14,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
   private final int timeoutTicks;
   private int elapsedTicks;
 
-  /** The first answer of each member counts (B93). */
+  /** Only each member's first response counts (B93). */
   private final TreeMap<Long, Boolean> votes = new TreeMap<>();
 
   private Campaign(Raft raft) {
@@ -47,13 +47,13 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
     }
   }
 
-  /** Takes an answer to this campaign's requests. */
+  /** Handles a response to this campaign's vote requests. */
   abstract void voteReply(Message.VoteReply reply);
 
-  /** A quorum has granted its votes. */
+  /** Called when a quorum has granted its votes. */
   abstract void won();
 
-  /** Counts a vote. Only voters of the configuration in force decide (R10, R22). */
+  /** Records a vote. Only voters in the current configuration affect the result (R10, R22). */
   final void count(long member, boolean granted) {
     votes.putIfAbsent(member, granted);
     Quorum.Tally tally =
@@ -70,7 +70,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
 
   /**
    * Asks whether a quorum would vote for this member, without changing its term or vote (R15). A
-   * member that cannot win therefore disturbs no leader.
+   * member that cannot win therefore never disrupts the leader.
    */
   static final class PreCandidate extends Campaign {
 
@@ -78,7 +78,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
       super(raft);
     }
 
-    /** Asks all voters; a single voter wins at once. */
+    /** Requests pre-votes from all voters. A sole voter wins immediately. */
     void begin() {
       Elections.requestVotes(raft, raft.term() + 1, true, false);
       count(raft.memberId(), true);
@@ -91,7 +91,8 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
 
     @Override
     void voteReply(Message.VoteReply reply) {
-      // A grant carries the requested term, a refusal the sender's own, which is not above ours.
+      // A granted pre-vote carries the requested term. A rejection carries the sender's own term,
+      // which cannot be higher than ours here.
       if (!reply.granted() || reply.term() == raft.term() + 1) {
         count(reply.from(), reply.granted());
       }
@@ -104,8 +105,8 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
   }
 
   /**
-   * Asks for votes in a new term. Its requests leave, and its own vote counts, only once term and
-   * vote are durable (R3).
+   * Requests votes in a new term. Its requests are sent, and its own vote counts, only once the
+   * term and vote are durable (R3).
    */
   static final class Candidate extends Campaign {
 
@@ -113,7 +114,7 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
       super(raft);
     }
 
-    /** Asks all voters. */
+    /** Requests votes from all voters. */
     void begin(boolean inTransfer) {
       Check.that(raft.hardState().vote() == raft.memberId(), "campaigns without its own vote (R3)");
       Elections.requestVotes(raft, raft.term(), false, inTransfer);
@@ -136,7 +137,10 @@ abstract sealed class Campaign implements Role permits Campaign.PreCandidate, Ca
       }
     }
 
-    /** Waits for its own durable vote: after a crash it could vote for another in this term. */
+    /**
+     * Becomes leader only once its own vote is durable. Otherwise it could crash and then vote for
+     * another member in the same term.
+     */
     @Override
     void won() {
       if (isDurable()) {

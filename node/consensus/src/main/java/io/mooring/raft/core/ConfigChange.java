@@ -7,23 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of an entry of kind {@link Entry.Kind#CONFIG}: steps for consensus, and bytes for the
- * machine (names, URLs). When the entry is applied, the machine decides whether the change takes
- * effect.
+ * The payload of an {@link Entry.Kind#CONFIG} entry: the membership steps for Raft, and an opaque
+ * context (names, URLs) for the state machine. The state machine decides whether the change takes
+ * effect when it applies the entry. The layout, with sizes in bytes:
  *
  * <pre>
- * | format 1: 1 | step count: 1 | per step: kind 1, member id 8 | context |
+ * | format 1: 1 | step count: 1 | per step: kind 1, member ID 8 | context |
  * </pre>
  *
- * <p>A change without steps leaves a joint configuration.
+ * <p>A change with no steps leaves the joint configuration.
  *
- * @param steps that take effect together, in order; at most {@link #MAX_STEPS}
- * @param context for the machine; must not change afterwards
+ * @param steps applied in order and atomically; at most {@link #MAX_STEPS}
+ * @param context data for the state machine; must not be modified afterward
  */
 @SuppressWarnings("ArrayRecordComponent") // immutable, and never compared
 public record ConfigChange(List<Step> steps, byte[] context) {
 
-  /** More than the members of any cluster. */
+  /** Larger than any cluster's member count. */
   public static final int MAX_STEPS = 100;
 
   private static final byte FORMAT = 1;
@@ -31,22 +31,21 @@ public record ConfigChange(List<Step> steps, byte[] context) {
   private static final int STEP_BYTES = 9;
   private static final byte[] NO_CONTEXT = new byte[0];
 
-  /** Leaves a joint configuration; proposed by the leader itself. */
+  /** The change that leaves a joint configuration. The leader proposes it automatically. */
   public static final ConfigChange LEAVE = new ConfigChange(List.of(), NO_CONTEXT);
 
   /**
-   * The change of one member.
+   * A change to one member.
    *
-   * @param memberId not 0
+   * @param memberId never 0
    */
   public record Step(Kind kind, long memberId) {
-    /** Validates the id. */
     public Step {
       Check.that(memberId != 0, "member id 0 (R21)");
     }
   }
 
-  /** The kinds of steps. The number is part of the log's format and must never change. */
+  /** The kind of a step. The IDs are part of the log format and must never change. */
   public enum Kind {
     /** Adds a voter, or promotes a learner. */
     ADD_VOTER(1),
@@ -62,23 +61,22 @@ public record ConfigChange(List<Step> steps, byte[] context) {
     }
   }
 
-  /** Validates the number of steps. */
   public ConfigChange {
     steps = List.copyOf(steps);
     Check.that(steps.size() <= MAX_STEPS, "steps in one change (R19)", steps.size());
   }
 
-  /** A change of one member, without context. */
+  /** Returns a single-member change with no context. */
   public static ConfigChange of(Kind kind, long memberId) {
     return new ConfigChange(List.of(new Step(kind, memberId)), NO_CONTEXT);
   }
 
-  /** Whether this only leaves a joint configuration. */
+  /** Whether this is the change that leaves a joint configuration. */
   public boolean isLeave() {
     return steps.isEmpty();
   }
 
-  /** Encodes the change as the data of an entry. */
+  /** Encodes this change as an entry's data. */
   public byte[] encode() {
     int size = HEADER_BYTES + STEP_BYTES * steps.size() + context.length;
     ByteBuffer out = ByteBuffer.allocate(size).put(FORMAT).put((byte) steps.size());
@@ -89,9 +87,9 @@ public record ConfigChange(List<Step> steps, byte[] context) {
   }
 
   /**
-   * Decodes the data of an entry.
+   * Decodes an entry's data.
    *
-   * @return null if the bytes are not a change; they may come from a faulty peer
+   * @return null if the bytes are not a valid change, which a faulty peer could cause
    */
   public static @Nullable ConfigChange decode(byte[] data) {
     if (data.length < HEADER_BYTES || data[0] != FORMAT) {

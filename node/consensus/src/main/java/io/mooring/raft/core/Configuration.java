@@ -9,20 +9,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a cluster and their roles in a quorum. Immutable; the ids are in ascending order,
- * so that equal configurations are equal values on all members.
+ * A cluster's members and their voting roles. Immutable. The IDs are sorted, so that the same
+ * configuration is an equal value on every member.
  *
- * <p>While {@code outgoing} is not empty the configuration is joint: a decision then needs a
- * majority of the voters and a majority of the outgoing voters (Raft paper, section 6). A learner
- * may be among the outgoing voters, and counts there until the joint configuration is left.
+ * <p>While {@code outgoing} is not empty the configuration is joint, and every decision needs both
+ * a majority of the voters and a majority of the outgoing voters (Raft paper, section 6). A learner
+ * may also be an outgoing voter, and counts as one until the joint configuration is left.
  *
- * @param voters members that vote; never empty
- * @param outgoing voters of the configuration that is being left; empty unless joint
- * @param learners members that receive entries and do not vote
+ * @param voters the voting members; never empty
+ * @param outgoing the voters of the previous configuration; empty unless joint
+ * @param learners members that receive entries but do not vote
  */
 public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> learners) {
 
-  /** Sorts the ids and validates them. */
+  /** Sorts and validates the IDs. */
   public Configuration {
     voters = sorted(voters);
     outgoing = sorted(outgoing);
@@ -34,7 +34,7 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     Check.that(!voters.contains(0L) && !learners.contains(0L), "member id 0 (R21)");
   }
 
-  /** A configuration without learners. */
+  /** Returns a configuration with no learners. */
   public static Configuration of(long... voters) {
     return new Configuration(Arrays.stream(voters).boxed().toList(), List.of(), List.of());
   }
@@ -44,12 +44,12 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     return !outgoing.isEmpty();
   }
 
-  /** Whether a member votes, in either part of a joint configuration. */
+  /** Whether a member is a voter, in either half of a joint configuration. */
   public boolean isVoter(long memberId) {
     return voters.contains(memberId) || outgoing.contains(memberId);
   }
 
-  /** Whether a member receives entries and does not vote. */
+  /** Whether a member receives entries but does not vote. */
   public boolean isLearner(long memberId) {
     return learners.contains(memberId) && !isVoter(memberId);
   }
@@ -59,7 +59,7 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
     return isVoter(memberId) || learners.contains(memberId);
   }
 
-  /** All members, in ascending order. */
+  /** Returns all member IDs in ascending order. */
   public List<Long> members() {
     TreeSet<Long> all = new TreeSet<>(voters);
     all.addAll(outgoing);
@@ -68,11 +68,11 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
   }
 
   /**
-   * The configuration after a change. A change of more than one voter leads to a joint
-   * configuration, because the majorities before and after it need not overlap (R19).
+   * Returns the configuration that results from a change. Changing more than one voter produces a
+   * joint configuration, because the old and new majorities might not overlap (R19).
    *
-   * @return null if the change is not allowed: a joint configuration accepts only the change that
-   *     leaves it, which no other configuration accepts; and one voter must remain
+   * @return null if the change is invalid. A joint configuration accepts only {@link
+   *     ConfigChange#LEAVE}, no other configuration accepts it, and at least one voter must remain
    */
   public @Nullable Configuration after(ConfigChange change) {
     if (change.isLeave()) {
@@ -100,7 +100,7 @@ public record Configuration(List<Long> voters, List<Long> outgoing, List<Long> l
         List.copyOf(nextVoters), one ? List.of() : voters, List.copyOf(nextLearners));
   }
 
-  /** The number of voters that are in only one of two sets. */
+  /** Returns the size of the symmetric difference of two sets of voters. */
   private static int difference(Collection<Long> some, Collection<Long> others) {
     int count = 0;
     for (long id : some) {

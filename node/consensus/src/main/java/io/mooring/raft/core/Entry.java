@@ -1,20 +1,23 @@
 package io.mooring.raft.core;
 
 /**
- * An entry of the replicated log.
+ * An entry in the replicated log.
  *
- * @param index position, from 1, without gaps
- * @param term in which a leader appended it; never falls along the log
- * @param kind the meaning of the bytes
- * @param data shared, not copied; must not change afterwards
+ * @param index the position in the log, consecutive from 1
+ * @param term the term in which a leader appended the entry; never decreases along the log
+ * @param kind how to interpret {@code data}
+ * @param data shared rather than copied; must not be modified afterward
  */
 @SuppressWarnings("ArrayRecordComponent") // immutable, and never compared
 public record Entry(long index, long term, Kind kind, byte[] data) {
 
-  /** Memory of an entry beside its data, so that bounds in bytes also limit empty entries. */
+  /**
+   * Memory used by an entry in addition to its data. Counting it makes byte limits apply to empty
+   * entries too.
+   */
   private static final long OVERHEAD_BYTES = 48;
 
-  /** The size of the entry, as all bounds count it. */
+  /** Returns the size that counts toward all byte limits. */
   public long sizeBytes() {
     return sizeBytes(data.length);
   }
@@ -23,9 +26,9 @@ public record Entry(long index, long term, Kind kind, byte[] data) {
     return OVERHEAD_BYTES + dataBytes;
   }
 
-  /** The kinds of entries. The number is part of the log's format and must never change. */
+  /** The kind of an entry. The IDs are part of the log format and must never change. */
   public enum Kind {
-    /** No data: a new leader's first entry. */
+    /** A new leader's first entry, which has no data. */
     EMPTY(0),
     /** A command for the state machine. */
     COMMAND(1),
@@ -38,7 +41,7 @@ public record Entry(long index, long term, Kind kind, byte[] data) {
       this.id = id;
     }
 
-    /** The number in stored and sent bytes. */
+    /** The ID used on disk and on the wire. */
     public int id() {
       return id;
     }

@@ -6,14 +6,14 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Consecutive entries in a ring buffer: O(1) at both ends, and by index. */
+/** A ring buffer of consecutive entries, with O(1) access at both ends and by index. */
 final class EntryWindow {
 
   private @Nullable Entry[] ring = new Entry[64];
   private int head;
   private int count;
 
-  /** The entry right before the window: the last one that was dropped from its beginning. */
+  /** The entry immediately before the window, which is the last one dropped from the front. */
   private EntryId base;
 
   EntryWindow(EntryId base) {
@@ -60,7 +60,7 @@ final class EntryWindow {
     return last;
   }
 
-  /** An immutable copy of the entries from one index to another, both included. */
+  /** Returns an immutable copy of the entries from {@code from} to {@code to}, inclusive. */
   List<Entry> slice(long from, long to) {
     if (from > to) {
       return List.of();

@@ -3,13 +3,14 @@ package io.mooring.raft.core;
 import io.mooring.base.Check;
 
 /**
- * Follows a leader, or waits for one. A voter that receives nothing from a leader for an election
- * timeout starts an election; a learner never does (R22).
+ * Follows a leader, or waits for one. A voter that hears nothing from a leader for an election
+ * timeout starts an election. A learner never does (R22).
  *
- * <p>It acknowledges entries once per turn, and only durable ones: {@code min(agreedIndex,
- * persistedIndex)}, where {@code agreedIndex} is the last index up to which its log is known to
- * equal the leader's (R11). It commits those same entries, up to the index that the leader has
- * {@linkplain Leader#announce announced}, without waiting for the leader's commit index (R34).
+ * <p>A follower sends at most one acknowledgement per turn, and only for durable entries. It
+ * acknowledges {@code min(agreedIndex, persistedIndex)}, where {@code agreedIndex} is the highest
+ * index up to which its log is known to match the leader's (R11). It also commits those entries, up
+ * to the index that the leader has {@linkplain Leader#announce announced}, without waiting for the
+ * leader's commit index (R34).
  */
 final class Follower implements Role {
 
@@ -19,22 +20,25 @@ final class Follower implements Role {
   private int elapsedTicks;
   private long leaderId;
 
-  /** Whether there are signs that the leader's process has ended, and no message since. */
+  /** Whether the leader's process appears to have exited, and it has sent no message since. */
   private boolean leaderSeemsDown;
 
-  /** Ticks left in which the leader's request to campaign counts; 0 when there is none. */
+  /** Ticks until the leader's TimeoutNow request expires, or 0 if there is none. */
   private int requestTicks;
 
   private long agreedIndex;
   private long acknowledgedIndex;
 
-  /** The highest index that this term's leader has announced. A new term gets a new follower. */
+  /**
+   * The highest index that this term's leader has announced. Each term gets a new {@code Follower},
+   * which resets it.
+   */
   private long announcedIndex;
 
   /** False until a heartbeat has shown that the leader enforces a {@link LagLimit}. */
   private boolean leaderChecksLagLimits;
 
-  /** Whether an append was taken and not acknowledged yet. */
+  /** Whether an append has been accepted but not yet acknowledged. */
   private boolean ackDue;
 
   Follower(Raft raft, long leaderId) {
@@ -63,7 +67,7 @@ final class Follower implements Role {
     return leaderChecksLagLimits;
   }
 
-  /** Stops protecting the leader against other candidates, until it sends a message. */
+  /** Stops protecting the leader against other candidates until its next message. */
   void leaderSeemsDown() {
     leaderSeemsDown = true;
   }
@@ -87,7 +91,8 @@ final class Follower implements Role {
   @Override
   public void step(Message message) {
     if (!message.isFromLeader()) {
-      return; // late answers to an earlier role, and requests that only a leader can serve
+      return; // a late response meant for an earlier role, or a request that only a leader can
+              // serve
     }
     Check.that(
         leaderId == 0 || leaderId == message.from(),
@@ -97,7 +102,7 @@ final class Follower implements Role {
     leaderId = message.from();
     leaderSeemsDown = false;
     elapsedTicks = 0;
-    requestTicks = 0; // a leader that goes on has given up the transfer
+    requestTicks = 0; // a leader that keeps sending has abandoned the transfer
     switch (message.kind()) {
       case APPEND_ENTRIES -> append((Message.AppendEntries) message);
       case HEARTBEAT -> heartbeat((Message.Heartbeat) message);
@@ -123,10 +128,10 @@ final class Follower implements Role {
   }
 
   /**
-   * Campaigns if the leader has asked for it, now or shortly before. A leader that was removed asks
-   * once, as soon as it has applied its removal. This member often knows by then that the removal
-   * is committed, but has not applied it, and may campaign only afterwards. An older request does
-   * not count: a leader that transfers its leadership gives up after an election timeout.
+   * Campaigns if the leader has recently sent TimeoutNow. A removed leader sends it only once, as
+   * soon as it has applied its own removal. At that point this member often knows that the removal
+   * is committed but has not applied it, and may not campaign until it has. The request expires
+   * after an election timeout, because that is when a leader abandons a transfer.
    */
   void campaignIfRequested() {
     if (requestTicks > 0) {
@@ -155,15 +160,15 @@ final class Follower implements Role {
   }
 
   /**
-   * Takes an append.
+   * Accepts an append.
    *
-   * @param held whether the log in memory has the entry before it. If not, that entry was applied
-   *     and dropped long ago, and the append only makes this member report its position
+   * @param held whether the in-memory log contains the preceding entry. If not, that entry was
+   *     applied and dropped long ago, and the append only makes this member report its position
    */
   private void take(Message.AppendEntries append, boolean held) {
     if (append.last().index() > log.lastIndex()
         && log.backlogBytes() > raft.limits().maxBacklogBytes()) {
-      return; // dropped: the machine is too far behind, and the leader sends it again (R28)
+      return; // dropped because apply is too far behind; the leader will resend it (R28)
     }
     if (held) {
       log.merge(append.entries());
@@ -181,8 +186,8 @@ final class Follower implements Role {
     raft.send(
         new Message.HeartbeatReply(raft.memberId(), leaderId, raft.term(), heartbeat.round()));
     if (!raft.isInstalling()) {
-      // The leader sends no more than this member has acknowledged to it in this term. If the log
-      // holds less, an old copy of the disk was restored, and this member must stop.
+      // A heartbeat's commit index never exceeds what this member has acknowledged in this term. If
+      // the log is shorter, the disk was restored from an old copy, and this member must stop.
       LostEntriesException.checkOwnLog(
           heartbeat.commitIndex() <= log.lastIndex(),
           "log lost: this member has acknowledged more than its log holds (R27)",
@@ -201,7 +206,7 @@ final class Follower implements Role {
       agreedIndex = Math.max(agreedIndex, log.committedIndex());
       ackDue = true;
     } else if (log.holds(last)) {
-      // All entries are here already; only the commit index was missing.
+      // The log already contains every entry in the snapshot. Only the commit index was behind.
       agreedIndex = Math.max(agreedIndex, last.index());
       raft.commit(last.index());
       ackDue = true;
@@ -210,7 +215,9 @@ final class Follower implements Role {
     }
   }
 
-  /** Reports the new position to the leader, after a snapshot was installed. */
+  /**
+   * Schedules an acknowledgement that reports the new position after a snapshot has been installed.
+   */
   void installEnded() {
     if (leaderId != 0) {
       agreedIndex = Math.max(agreedIndex, log.committedIndex());
@@ -225,7 +232,8 @@ final class Follower implements Role {
     }
     long durable = Math.min(agreedIndex, log.persistedIndex());
     raft.commit(Math.min(announcedIndex, durable));
-    // If more entries are being written, the acknowledgement waits for them.
+    // If there is no new progress to report, the acknowledgement waits for the entries that are
+    // still being written.
     if (durable > acknowledgedIndex || (ackDue && durable == agreedIndex)) {
       Check.that(
           durable <= log.persistedIndex(), "acknowledges what is not durable (R11)", durable);

@@ -6,15 +6,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the entries of its term, replicates them while its own disk still writes them, and commits
- * those that a quorum holds durably. It sends at the end of a turn, so that all proposals of the
+ * Orders the entries of its term, replicates them in parallel with its own disk write, and commits
+ * those that are durable on a quorum. It sends at the end of a turn, so that all proposals in the
  * turn share one append and all reads share one round of heartbeats.
  */
 final class Leader implements Role {
 
   private static final byte[] NO_DATA = new byte[0];
 
-  /** Election timeouts that one write may take before a leader steps down. */
+  /**
+   * Number of election timeouts that one disk write may take before the leader gives up its
+   * leadership.
+   */
   private static final int MAX_WRITE_TIMEOUTS = 2;
 
   private final Raft raft;
@@ -22,10 +25,10 @@ final class Leader implements Role {
   private final TreeMap<Long, Progress> progress = new TreeMap<>();
   private final ReadIndexQueue reads;
 
-  /** Index of the empty entry of this term; no read is confirmed before it is committed (R12). */
+  /** Index of this term's empty entry. No read is confirmed until it is committed (R12). */
   private final long firstIndex;
 
-  /** The next configuration change waits until everything up to here is applied (R18). */
+  /** The next configuration change must wait until this index has been applied (R18). */
   private long changesAfterIndex;
 
   /** The highest index that has been {@linkplain #announce announced} to any follower. */
@@ -34,7 +37,10 @@ final class Leader implements Role {
   private int heartbeatTicks;
   private int quorumCheckTicks;
 
-  /** The member that leadership is being transferred to, 0 for none, and for how long. */
+  /**
+   * The target of the current leadership transfer, or 0 for none. {@code transferTicks} is the
+   * transfer's age.
+   */
   private long transferee;
 
   private int transferTicks;
@@ -49,8 +55,8 @@ final class Leader implements Role {
   }
 
   /**
-   * Appends an empty entry. Its commit also commits the entries of earlier terms, which must not be
-   * committed by counting alone (R10, R12).
+   * Appends an empty entry. Committing it also commits the entries of earlier terms, which must
+   * never be committed by counting replicas (R10, R12).
    */
   void begin() {
     appendEntry(Entry.Kind.EMPTY, NO_DATA);
@@ -67,7 +73,7 @@ final class Leader implements Role {
     return raft.memberId();
   }
 
-  /** True until this leader steps down, which it does itself when it loses its quorum. */
+  /** Always true, because a leader that loses its quorum steps down. */
   @Override
   public boolean hasLiveLeader() {
     return true;
@@ -85,12 +91,12 @@ final class Leader implements Role {
     return progress;
   }
 
-  // Time.
+  // Ticks.
 
   @Override
   public void tick() {
     if (transferee != 0 && ++transferTicks >= raft.config().electionTicks()) {
-      transferee = 0; // the transfer failed, and this leader continues (R23)
+      transferee = 0; // the transfer timed out, so remain leader (R23)
     }
     if (isBlockedByDisk() && !tryTransfer()) {
       nominateSuccessor();
@@ -111,11 +117,11 @@ final class Leader implements Role {
   }
 
   /**
-   * Whether only this leader's disk hangs: it has not finished a write for two election timeouts,
-   * while a quorum of others holds more than this disk does. Such a leader could still commit
-   * through the others. But its machine applies only durable entries, so it answers neither reads
-   * nor renewals of leases. If the others depend on this member, or on the same storage, another
-   * leader would be no better, and this one stays.
+   * Whether this leader's disk alone is stalled: a write has been pending for two election
+   * timeouts, while a quorum of the other members has persisted more than this one. Such a leader
+   * could still commit through the others, but its state machine applies only locally durable
+   * entries, so it can serve neither reads nor lease renewals. If the others need this member for a
+   * quorum, or share the stalled storage, another leader would do no better, and this one stays.
    */
   private boolean isBlockedByDisk() {
     return raft.unfinishedWriteTicks() >= MAX_WRITE_TIMEOUTS * raft.config().electionTicks()
@@ -124,11 +130,11 @@ final class Leader implements Role {
   }
 
   /**
-   * Transfers leadership to the best voter. The attempt has one election timeout: during it this
-   * leader refuses proposals, and the other member receives all entries, so that none is lost
+   * Tries to transfer leadership to the most up-to-date voter for one election timeout. During that
+   * time this leader rejects proposals and sends the target all its entries, so that none is lost
    * (R23).
    *
-   * @return false when that time is over
+   * @return false once the time is up
    */
   private boolean tryTransfer() {
     int timeouts = raft.unfinishedWriteTicks() / raft.config().electionTicks();
@@ -141,7 +147,10 @@ final class Leader implements Role {
     return true;
   }
 
-  /** Check-quorum (R16): whether a quorum has sent any message since the last check. */
+  /**
+   * Check-quorum (R16): whether a quorum has sent any message since the last check. Starts a new
+   * period.
+   */
   private boolean isQuorumActive() {
     boolean active = raft.quorum().reached(this::isActive);
     progress.values().forEach(Progress::takeActive);
@@ -163,7 +172,10 @@ final class Leader implements Role {
         });
   }
 
-  /** Sends a heartbeat to each member. Each is a new round, so the next one replaces a lost one. */
+  /**
+   * Sends a round of heartbeats. Each call starts a new round, which makes up for any earlier round
+   * that was lost.
+   */
   private void sendHeartbeats(boolean withLearners) {
     long round = reads.begin(readIndex(), hasCommittedInTerm());
     progress.forEach(
@@ -182,7 +194,7 @@ final class Leader implements Role {
     Check.that(
         !message.isFromLeader(), "another leader in this leader's term (R1)", message.from());
     Progress from = progress.get(message.from());
-    if (from == null) { // the member was removed, or is not known here yet (R17)
+    if (from == null) { // The sender was removed, or is not yet known to this member (R17).
       if (message instanceof Message.Propose propose) {
         raft.refuseAll(propose);
       }
@@ -210,7 +222,7 @@ final class Leader implements Role {
 
   private void appended(Message.Appended message, Progress from) {
     if (message.matchIndex() > log.lastIndex()) {
-      return; // malformed: no member can hold an entry that was never sent (B90)
+      return; // malformed: no member can have an entry that was never sent (B90)
     }
     from.setAcceptsAnnouncements(message.acceptsAnnouncements());
     if (from.acknowledged(message.matchIndex(), log.base().index())) {
@@ -230,7 +242,7 @@ final class Leader implements Role {
 
   // Proposals.
 
-  /** Appends proposals, from the first up to one that is refused. */
+  /** Appends proposals in order, stopping at the first one that is rejected. */
   Proposed propose(List<ProposedEntry> payloads) {
     int taken = 0;
     for (ProposedEntry payload : payloads) {
@@ -243,7 +255,10 @@ final class Leader implements Role {
     return new Proposed(taken, null);
   }
 
-  /** Appends a follower's proposals. A refusal also applies to the rest, unless it is STALE. */
+  /**
+   * Appends a follower's proposals. A rejection also applies to all later proposals in the message,
+   * unless the reason is STALE.
+   */
   private void forwarded(Message.Propose message) {
     List<ProposedEntry> payloads = message.payloads();
     for (int i = 0; i < payloads.size(); i++) {
@@ -289,9 +304,10 @@ final class Leader implements Role {
   }
 
   /**
-   * One change at a time, and none before this term's first commit. Otherwise two leaders could
-   * reach configurations whose quorums do not overlap, and both could commit (the bug found in
-   * Raft's membership changes in 2015).
+   * Returns the reason to reject a configuration change, or null to allow it. Only one change may
+   * be pending, and none is allowed before this term's first commit. Otherwise two leaders could
+   * reach configurations whose quorums do not overlap, and both could commit (the Raft membership
+   * change bug that was found in 2015).
    */
   private @Nullable Refusal mayChange(@Nullable ConfigChange change) {
     if (change == null || raft.configuration().after(change) == null) {
@@ -324,8 +340,9 @@ final class Leader implements Role {
   }
 
   /**
-   * Whether a member in this term makes a quorum with this leader. Its message then confirms the
-   * leadership, and its disk completes a commit. Neither counts before this term's first commit.
+   * Whether this leader and the given member form a quorum. If so, a message that the member sent
+   * in this term confirms the leadership, and an entry that is durable on both is committed. Always
+   * false before this term's first commit.
    */
   boolean completesQuorum(long member) {
     return hasCommittedInTerm()
@@ -341,7 +358,7 @@ final class Leader implements Role {
   private void followerRead(Message.ReadIndex request, Progress from) {
     from.setAcceptsAnnouncements(request.acceptsAnnouncements());
     if (!request.acceptsAnnouncements() && announcedIndex > log.committedIndex()) {
-      return; // it will ask again, and nothing more is announced until then
+      return; // the follower will retry, and nothing more is announced in the meantime
     }
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(request.from(), request.context());
     if (completesQuorum(request.from())) {
@@ -377,8 +394,8 @@ final class Leader implements Role {
   // Leadership transfer.
 
   /**
-   * Begins a leadership transfer: refuses proposals from now on, and lets the member campaign once
-   * it has all entries (R23).
+   * Starts a leadership transfer. The leader rejects proposals from now on, and tells the target to
+   * campaign once it has all entries (R23).
    */
   void transferLeadershipTo(long memberId) {
     if (memberId == raft.memberId() || memberId == transferee) {
@@ -393,8 +410,9 @@ final class Leader implements Role {
   }
 
   /**
-   * Lets the best voter campaign at once when this leader leaves, because it was removed or its
-   * disk hangs. The cluster then need not wait for an election timeout.
+   * Tells the most up-to-date voter to campaign immediately, so that the cluster need not wait for
+   * an election timeout. Called when this leader steps down because it was removed or its disk is
+   * stalled.
    */
   void nominateSuccessor() {
     long best = bestVoter();
@@ -403,7 +421,7 @@ final class Leader implements Role {
     }
   }
 
-  /** The other voter with the longest log; 0 when there is none. */
+  /** Returns the other voter with the highest match index, or 0 if there is none. */
   private long bestVoter() {
     long best = 0;
     for (long voter : raft.configuration().voters()) {
@@ -421,22 +439,29 @@ final class Leader implements Role {
     }
   }
 
-  /** Sends a member the entries that were read from disk, or a snapshot if they are gone. */
+  /**
+   * Sends a member the entries that were read from disk, or a snapshot if they are no longer in the
+   * log.
+   */
   void logRead(LogRead read, EntryId previous, List<Entry> entries) {
     long member = read.memberId();
     Progress to = progress.get(member);
     if (to == null || !to.readEnded(read.previousIndex())) {
-      return; // it was removed, or needs other entries by now
+      return; // the member was removed, or now needs different entries
     }
     if (entries.isEmpty()) {
       needsSnapshot(member, to);
     } else {
-      // If nothing more may be in flight, the answer to an empty append shows what was lost.
+      // If the in-flight window is full, send an empty append, whose response reveals what was
+      // lost.
       send(member, to, previous, to.maySend() ? entries : List.of(), true);
     }
   }
 
-  /** First index that some other member lacks; above all indexes when there is no other one. */
+  /**
+   * Returns the lowest index that any other member is missing, or {@link Long#MAX_VALUE} if there
+   * are no other members.
+   */
   long firstLackingIndex() {
     long first = Long.MAX_VALUE;
     for (long member : raft.configuration().members()) {
@@ -455,7 +480,7 @@ final class Leader implements Role {
     }
   }
 
-  /** Whether a member receives a snapshot, or has not caught up since. */
+  /** Whether a responsive member is receiving a snapshot, or is still catching up after one. */
   boolean isSendingSnapshot() {
     for (Progress each : progress.values()) {
       if (each.needsLogAfterSnapshot()) {
@@ -465,14 +490,20 @@ final class Leader implements Role {
     return false;
   }
 
-  /** The same, but also for a member that has been silent for a while. */
+  /**
+   * Like {@link #isSendingSnapshot}, but also counts a member that has been unresponsive for a
+   * while.
+   */
   boolean hasSnapshotRecipient() {
     return progress.values().stream().anyMatch(Progress::isSnapshotRecipient);
   }
 
   // Commit and configuration.
 
-  /** Counts this leader's own entries, which count only when they are durable (R10). */
+  /**
+   * Updates this leader's own match index. Its entries count toward a commit only once they are
+   * durable (R10).
+   */
   @Override
   public void persisted() {
     Progress own = progress.get(raft.memberId());
@@ -484,7 +515,8 @@ final class Leader implements Role {
 
   private void advanceCommit() {
     long index = raft.quorum().committed(this::matchIndex);
-    // Entries of older terms are committed only through one of this term (section 5.4.2).
+    // Entries of earlier terms are committed only by committing one of this term (Raft paper,
+    // section 5.4.2).
     if (index > log.committedIndex() && log.term(index) == raft.term()) {
       Check.that(index >= firstIndex, "commits by counting below its own term (R10)", index);
       raft.commit(index);
@@ -492,14 +524,16 @@ final class Leader implements Role {
   }
 
   /**
-   * Returns the index to announce to a follower, or 0 for none. An entry that is durable on this
-   * leader and on a follower that completes a quorum is committed. Told this leader's durable
-   * index, the follower sees that itself, a round trip before a commit index could reach it (R34).
+   * Returns the index to announce to a follower, or 0 for none. An entry is committed once it is
+   * durable on this leader and on a follower that completes a quorum. Given this leader's durable
+   * index, the follower can detect that itself, one round trip before a commit index could reach it
+   * (R34).
    *
-   * <p>Nothing is announced while a configuration change is pending, because the entries behind it
-   * may need another quorum. The other two conditions are for availability, since reads wait for
-   * announced entries. With two voters, one stalled disk would block them. A member that does not
-   * accept announcements would keep waiting for an announced index that is never committed.
+   * <p>Nothing is announced while a configuration change is pending, because the entries after it
+   * may need a different quorum. The last two conditions protect availability, since reads wait for
+   * announced entries. With only two voters, one stalled disk would block reads. And a member that
+   * does not accept announcements would keep waiting for an announced index that is never
+   * committed.
    */
   private long announce(long member) {
     boolean announces =
@@ -525,7 +559,7 @@ final class Leader implements Role {
     return each == null ? 0 : each.matchIndex();
   }
 
-  /** Adjusts the members' progress to a configuration that has taken effect. */
+  /** Updates the set of tracked members after a configuration has taken effect. */
   void follow(Configuration configuration) {
     progress.keySet().removeIf(member -> !configuration.contains(member));
     for (long member : configuration.members()) {
@@ -537,12 +571,14 @@ final class Leader implements Role {
     }
   }
 
-  /** Commits again after the configuration has changed, and with it the quorum. */
+  /**
+   * Recomputes the commit index after a configuration change, which may have changed the quorum.
+   */
   void recount() {
     persisted();
   }
 
-  /** Proposes to leave a joint configuration as soon as that is allowed. */
+  /** Proposes leaving a joint configuration as soon as that is allowed. */
   private void leaveJoint() {
     boolean mayLeave = !changeIsPending() && hasCommittedInTerm();
     if (raft.configuration().isJoint() && mayLeave && transferee == 0) {
@@ -567,8 +603,8 @@ final class Leader implements Role {
 
   private void replicate(long member, Progress to) {
     while (to.maySend() && hasMoreFor(member, to)) {
-      // An append without entries needs no acknowledgement. If it is lost, the next entries or the
-      // next heartbeat carry the commit index.
+      // An empty append needs no acknowledgement unless it is a probe. If it is lost, the next
+      // append or heartbeat carries the commit index.
       sendAppend(member, to, to.state() == Progress.State.PROBE);
     }
     if (to.state() == Progress.State.REPLICATE && to.nextIndex() > log.lastIndex()) {
@@ -587,10 +623,10 @@ final class Leader implements Role {
   }
 
   /**
-   * Sends the next append, possibly an empty one. Entries that are no longer in memory are read
-   * from disk first; if the log does not have them either, the member gets a snapshot.
+   * Sends the next append, which may be empty. Entries that are no longer in memory are first read
+   * from disk. If they are not on disk either, the member is sent a snapshot.
    *
-   * @param probes whether the member must acknowledge an empty append, too
+   * @param probes whether the member must acknowledge the append even if it is empty
    */
   private void sendAppend(long member, Progress to, boolean probes) {
     long previous = to.nextIndex() - 1;
@@ -599,8 +635,8 @@ final class Leader implements Role {
         needsSnapshot(member, to);
       } else if (!to.isReading()) {
         to.reads();
-        // A probe needs one entry only, because it may be refused. Everything up to the window is
-        // applied, so no other leader can replace what is read.
+        // A probe may be rejected, so it needs only one entry. Everything before the in-memory
+        // window has been applied, so no other leader can replace what is read.
         long bytes = to.state() == Progress.State.PROBE ? 1 : raft.limits().maxMessageBytes();
         raft.readLog(new LogRead(member, raft.term(), previous, log.base().index(), bytes));
       }

@@ -1,14 +1,15 @@
 package io.mooring.raft.core;
 
 /**
- * Asks for entries that a member needs and that are no longer in memory. {@link Raft#logRead}
- * reports the result.
+ * A request to read entries from disk for a member that needs entries which are no longer in
+ * memory. The driver reports the result with {@link Raft#logRead}.
  *
- * @param memberId the member that is behind
- * @param term in which this member leads
- * @param previousIndex index of the entry before the first one to read
- * @param committedIndex last index that may be read; committed and applied here
- * @param maxBytes size at which to stop; the last entry may exceed it
+ * @param memberId the lagging member
+ * @param term the term in which this member is leader
+ * @param previousIndex the index of the entry before the first one to read
+ * @param committedIndex the last index that may be read, which is committed and applied on this
+ *     member
+ * @param maxBytes the size at which to stop; the last entry may exceed it
  */
 public record LogRead(
     long memberId, long term, long previousIndex, long committedIndex, long maxBytes) {}

@@ -3,8 +3,8 @@ package io.mooring.raft.core;
 import io.mooring.base.CheckFailedException;
 
 /**
- * Reports that a member lacks entries which it has acknowledged. Consensus relies on durable
- * storage, so this is what a disk that was set back to an older state looks like (F21).
+ * Thrown when a member is missing entries that it has acknowledged. Raft assumes durable storage,
+ * so this indicates a disk that was rolled back to an older state (F21).
  */
 public final class LostEntriesException extends CheckFailedException {
 
@@ -17,21 +17,21 @@ public final class LostEntriesException extends CheckFailedException {
     this.own = own;
   }
 
-  /** Checks a fact that fails if this member's log has lost entries. */
+  /** Asserts a condition that fails if this member's log has lost entries. */
   static void checkOwnLog(boolean condition, String message, long first, long second) {
     if (!condition) {
       throw new LostEntriesException(true, message + ": " + first + ", " + second);
     }
   }
 
-  /** Checks a fact that fails if the leader was elected by a member that had lost entries. */
+  /** Asserts a condition that fails if the leader was elected by a member that had lost entries. */
   static void checkLeader(boolean condition, String message, long index) {
     if (!condition) {
       throw new LostEntriesException(false, message + ": " + index);
     }
   }
 
-  /** Whether this member has lost the entries; otherwise it has them, and its leader does not. */
+  /** True if this member lost the entries; false if it has them and its leader does not. */
   public boolean isOwnLog() {
     return own;
   }

@@ -3,20 +3,21 @@ package io.mooring.raft.core;
 import java.util.List;
 
 /**
- * The messages between members. The network may lose, delay, duplicate or reorder them, but not
- * alter them. Byte arrays inside are immutable and shared, not copied.
+ * A Raft message between members. The network may lose, delay, duplicate or reorder messages, but
+ * not alter them. Their byte arrays are immutable, and are shared rather than copied.
  *
- * <p>A message carries the sender's term. The exceptions are a request for a pre-vote and its
- * grant: they carry the next term, which no member has entered (R15).
+ * <p>A message carries the sender's term. The exceptions are a pre-vote request and a granted
+ * pre-vote, which carry the next term without anyone having entered it (R15).
  */
 public sealed interface Message {
 
   /**
-   * Messages with a higher term are malformed: at one term per ns it takes 146 years to get here.
+   * Messages with a higher term are malformed. At one term per nanosecond, reaching it would take
+   * 146 years.
    */
   long MAX_TERM = Long.MAX_VALUE / 2;
 
-  /** The types of messages. */
+  /** The message types. */
   enum Kind {
     APPEND_ENTRIES,
     APPENDED,
@@ -33,48 +34,48 @@ public sealed interface Message {
     READ_INDEX_REPLY
   }
 
-  /** The type of this message. */
   Kind kind();
 
-  /** The member that sent it. */
+  /** The sender's member ID. */
   long from();
 
-  /** The member that it is addressed to. */
+  /** The recipient's member ID. */
   long to();
 
-  /** The sender's term, or the next one in a pre-vote. */
+  /** The sender's term, or the next term in a pre-vote. */
   long term();
 
-  /** Whether the fields are consistent; a malformed message is ignored (B90). */
+  /** Whether the fields are consistent. Malformed messages are ignored (B90). */
   default boolean isWellFormed() {
     return term() > 0;
   }
 
-  /** Whether only the leader of the term sends such a message. */
+  /** Whether only the term's leader sends this type of message. */
   default boolean isFromLeader() {
     return false;
   }
 
-  /** Whether it carries a term that the sender has not entered. */
+  /** Whether the message carries a term that the sender has not entered. */
   default boolean isPreVote() {
     return false;
   }
 
-  /** The approximate size in memory and on the network. */
+  /** The approximate size in memory and on the wire. */
   default long sizeBytes() {
     return 64;
   }
 
   /**
-   * Replicates entries of the leader. Without entries it is a probe, or brings a new commit index
-   * or announced index.
+   * Replicates the leader's entries. An append with no entries is either a probe or an update of
+   * the commit index or announced index.
    *
-   * @param previous the entry right before them in the leader's log
-   * @param entries following it without a gap
-   * @param commitIndex of the leader; may be beyond these entries
-   * @param announcedIndex entries up to here are committed as soon as they are durable on the
+   * @param previous the entry immediately before {@code entries} in the leader's log
+   * @param entries consecutive entries that follow {@code previous}
+   * @param commitIndex the leader's commit index, which may be beyond these entries
+   * @param announcedIndex entries up to this index are committed as soon as they are durable on the
    *     receiver; 0 for none. See {@link Leader#announce}
-   * @param commitOnly whether it only brings these two indexes and needs no acknowledgement
+   * @param commitOnly whether the message only updates these two indexes, and needs no
+   *     acknowledgement
    */
   record AppendEntries(
       long from,
@@ -87,12 +88,11 @@ public sealed interface Message {
       boolean commitOnly)
       implements Message {
 
-    /** Makes the list immutable. */
     public AppendEntries {
       entries = List.copyOf(entries);
     }
 
-    /** An append that must be acknowledged. */
+    /** Creates an append that announces nothing and must be acknowledged. */
     public AppendEntries(
         long from, long to, long term, EntryId previous, List<Entry> entries, long commitIndex) {
       this(from, to, term, previous, entries, commitIndex, 0, false);
@@ -108,7 +108,9 @@ public sealed interface Message {
       return true;
     }
 
-    /** The last entry that the receiver's log has in common with the leader's after this. */
+    /**
+     * The last entry known to match the leader's log once the receiver has accepted this append.
+     */
     EntryId last() {
       return entries.isEmpty() ? previous : EntryId.of(entries.get(entries.size() - 1));
     }
@@ -144,13 +146,13 @@ public sealed interface Message {
   /**
    * Acknowledges entries (R11).
    *
-   * @param matchIndex last index that is durable on the sender and equal to the leader's
+   * @param matchIndex the highest index that is durable on the sender and matches the leader's log
    * @param acceptsAnnouncements false if the sender's release ignores announced indexes
    */
   record Appended(long from, long to, long term, long matchIndex, boolean acceptsAnnouncements)
       implements Message {
 
-    /** An acknowledgement from this release. */
+    /** Creates an acknowledgement from this release, which accepts announcements. */
     public Appended(long from, long to, long term, long matchIndex) {
       this(from, to, term, matchIndex, true);
     }
@@ -167,11 +169,11 @@ public sealed interface Message {
   }
 
   /**
-   * Refuses an append because the sender's log lacks the entry before it.
+   * Rejects an append because the sender's log does not contain the preceding entry.
    *
-   * @param refusedIndex index of that missing entry
-   * @param hint the sender's last entry that may agree with the leader's log: at or below the
-   *     refused index, and of a term not above that of the missing entry
+   * @param refusedIndex the index of that missing entry
+   * @param hint the sender's last entry that may match the leader's log. Neither its index nor its
+   *     term is higher than the missing entry's
    */
   record AppendRefused(long from, long to, long term, long refusedIndex, EntryId hint)
       implements Message {
@@ -187,17 +189,17 @@ public sealed interface Message {
   }
 
   /**
-   * Shows that the leader is alive, and asks the receiver to confirm that it still follows.
+   * Shows that the leader is alive, and asks the receiver to confirm that it is still in this term.
    *
-   * @param commitIndex committed, and known to be in the receiver's log
-   * @param round rises with each heartbeat of a term and is never reused (R13)
+   * @param commitIndex an index that is committed and known to be in the receiver's log
+   * @param round increases with each round of heartbeats in a term, and is never reused (R13)
    * @param checksLagLimits false if the sender's release ignores a proposal's {@link LagLimit}
    */
   record Heartbeat(
       long from, long to, long term, long commitIndex, long round, boolean checksLagLimits)
       implements Message {
 
-    /** A heartbeat from this release. */
+    /** Creates a heartbeat from this release, which checks lag limits. */
     public Heartbeat(long from, long to, long term, long commitIndex, long round) {
       this(from, to, term, commitIndex, round, true);
     }
@@ -219,9 +221,10 @@ public sealed interface Message {
   }
 
   /**
-   * Confirms that the sender was still in the term of a heartbeat when it received it.
+   * Confirms that the sender was still in the heartbeat's term when it received the heartbeat.
    *
-   * @param round of the heartbeat; 0 if this only tells an old leader about a newer term
+   * @param round the heartbeat's round, or 0 if this message only informs an old leader of a newer
+   *     term
    */
   record HeartbeatReply(long from, long to, long term, long round) implements Message {
     @Override
@@ -233,10 +236,10 @@ public sealed interface Message {
   /**
    * Requests a vote.
    *
-   * @param last last entry of the candidate's log
-   * @param preVote whether it only asks if the receiver would vote for the sender
-   * @param inTransfer whether the leader itself wants this election, so that the receiver need not
-   *     protect that leader
+   * @param last the last entry in the candidate's log
+   * @param preVote whether this only asks if the receiver would vote for the sender
+   * @param inTransfer whether the leader requested this election, in which case the receiver need
+   *     not protect that leader
    */
   record VoteRequest(
       long from, long to, long term, EntryId last, boolean preVote, boolean inTransfer)
@@ -258,9 +261,9 @@ public sealed interface Message {
   }
 
   /**
-   * Answers a request for a vote.
+   * The response to a {@link VoteRequest}.
    *
-   * @param granted a promise, or after a pre-vote only an opinion
+   * @param granted whether the vote was granted; a vote is binding, but a pre-vote is not
    * @param committed the last entry that the sender knows to be committed; see {@link
    *     Elections#learnCommitted}
    */
@@ -272,7 +275,7 @@ public sealed interface Message {
       return Kind.VOTE_REPLY;
     }
 
-    /** A refused pre-vote carries the sender's own term, so that the pre-candidate learns it. */
+    /** A rejected pre-vote carries the sender's own term, so that the pre-candidate learns it. */
     @Override
     public boolean isPreVote() {
       return preVote && granted;
@@ -285,9 +288,9 @@ public sealed interface Message {
   }
 
   /**
-   * Asks the receiver to install a snapshot, which has been sent to it completely before.
+   * Asks the receiver to install a snapshot whose data has already been fully transferred.
    *
-   * @param metadata the entry and configuration that the snapshot stands for
+   * @param metadata the snapshot's last entry and configuration
    */
   record InstallSnapshot(long from, long to, long term, SnapshotMetadata metadata)
       implements Message {
@@ -307,7 +310,7 @@ public sealed interface Message {
     }
   }
 
-  /** Tells the new leader of a leadership transfer to campaign now. */
+  /** Tells the target of a leadership transfer to campaign immediately. */
   record TimeoutNow(long from, long to, long term) implements Message {
     @Override
     public Kind kind() {
@@ -321,16 +324,16 @@ public sealed interface Message {
   }
 
   /**
-   * Brings a follower's proposals to the leader of this term. Unlike other messages it must not
-   * arrive twice, because both copies would be written. Only refused proposals are answered.
+   * Forwards a follower's proposals to this term's leader. Unlike other messages, it must never be
+   * delivered twice, because both copies would be appended. The leader responds only if it rejects
+   * proposals.
    *
-   * @param firstNumber names the first proposal, the next number the second one, and so on; 0 when
-   *     the sender wants no answer
+   * @param firstNumber the number of the first proposal, from which the others are numbered
+   *     consecutively; 0 if the sender wants no response
    */
   record Propose(long from, long to, long term, long firstNumber, List<ProposedEntry> payloads)
       implements Message {
 
-    /** Makes the list immutable. */
     public Propose {
       payloads = List.copyOf(payloads);
     }
@@ -351,17 +354,17 @@ public sealed interface Message {
   }
 
   /**
-   * Returns proposals that the sender has not appended and never will; see {@link Raft#refuse}. It
-   * holds in every term.
+   * Reports proposals that the sender has not appended and never will. Valid regardless of the
+   * term. See {@link Raft#refuse}.
    *
-   * @param firstNumber number of the first one
-   * @param count how many, with rising numbers
+   * @param firstNumber the number of the first rejected proposal
+   * @param count how many consecutively numbered proposals were rejected
    */
   record ProposalsRefused(
       long from, long to, long term, long firstNumber, int count, Refusal refusal)
       implements Message {
 
-    /** More than any {@link Propose} brings. */
+    /** More proposals than any {@link Propose} carries. */
     private static final int MAX_COUNT = 1 << 20;
 
     @Override
@@ -384,7 +387,7 @@ public sealed interface Message {
   record ReadIndex(long from, long to, long term, long context, boolean acceptsAnnouncements)
       implements Message {
 
-    /** A request from this release. */
+    /** Creates a request from this release, which accepts announcements. */
     public ReadIndex(long from, long to, long term, long context) {
       this(from, to, term, context, true);
     }
@@ -396,7 +399,7 @@ public sealed interface Message {
   }
 
   /**
-   * Answers a {@link ReadIndex}. A follower that has another leader by then ignores it.
+   * The response to a {@link ReadIndex}. A follower ignores it if its leader has changed.
    *
    * @param leaderBacklog see {@link ReadState#leaderBacklog}
    */

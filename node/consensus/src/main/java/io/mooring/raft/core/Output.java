@@ -6,30 +6,37 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what the next {@link Ready} will contain, and tracks the work that is in progress. */
+/**
+ * Accumulates the contents of the next {@link Ready}, and tracks the work that the driver has in
+ * progress.
+ */
 final class Output {
 
   private final RaftLog log;
   private final Outbox outbox;
 
-  /** The hard state of the last append handed out; the current one may be newer. */
+  /**
+   * The hard state in the last append handed to the driver. The current hard state may be newer.
+   */
   private HardState writtenHardState;
 
-  /** What the append in flight will make durable; null for none. */
+  /** What the in-flight append will make durable, or null if no append is in flight. */
   private @Nullable Persisted inFlight;
 
-  /** The commit index of the last append handed out. */
+  /** The commit index in the last append handed to the driver. */
   private long writtenCommitIndex;
 
-  /** Age of the append in flight. */
+  /** Age of the in-flight append. */
   private int inFlightTicks;
 
-  /** The snapshot that is to be installed, and whether a {@link Ready} has contained it. */
+  /**
+   * The snapshot to install. {@code installHandedOut} is set once a {@link Ready} has included it.
+   */
   private @Nullable SnapshotMetadata installing;
 
   private boolean installHandedOut;
 
-  /** The snapshot is loaded and the log is about to restart behind it. */
+  /** Whether the snapshot is loaded and the log is about to be restarted after it. */
   private boolean frozen;
 
   private List<ReadState> reads = new ArrayList<>();
@@ -44,7 +51,7 @@ final class Output {
     this.writtenHardState = durable;
   }
 
-  /** The newest durable term and vote. */
+  /** The latest durable term and vote. */
   HardState durableHardState() {
     return outbox.durable;
   }
@@ -57,12 +64,18 @@ final class Output {
     outbox.send(message, current);
   }
 
-  /** Sends at once what depends on nothing that a crash could undo. */
+  /**
+   * Sends a rejection without waiting for the disk, because it depends on nothing that a crash
+   * could undo.
+   */
   void refuse(Message.ProposalsRefused refusal) {
     outbox.ready.add(refusal);
   }
 
-  /** The leader has refused proposals of this member. A change of roles does not alter that. */
+  /**
+   * Records that the leader rejected some of this member's proposals. The record survives role
+   * changes.
+   */
   void refused(Message.ProposalsRefused refusal) {
     refused.add(refusal);
   }
@@ -98,7 +111,7 @@ final class Output {
     frozen = false;
   }
 
-  /** Whether the log may restart: no append is in flight, and none will be handed out. */
+  /** Whether the log may be restarted: no append is in flight, and none will be handed out. */
   boolean isAtRest() {
     return frozen && inFlight == null;
   }
@@ -107,12 +120,14 @@ final class Output {
     inFlightTicks += inFlight == null ? 0 : 1;
   }
 
-  /** Ticks since the append in flight was handed out; 0 when there is none. */
+  /** Ticks since the in-flight append was handed out, or 0 if there is none. */
   int inFlightTicks() {
     return inFlightTicks;
   }
 
-  /** Drops what belongs to the previous role: no read is answered across a leader change (R13). */
+  /**
+   * Discards the previous role's output, so that no read is confirmed across a leader change (R13).
+   */
   void roleChanged() {
     reads = new ArrayList<>();
     snapshotRecipients = new ArrayList<>();
@@ -132,9 +147,9 @@ final class Output {
   Ready take(HardState hardState, SoftState softState) {
     boolean install = installing != null && !installHandedOut;
     installHandedOut |= install;
-    // The log is written while a snapshot is loaded, which may take minutes: without a durable term
-    // and vote this member could not help to elect a leader. Only the restart of the log needs it
-    // at rest. The machine, however, gets nothing until the snapshot is installed.
+    // Keep writing the log while a snapshot loads, which may take minutes: without a durable term
+    // and vote, this member could not help elect a leader. Appends pause only for the log restart.
+    // The state machine, however, gets no entries until the snapshot is installed.
     Append append = inFlight == null && !frozen ? nextAppend(hardState) : null;
     List<Entry> committed = installing == null ? log.takeCommitted() : List.of();
     List<ReadState> confirmed = reads.isEmpty() ? List.of() : reads;
@@ -169,33 +184,34 @@ final class Output {
     writtenHardState = hardState;
     List<Entry> entries = log.takeUnwritten();
     inFlight = new Persisted(hardState, log.lastTaken());
-    // The recorded commit index never exceeds the entries on disk, because a group is there as a
-    // whole or not at all. It must not be lower than that either (R18): a member with two changes
-    // of the configuration on disk must find there that the first is committed, as the leader knew
-    // when it proposed the second. After a restart without that knowledge it would campaign with
-    // the configuration before both changes, whose quorums need not overlap with those after them.
+    // The recorded commit index never exceeds the entries on disk, because a group is written
+    // atomically. It must not be any lower than this either (R18). A member with two configuration
+    // changes on disk must also have recorded that the first is committed, which the leader knew
+    // when it proposed the second. If it restarted without that knowledge, it would campaign with
+    // the configuration from before both changes, whose quorums might not overlap with those after
+    // them.
     long commitIndex = Math.min(log.committedIndex(), log.lastTaken().index());
     writtenCommitIndex = commitIndex;
     return new Append(hardStateChanged ? hardState : null, entries, commitIndex, inFlight);
   }
 
   /**
-   * Outgoing messages. Those that depend on a term or vote wait until it is durable: after a crash
-   * this member would not know it any more, and might vote again in that term (R2, R3).
+   * Outgoing messages. A message that depends on a term or vote waits until that is durable.
+   * Otherwise a crash could make this member forget it, and vote again in the same term (R2, R3).
    *
-   * <p>Pre-votes never wait, since their term was not entered. Acknowledgements of entries need no
-   * check here: {@link Follower} sends them only for durable entries.
+   * <p>Pre-votes never wait, because they enter no term. Acknowledgements need no further check
+   * here, because {@link Follower} sends them only for durable entries.
    */
   private static final class Outbox {
 
-    /** When the disk hangs, the oldest messages above this number are dropped. */
+    /** If the disk stalls, the oldest waiting messages are dropped beyond this limit. */
     private static final int MAX_WAITING = 4_096;
 
     private List<Message> ready = new ArrayList<>();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private HardState durable;
 
-    /** A message, and the hard state that must be durable before it leaves. */
+    /** A message, and the hard state that must be durable before it is sent. */
     private record Waiting(Message message, HardState hardState) {}
 
     Outbox(HardState durable) {
@@ -218,7 +234,10 @@ final class Output {
       waiting.add(new Waiting(message, current));
     }
 
-    /** Releases the messages that waited for this hard state, and drops those of older terms. */
+    /**
+     * Releases the messages that were waiting for this hard state, and drops those from older
+     * terms.
+     */
     void persisted(HardState hardState, HardState current) {
       Check.that(hardState.term() >= durable.term(), "durable term fell (R2)", hardState.term());
       durable = hardState;

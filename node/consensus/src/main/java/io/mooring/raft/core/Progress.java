@@ -5,16 +5,17 @@ import java.util.ArrayDeque;
 import java.util.Locale;
 
 /**
- * A leader's knowledge of one member's log, and the state that decides what it sends there.
+ * What the leader knows about one member's log, and the state that determines what it sends to that
+ * member.
  *
  * <pre>
  *   from        on                                        to
- *   start                                                 PROBE       the logs are not compared yet
- *   PROBE       an acknowledgement                        REPLICATE   the logs agree: send ahead
- *   REPLICATE   a refusal, or reported unreachable        PROBE       something was lost
- *   any         the log does not have its next entry      SNAPSHOT    send nothing but a snapshot
- *   SNAPSHOT    acknowledged up to the log window         REPLICATE
- *   SNAPSHOT    sending the snapshot has ended            PROBE
+ *   start                                                 PROBE       the match point is unknown
+ *   PROBE       an acknowledgement                        REPLICATE   the logs match: pipeline
+ *   REPLICATE   a rejection, or reported unreachable      PROBE       messages were lost
+ *   any         its next entry is no longer in the log    SNAPSHOT    send only a snapshot
+ *   SNAPSHOT    acknowledged up to the in-memory window   REPLICATE
+ *   SNAPSHOT    the snapshot transfer has finished        PROBE
  *
  *   match &lt; next;  PROBE has one append in flight;  in REPLICATE next runs ahead of match
  * </pre>
@@ -26,33 +27,48 @@ final class Progress {
   private long matchIndex;
   private long nextIndex;
 
-  /** In PROBE: the append is in flight, neither answered nor given up. */
+  /** In PROBE, whether an append is in flight and has been neither answered nor presumed lost. */
   private boolean probeInFlight;
 
-  /** Index of the entry before those that are being read from disk; {@link #NO_READ} for none. */
+  /** Index of the entry before those being read from disk, or {@link #NO_READ}. */
   private long readsBehind = NO_READ;
 
   private static final long NO_READ = -1;
 
-  /** How far the next probe before the log window goes back. */
+  /**
+   * How many entries the next probe backs off, once probing goes past the start of the in-memory
+   * window.
+   */
   private long stepBack = 1;
 
-  /** Highest index that the member can commit once everything sent has arrived and is durable. */
+  /**
+   * The highest index that the member can commit once everything sent so far has arrived and is
+   * durable.
+   */
   private long commitSent;
 
   /** False only if the member's last acknowledgement or read request said so. */
   private boolean acceptsAnnouncements = true;
 
-  /** The member was sent a snapshot, and since then has neither caught up nor gone silent. */
+  /**
+   * Whether the member was sent a snapshot, and has since neither caught up nor become
+   * unresponsive.
+   */
   private boolean needsLogAfterSnapshot;
 
-  /** Quorum checks that a silent member may miss before the leader stops retaining log for it. */
+  /**
+   * Number of quorum checks that an unresponsive snapshot recipient may miss before the leader
+   * stops retaining the log for it.
+   */
   private static final int PATIENCE_CHECKS = 60;
 
-  /** What is left of {@link #PATIENCE_CHECKS}; 0 unless the member catches up after a snapshot. */
+  /**
+   * Counts down from {@link #PATIENCE_CHECKS}. It is 0 unless the member is catching up after a
+   * snapshot.
+   */
   private int patienceChecks;
 
-  /** The last snapshot for this member holds at least the entries up to here. */
+  /** The last snapshot for this member covers at least the entries up to this index. */
   private long snapshotIndex;
 
   /** Whether a message has arrived since the last quorum check (R16). */
@@ -61,7 +77,7 @@ final class Progress {
   private boolean activeSinceHeartbeat;
   private long matchAtHeartbeat;
 
-  /** How a leader sends to a member. */
+  /** How the leader sends entries to a member. */
   enum State {
     PROBE,
     REPLICATE,
@@ -69,9 +85,9 @@ final class Progress {
   }
 
   /**
-   * Begins with the assumption that the member has the same log as the leader.
+   * Starts by assuming that the member's log matches the leader's.
    *
-   * @param active true for a new member: it counts as active until the next quorum check
+   * @param active true for a new member, which counts as active until the next quorum check
    */
   Progress(RaftLimits limits, long nextIndex, boolean active) {
     this.inflight = new Inflight(limits);
@@ -79,12 +95,12 @@ final class Progress {
     this.active = active;
   }
 
-  /** Highest index known to be durable on that member and equal to the leader's (R10). */
+  /** The highest index known to be durable on the member and to match the leader's log (R10). */
   long matchIndex() {
     return matchIndex;
   }
 
-  /** First index that has not been sent. */
+  /** The first index that has not been sent. */
   long nextIndex() {
     return nextIndex;
   }
@@ -105,7 +121,7 @@ final class Progress {
     acceptsAnnouncements = accepts;
   }
 
-  /** For the leader itself: its own disk holds everything up to an index. */
+  /** For the leader's own progress: records that its log is durable up to {@code index}. */
   void persistedHere(long index) {
     Check.that(index >= matchIndex, "match index fell (R9)", index, matchIndex);
     matchIndex = index;
@@ -123,7 +139,11 @@ final class Progress {
     };
   }
 
-  /** Records a sent append, and the higher of its commit index and its announced index. */
+  /**
+   * Records a sent append.
+   *
+   * @param commitIndex the higher of the append's commit index and its announced index
+   */
   void sent(long lastIndex, long sizeBytes, long commitIndex) {
     Check.that(state != State.SNAPSHOT, "sent to a member that waits for a snapshot", lastIndex);
     commitSent = Math.max(commitSent, Math.min(commitIndex, lastIndex));
@@ -135,7 +155,7 @@ final class Progress {
     }
   }
 
-  /** The member's next entries are being read from disk. */
+  /** Records that the member's next entries are being read from disk. */
   void reads() {
     readsBehind = nextIndex - 1;
   }
@@ -144,7 +164,7 @@ final class Progress {
     return readsBehind == nextIndex - 1;
   }
 
-  /** Ends a read; returns whether its entries are still the next ones. */
+  /** Completes a disk read, and returns whether its entries are still the ones to send next. */
   boolean readEnded(long previousIndex) {
     if (!isReading() || previousIndex != readsBehind) {
       return false;
@@ -154,9 +174,9 @@ final class Progress {
   }
 
   /**
-   * The log does not have the member's next entry, so a snapshot is sent instead.
+   * Switches to sending a snapshot, because the member's next entry is no longer in the log.
    *
-   * @param appliedIndex of the leader now; the snapshot is taken later
+   * @param appliedIndex the leader's current applied index; the snapshot is taken later
    */
   void needsSnapshot(long appliedIndex) {
     become(State.SNAPSHOT);
@@ -165,30 +185,30 @@ final class Progress {
     snapshotIndex = appliedIndex;
   }
 
-  /** First index that the member has neither acknowledged nor is going to get with a snapshot. */
+  /** The first index that the member has not acknowledged and will not receive in a snapshot. */
   long firstLackingIndex() {
     return Math.max(matchIndex, snapshotIndex) + 1;
   }
 
   // Receiving.
 
-  /** Any message has arrived from the member. */
+  /** Records that a message of any type has arrived from the member. */
   void messageReceived() {
     active = true;
     activeSinceHeartbeat = true;
   }
 
   /**
-   * The member's disk holds everything up to an index.
+   * Records that the member's log is durable up to {@code index}.
    *
-   * @param windowBase last index that is no longer in memory
-   * @return whether the match index has risen
+   * @param windowBase the last index that is no longer in memory
+   * @return whether the match index advanced
    */
   boolean acknowledged(long index, long windowBase) {
     boolean risen = index > matchIndex;
     matchIndex = Math.max(matchIndex, index);
     inflight.freeUpTo(index);
-    // Even an acknowledgement of an old index shows that the logs agree there.
+    // Even an acknowledgement of an old index shows that the logs match up to that index.
     if (state == State.PROBE || (state == State.SNAPSHOT && matchIndex >= windowBase)) {
       become(State.REPLICATE);
     }
@@ -197,12 +217,12 @@ final class Progress {
   }
 
   /**
-   * The member's log lacks the entry before an append.
+   * Handles a rejected append, whose preceding entry is missing from the member's log.
    *
-   * @param refusedIndex that entry's index
-   * @param agreesAt the last index at which the logs may agree
-   * @param windowBase last index that is no longer in memory
-   * @return whether the refusal answers a recent append; an older one is ignored
+   * @param refusedIndex the index of that entry
+   * @param agreesAt the last index at which the logs may match
+   * @param windowBase the last index that is no longer in memory
+   * @return false if the rejection was for an outdated append, and was ignored
    */
   boolean refused(long refusedIndex, long agreesAt, long windowBase) {
     boolean current =
@@ -215,15 +235,15 @@ final class Progress {
       return false;
     }
     become(State.PROBE);
-    // Before the window the terms are unknown here, and each probe reads from disk: the steps
-    // double.
+    // Before the in-memory window the terms are unknown and each probe needs a disk read, so back
+    // off exponentially.
     long step = agreesAt < windowBase ? stepBack : 1;
     stepBack = agreesAt < windowBase ? 2 * stepBack : 1;
     nextIndex = Math.max(matchIndex, Math.min(agreesAt, refusedIndex - step)) + 1;
     return true;
   }
 
-  /** Messages in flight are probably lost. */
+  /** Falls back to probing, because in-flight messages were probably lost. */
   void unreachable() {
     if (state == State.REPLICATE) {
       become(State.PROBE);
@@ -231,35 +251,34 @@ final class Progress {
   }
 
   /**
-   * Sending the snapshot has ended, successfully or not. The next probe shows what the member
-   * holds. It begins at the log window, not at the last match:
+   * Records that the snapshot transfer has finished, successfully or not. The next probe reveals
+   * what the member has. It starts at the in-memory window rather than at the last match index:
    *
    * <ul>
-   *   <li>A member that installed the snapshot agrees there, even if its acknowledgement was lost
-   *       or is still on its way. A probe at the last match would find those entries gone from
+   *   <li>A member that installed the snapshot matches there, even if its acknowledgement was lost
+   *       or is still in flight. A probe at the last match index would find those entries gone from
    *       memory, and send the snapshot a second time.
-   *   <li>A member that did not install it refuses, and is sent another one.
+   *   <li>A member that did not install it rejects the probe, and is sent another snapshot.
    * </ul>
    *
-   * @param windowBase last index that is no longer in memory
+   * @param windowBase the last index that is no longer in memory
    */
   void snapshotSent(long windowBase) {
     if (state == State.SNAPSHOT) {
       become(State.PROBE);
       nextIndex = Math.max(matchIndex, windowBase) + 1;
-      // The probe waits for the next heartbeat, so that a failing snapshot is not retried in a
-      // loop.
+      // Delay the probe until the next heartbeat, so that a failing snapshot is not retried in a
+      // tight loop.
       probeInFlight = true;
     }
   }
 
-  // Time.
+  // Ticks.
 
   /**
-   * A heartbeat interval has passed. If an append was lost, its acknowledgement does not come.
+   * Called once per heartbeat interval to detect lost appends, which are never acknowledged.
    *
-   * @return whether to send an append now, even an empty one, whose answer shows what the member
-   *     has
+   * @return whether to send an append now, even an empty one, to find out what the member has
    */
   boolean heartbeat() {
     boolean wasActive = activeSinceHeartbeat;
@@ -280,32 +299,35 @@ final class Progress {
   }
 
   /**
-   * Whether the leader must keep the entries behind a snapshot for this member, so that it can
-   * catch up without another one.
+   * Whether the leader must keep the entries after this member's snapshot in memory, so that the
+   * member can catch up without another snapshot.
    */
   boolean needsLogAfterSnapshot() {
     return needsLogAfterSnapshot;
   }
 
   /**
-   * Whether the leader must keep these entries on its disk. Space there is cheap compared with
-   * another snapshot, so this outlasts a pause or a restart of the member.
+   * Whether the leader must keep the entries after this member's snapshot on disk. Disk space is
+   * cheap compared with another snapshot, so this outlasts a pause or restart of the member.
    */
   boolean isSnapshotRecipient() {
     return state == State.SNAPSHOT || patienceChecks > 0;
   }
 
-  /** Everything in the log has been sent. */
+  /** Records that the whole log has been sent. */
   void caughtUp() {
     patienceChecks = 0;
     needsLogAfterSnapshot = false;
   }
 
-  /** Ends a period between two quorum checks; returns whether a message arrived in it. */
+  /**
+   * Resets the activity flag at a quorum check, and returns whether a message arrived since the
+   * previous check.
+   */
   boolean takeActive() {
     boolean was = active;
     active = false;
-    // A member that answers again may resume its snapshot.
+    // A member that becomes responsive again may resume its snapshot.
     needsLogAfterSnapshot = was && (needsLogAfterSnapshot || state == State.SNAPSHOT);
     if (isSnapshotRecipient()) {
       patienceChecks = was || state == State.SNAPSHOT ? PATIENCE_CHECKS : patienceChecks - 1;
@@ -323,7 +345,7 @@ final class Progress {
     probeInFlight = false;
     readsBehind = NO_READ;
     nextIndex = matchIndex + 1;
-    // Appends in flight may be lost, so the commit index is sent again.
+    // In-flight appends may have been lost, so resend the commit index.
     commitSent = 0;
     Check.that(nextIndex > matchIndex, "next index at or below the match (R9)", nextIndex);
   }
@@ -339,7 +361,7 @@ final class Progress {
   }
 
   /**
-   * Appends that were sent and not acknowledged, bounded in bytes and in messages (R28). An
+   * Appends that have been sent but not acknowledged, bounded by size and by count (R28). An
    * acknowledgement frees all appends up to its index.
    */
   private static final class Inflight {
@@ -354,7 +376,7 @@ final class Progress {
       this.limits = limits;
     }
 
-    /** Whether nothing more may be sent. A single append may exceed the bound in bytes. */
+    /** Whether nothing more may be sent. A single append may exceed the byte limit. */
     boolean isFull() {
       return sent.size() >= limits.maxInflightMessages() || bytes >= limits.maxInflightBytes();
     }

@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of proposing a list of commands.
  *
- * @param taken how many, from the first, were appended here or sent to the leader
- * @param refusal why the rest was refused; null when all were taken
+ * @param taken how many commands, from the start of the list, were appended or forwarded to the
+ *     leader
+ * @param refusal why the rest were rejected, or null if all were accepted
  */
 public record Proposed(int taken, @Nullable Refusal refusal) {}

@@ -7,8 +7,8 @@ import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides whether enough voters agree: a majority of the voters, and while the configuration is
- * joint also a majority of the outgoing voters. Learners never count (R10, R22). Immutable.
+ * Decides whether enough voters agree: a majority of the voters and, in a joint configuration, also
+ * a majority of the outgoing voters. Learners never count (R10, R22). Immutable.
  */
 final class Quorum {
 
@@ -28,7 +28,7 @@ final class Quorum {
     this.outgoing = array(configuration.outgoing());
   }
 
-  /** The highest index that a quorum has reached, given the index of each voter. */
+  /** Returns the highest index that a quorum has reached, given each voter's match index. */
   long committed(LongUnaryOperator matchOf) {
     long index = committed(voters, matchOf);
     return outgoing.length == 0 ? index : Math.min(index, committed(outgoing, matchOf));
@@ -39,7 +39,7 @@ final class Quorum {
     return reached(voters, agrees) && (outgoing.length == 0 || reached(outgoing, agrees));
   }
 
-  /** The result of a vote, given the answers so far. */
+  /** Returns the result of a vote, given the responses so far. */
   Tally tally(LongPredicate granted, LongPredicate refused) {
     if (reached(granted)) {
       return Tally.WON;
@@ -53,7 +53,8 @@ final class Quorum {
       matches[i] = matchOf.applyAsLong(members[i]);
     }
     Arrays.sort(matches);
-    // In ascending order, the voters from here on are a majority and have at least this index.
+    // The array is ascending, so the voters from this position on are a majority and all have at
+    // least this index.
     return matches[members.length - majority(members)];
   }
 

@@ -7,30 +7,32 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consensus core of one member. Inputs are method calls, the output is one {@link Ready} a
- * turn. Single-threaded and deterministic: time comes as ticks, randomness from a seeded source.
+ * One member's Raft state machine. Its inputs are method calls, and its output is one {@link Ready}
+ * per turn. It is single-threaded and deterministic: time arrives as ticks, and randomness comes
+ * from a seeded source.
  *
- * <p>All changes of role are made by the {@code become…} methods below:
+ * <p>The {@code become…} methods below make all role transitions:
  *
  * <pre>
  *   from           on                                    to             term   effect
  *   start          construction                          follower       –
- *   follower       election timeout, campaign()          pre-candidate  –      asks for pre-votes
- *   follower       its leader seems down                 pre-candidate  –      asks for pre-votes
- *   pre-candidate  a quorum would vote for it            candidate      + 1    vote for itself
- *   follower       leadership is transferred to it       candidate      + 1    vote for itself
- *   candidate      durable votes of a quorum             leader         –      the empty entry
- *   (pre-)cand.    a quorum refuses, election timeout    follower       –      and campaigns again
- *   (pre-)cand.    a message of its term's leader        follower       –
+ *   follower       election timeout, campaign()          pre-candidate  –      requests pre-votes
+ *   follower       its leader seems down                 pre-candidate  –      requests pre-votes
+ *   pre-candidate  a quorum would vote for it            candidate      + 1    votes for itself
+ *   follower       leadership is transferred to it       candidate      + 1    votes for itself
+ *   candidate      durable votes from a quorum           leader         –      appends empty entry
+ *   (pre-)cand.    a quorum rejects it                   follower       –
+ *   (pre-)cand.    election timeout                      follower       –      campaigns again
+ *   (pre-)cand.    a message from its term's leader      follower       –
  *   leader         no quorum active for a timeout        follower       –
- *   leader         only its own disk hangs               follower       –
+ *   leader         only its own disk is stalled          follower       –
  *   leader         its removal was applied               follower       –
- *   any            a message of a newer term             follower       =      no vote yet
+ *   any            a message from a newer term           follower       newer  clears its vote
  * </pre>
  *
- * <p>A member's own vote, and a leader's own match index, count only after {@link #persisted}, so
- * that no election and no commit depends on something that a crash could undo. A configuration
- * change takes effect when it is applied.
+ * <p>A member's own vote and a leader's own match index count only after {@link #persisted}, so
+ * that no election or commit depends on anything that a crash could undo. A configuration change
+ * takes effect when it is applied.
  */
 public final class Raft {
 
@@ -45,13 +47,16 @@ public final class Raft {
 
   private long lastReadContext;
 
-  /** Index of the entry before the oldest one on disk; above all others while that is unknown. */
+  /**
+   * Index of the entry before the oldest one on disk, or {@link Long#MAX_VALUE} while that is
+   * unknown.
+   */
   private long logBaseIndex = Long.MAX_VALUE;
 
   /**
-   * Creates a member from the state on its disk.
+   * Creates the core from a member's durable state.
    *
-   * @param random for election timeouts; seeded differently on each member
+   * @param random the source of election timeouts; must be seeded differently on each member
    */
   public Raft(RaftConfig config, RaftStart start, RandomGenerator random) {
     this.config = config;
@@ -72,16 +77,16 @@ public final class Raft {
 
   // Inputs.
 
-  /** One tick has passed. {@link RaftConfig} counts heartbeats and election timeouts in ticks. */
+  /**
+   * Advances time by one tick, the unit in which {@link RaftConfig} measures heartbeat intervals
+   * and election timeouts.
+   */
   public void tick() {
     output.tick();
     role.tick();
   }
 
-  /**
-   * Takes a message of another member. A message that is malformed or addressed to another member
-   * is ignored.
-   */
+  /** Handles a message from another member. Malformed and misaddressed messages are ignored. */
   public void step(Message message) {
     if (message.to() != config.memberId()
         || message.from() == config.memberId()
@@ -112,7 +117,10 @@ public final class Raft {
     role.step(message);
   }
 
-  /** Starts an election now, if this member may. The only voter need not wait for a timeout. */
+  /**
+   * Starts an election immediately if this member is allowed to, which saves a sole voter from
+   * waiting for a timeout.
+   */
   public void campaign() {
     if (!mayCampaign()) {
       return;
@@ -125,12 +133,15 @@ public final class Raft {
   }
 
   /**
-   * Appends commands to the log of this leader, or sends them to the leader once, without retries.
-   * If that leader refuses some of them, a {@link Ready} names them by their numbers.
+   * Appends commands to the log if this member is the leader, and otherwise forwards them to the
+   * leader once, without retries. If that leader rejects some of them, a later {@link Ready}
+   * identifies them by number.
    *
-   * @param firstNumber number of the first command, above 0; the others have the next ones. They
-   *     begin at random after each restart, so that a late answer to a former process matches none
-   * @return how many were taken, from the first, and why the next one was refused
+   * @param firstNumber the positive number of the first command, from which the others are numbered
+   *     consecutively. Numbering starts at a random value after each restart, so that a late
+   *     response to a previous process matches nothing
+   * @return how many commands were accepted, from the start of the list, and why the next was
+   *     rejected
    */
   public Proposed propose(long firstNumber, List<ProposedEntry> payloads) {
     return role instanceof Leader leader
@@ -139,10 +150,10 @@ public final class Raft {
   }
 
   /**
-   * Proposes a change of the configuration, or sends it to the leader once, without retries.
+   * Proposes a configuration change, or forwards it to the leader once, without retries.
    *
    * @param number as for {@link #propose}
-   * @return null when it was taken
+   * @return null if the proposal was accepted
    */
   public @Nullable Refusal proposeConfChange(long number, ConfigChange change) {
     return propose(number, List.of(new ProposedEntry(Entry.Kind.CONFIG, change.encode())))
@@ -150,13 +161,13 @@ public final class Raft {
   }
 
   /**
-   * Requests the lowest index at which a read is linearizable. The answer comes in a {@link Ready}.
-   * It may never come, because a message was lost or the leader changed; the caller then repeats
-   * the request with a new context.
+   * Requests the lowest index at which a read is linearizable. The result arrives in a later {@link
+   * Ready}. It may never arrive if a message is lost or the leader changes, in which case the
+   * caller retries with a new context.
    *
-   * @param context identifies the request. It rises from call to call, from a random start after
-   *     each restart, so that a late answer to another request never matches
-   * @return null when the request was taken
+   * @param context identifies the request. It must increase with each call, starting at a random
+   *     value after each restart, so that a late response to another request never matches
+   * @return null if the request was accepted
    */
   public @Nullable Refusal readIndex(long context) {
     Check.that(context > lastReadContext, "context used before (R13)", context, lastReadContext);
@@ -172,11 +183,11 @@ public final class Raft {
   }
 
   /**
-   * Transfers leadership to another voter. The transfer has succeeded when the soft state names
-   * that leader, and failed when an election timeout passes before. A transfer to itself does
-   * nothing.
+   * Starts transferring leadership to another voter. The transfer has succeeded once the soft state
+   * names the new leader, and has failed if an election timeout passes first. A transfer to this
+   * member does nothing.
    *
-   * @return null when the transfer has begun
+   * @return null if the transfer has started
    */
   public @Nullable Refusal transferLeadership(long memberId) {
     if (!(role instanceof Leader leader)) {
@@ -197,12 +208,13 @@ public final class Raft {
   }
 
   /**
-   * Reports signs that the process of a member has ended. If it is the leader, this member does not
-   * wait for its election timeout and asks for pre-votes at once.
+   * Reports that a member's process appears to have exited. If that member is the leader, this
+   * member requests pre-votes immediately instead of waiting for its election timeout.
    *
-   * <p>The signs may be wrong, and a leader that is alive must lose nothing by them. Therefore this
-   * changes no term. The others ignore the request unless they have the same signs, or have waited
-   * for an election timeout; and the next message of the leader makes this member follow again.
+   * <p>The report may be wrong, and must not harm a leader that is alive, so it never changes the
+   * term. The other members ignore the pre-vote request unless they also suspect the leader or
+   * their election timeout has passed, and the leader's next message turns this member back into a
+   * follower.
    */
   public void reportSeemsDown(long memberId) {
     if (role instanceof Follower follower && follower.leaderId() == memberId && memberId != 0) {
@@ -214,8 +226,8 @@ public final class Raft {
   }
 
   /**
-   * Reports the end of a snapshot that a {@link Ready} asked for, whether it was installed or not.
-   * The leader then probes the member, whose answer shows what it holds.
+   * Reports that a snapshot transfer requested by a {@link Ready} has finished, whether or not the
+   * snapshot was installed. The leader then probes the member to find out what it has.
    */
   public void reportSnapshot(long memberId) {
     if (role instanceof Leader leader) {
@@ -224,10 +236,10 @@ public final class Raft {
   }
 
   /**
-   * Reports how far the log on disk reaches back. Without this report a leader sends a snapshot to
-   * each member that needs entries which are no longer in memory.
+   * Reports where the on-disk log begins. Until this is called, a leader sends a snapshot to any
+   * member that needs entries which are no longer in memory.
    *
-   * @param previousIndex index of the entry before the oldest one
+   * @param previousIndex the index of the entry before the oldest one on disk
    */
   public void logBegins(long previousIndex) {
     logBaseIndex = previousIndex;
@@ -236,8 +248,8 @@ public final class Raft {
   /**
    * Reports the result of a {@link LogRead}.
    *
-   * @param previous the entry before the first one
-   * @param entries what was read; empty when the log no longer has it
+   * @param previous the entry before the first one read
+   * @param entries the entries read, or an empty list if they are no longer in the log
    */
   public void logRead(LogRead read, EntryId previous, List<Entry> entries) {
     if (role instanceof Leader leader && read.term() == hardState.term()) {
@@ -245,13 +257,13 @@ public final class Raft {
     }
   }
 
-  /** Reports that the append in flight is durable. */
+  /** Reports that the in-flight append is durable. */
   public void persisted(Persisted durable) {
     output.persisted(durable, hardState);
     role.persisted();
   }
 
-  /** Reports that the machine has applied everything up to an index. */
+  /** Reports that the state machine has applied all entries up to {@code index}. */
   public void applied(long index) {
     log.applied(index, retainedBytes());
     if (role instanceof Follower follower) {
@@ -274,11 +286,12 @@ public final class Raft {
   }
 
   /**
-   * Reports that the machine has applied a configuration change, or refused it. Called before
-   * {@link #applied} of its index.
+   * Reports that the state machine has applied or rejected a configuration change. Must be called
+   * before {@link #applied} for that index.
    *
-   * @param accepted whether it takes effect; the machines of all members decide alike
-   * @return the configuration in force
+   * @param accepted whether the change takes effect; every member's state machine decides the same
+   *     way
+   * @return the resulting configuration
    */
   public Configuration applyConfigChange(long index, boolean accepted) {
     ConfigChange change =
@@ -286,21 +299,23 @@ public final class Raft {
     Check.that(accepted || !change.isLeave(), "a joint configuration must be left (R19)", index);
     log.configApplied(index);
     Configuration next = accepted ? configuration.after(change) : configuration;
-    // A change that no longer fits the configuration has no effect, on every member alike.
+    // A change that is no longer valid for the current configuration is a no-op on every member.
     reconfigure(next == null ? configuration : next);
     return configuration;
   }
 
   /**
    * Reports that the snapshot is loaded and about to replace the live state. No append is handed
-   * out until {@link #installed}, so that the log can restart once the append in flight has ended.
+   * out until {@link #installed}, so that the log can be restarted once the in-flight append has
+   * completed.
    */
   public void loaded(SnapshotMetadata snapshot) {
     output.freeze(snapshot);
   }
 
   /**
-   * Reports that the snapshot is the machine's durable state, and that the log begins behind it.
+   * Reports that the snapshot is now the state machine's durable state, and that the log starts
+   * after it.
    */
   public void installed(SnapshotMetadata snapshot) {
     EntryId last = snapshot.last();
@@ -317,15 +332,15 @@ public final class Raft {
     }
   }
 
-  /** Reports that the snapshot could not be loaded; the state of this member is unchanged. */
+  /** Reports that the snapshot could not be loaded. This member's state is unchanged. */
   public void installFailed(SnapshotMetadata snapshot) {
     output.endInstall(snapshot);
   }
 
   /**
-   * Sends proposals to the leader, in messages of bounded size. Each member learns the outcome of
+   * Forwards proposals to the leader in messages of bounded size. A member learns the outcome of
    * its proposals when it applies them. Stops at the first proposal that is too large for any
-   * leader, or has a limit that this leader might ignore.
+   * leader, or has a {@link LagLimit} that this leader might ignore.
    */
   private Proposed forward(long firstNumber, List<ProposedEntry> payloads) {
     if (role.leaderId() == 0) {
@@ -363,21 +378,22 @@ public final class Raft {
   }
 
   /**
-   * Tells a member which of its proposals this one has not appended, so that it can propose them
-   * again. It must be certain that nothing can append them later, or they would be written twice:
+   * Tells the sender which of its proposals this member did not append, so that it can propose them
+   * again. That is safe only if nothing can append them later, or they would be written twice. Two
+   * facts guarantee it:
    *
    * <ul>
-   *   <li>A proposal is sent once, to one member, which takes or refuses it here and now.
-   *   <li>What this member refuses leaves no trace here. The answer therefore does not wait for the
-   *       disk, and a crash cannot undo it.
+   *   <li>A proposal is sent once, to one member, which accepts or rejects it immediately.
+   *   <li>A rejected proposal leaves no trace on this member. The response therefore need not wait
+   *       for the disk, and a crash cannot undo it.
    * </ul>
    *
-   * <p>A proposal that is lost on the way gets no answer.
+   * <p>A proposal that is lost in transit gets no response.
    *
-   * @param first position of the first refused proposal in the message
+   * @param first the position of the first rejected proposal in the message
    */
   void refuse(Message.Propose propose, int first, int count, Refusal refusal) {
-    long durableTerm = durableHardState().term(); // any term will do, but it must be a stored one
+    long durableTerm = durableHardState().term(); // any term will do, as long as it is durable
     if (propose.firstNumber() > 0 && count > 0 && durableTerm > 0) {
       output.refuse(
           new Message.ProposalsRefused(
@@ -390,14 +406,17 @@ public final class Raft {
     }
   }
 
-  /** Refuses a whole message, because this member is not the leader that its sender needs. */
+  /**
+   * Rejects every proposal in a message, because this member is not the leader that the sender
+   * addressed.
+   */
   void refuseAll(Message.Propose propose) {
     refuse(propose, 0, propose.payloads().size(), Refusal.NOT_LEADER);
   }
 
   // Output.
 
-  /** Ends a turn and returns the work for the driver. */
+  /** Finishes the turn and returns the work for the driver. */
   public Ready ready() {
     role.endTurn();
     return output.take(hardState, softState());
@@ -405,77 +424,80 @@ public final class Raft {
 
   // State, for the driver's status and for tests.
 
-  /** Role, term and leader now. */
+  /** The current role, term and leader. */
   public SoftState softState() {
     return new SoftState(role.kind(), hardState.term(), role.leaderId());
   }
 
-  /** Term and vote now, possibly not durable yet. */
+  /** The current term and vote, which may not be durable yet. */
   public HardState hardState() {
     return hardState;
   }
 
-  /** The configuration in force here, by the last change that was applied. */
+  /** The current configuration, as of the last applied change. */
   public Configuration configuration() {
     return configuration;
   }
 
-  /** Last index of the log in memory. */
+  /** The last index in the in-memory log. */
   public long lastIndex() {
     return log.lastIndex();
   }
 
-  /** Last index that is durable here. */
+  /** The last index that is durable on this member. */
   public long persistedIndex() {
     return log.persistedIndex();
   }
 
-  /** Last index known to be durable on a quorum. */
+  /** The last index known to be durable on a quorum. */
   public long commitIndex() {
     return log.committedIndex();
   }
 
-  /** Last index that the machine has applied. */
+  /** The last index that the state machine has applied. */
   public long appliedIndex() {
     return log.appliedIndex();
   }
 
-  /** Age of the append that the disk has not finished; 0 when there is none. */
+  /** The age of the in-flight disk append, or 0 if there is none. */
   public int unfinishedWriteTicks() {
     return output.inFlightTicks();
   }
 
-  /** The member that leadership is being transferred to; 0 for none. */
+  /** The target of the current leadership transfer, or 0 for none. */
   public long transferee() {
     return role instanceof Leader leader ? leader.transferee() : 0;
   }
 
-  /** Last index known to be durable on a member; 0 if this one does not lead or does not know. */
+  /**
+   * The last index known to be durable on a member, or 0 if that is unknown or this member is not
+   * the leader.
+   */
   public long matchIndex(long memberId) {
     Progress progress = role instanceof Leader leader ? leader.progress().get(memberId) : null;
     return progress == null ? 0 : progress.matchIndex();
   }
 
   /**
-   * First index that some other member lacks. Above all indexes if this member does not lead, since
-   * only a leader knows the positions of the others.
+   * The lowest index that any other member is missing. Returns {@link Long#MAX_VALUE} unless this
+   * member is the leader, because only the leader tracks the others' progress.
    */
   public long firstLackingIndex() {
     return role instanceof Leader leader ? leader.firstLackingIndex() : Long.MAX_VALUE;
   }
 
   /**
-   * The entries after {@link #appliedIndex} that are committed. On a leader, also those that a
-   * follower may have committed (R34).
+   * Returns the committed entries after {@link #appliedIndex}. On a leader, this includes those
+   * that a follower may have committed (R34).
    */
   public List<Entry> unappliedEntries() {
     return log.unappliedUpTo(role instanceof Leader leader ? leader.readIndex() : commitIndex());
   }
 
   /**
-   * Whether this member leads in a term, and forms a quorum with a follower. A message that the
-   * follower sent in that term then replaces a round of heartbeats, for the requests that it
-   * carries and no others (R13).
+   * Whether this member is the leader in {@code followerTerm} and forms a quorum with the follower.
+   * If so, a message that the follower sent in that term replaces a round of heartbeats, but only
+   * for the requests that it carries (R13).
    */
   public boolean isConfirmedBy(long followerId, long followerTerm) {
     return role instanceof Leader leader
@@ -483,37 +505,40 @@ public final class Raft {
         && leader.completesQuorum(followerId);
   }
 
-  /** Whether this member leads, and another one receives a snapshot or has not caught up since. */
+  /**
+   * Whether this member is the leader, and another member is receiving a snapshot or still catching
+   * up after one.
+   */
   public boolean hasSnapshotRecipient() {
     return role instanceof Leader leader && leader.hasSnapshotRecipient();
   }
 
   /**
-   * Whether the core can continue only after more has been applied. Committed entries may wait for
-   * room in the apply queue or for a configuration change to take effect, and so may the next
-   * change.
+   * Whether the core is blocked until more entries are applied. Committed entries may be waiting
+   * for space in the apply queue or for a configuration change to take effect, and so may the next
+   * configuration change.
    */
   public boolean waitsForApply() {
     return log.holdsBack() || role instanceof Leader leader && leader.changeIsPending();
   }
 
-  /** Whether a received snapshot waits to be installed, or is being installed. */
+  /** Whether a received snapshot is being installed or waiting to be. */
   public boolean isInstalling() {
     return output.isInstalling();
   }
 
-  // Transitions.
+  // Role transitions.
 
   /**
-   * Whether this member may start an election. Three states forbid it:
+   * Whether this member may start an election. A voter may not in three situations:
    *
    * <ul>
-   *   <li>A committed configuration change is not applied: this member would count votes by a
-   *       configuration that others have left (R18).
-   *   <li>A snapshot is being installed: its log is about to be replaced, and with it the entries
-   *       that the request for votes would refer to.
-   *   <li>The disk has not finished a write for an election timeout: it could not store the vote in
-   *       time, and the campaign would only keep others from winning.
+   *   <li>A committed configuration change has not been applied. This member would count votes
+   *       using a configuration that others have already left (R18).
+   *   <li>A snapshot is being installed. The log is about to be replaced, including the entries
+   *       that the vote request would refer to.
+   *   <li>A disk write has been pending for an election timeout. This member could not persist its
+   *       vote in time, and its campaign would only keep others from winning.
    * </ul>
    */
   private boolean mayCampaign() {
@@ -524,7 +549,10 @@ public final class Raft {
         && !log.hasUnappliedConfig();
   }
 
-  /** Campaigns on the leader's request, so without a pre-vote: there is no leader to protect. */
+  /**
+   * Campaigns at the leader's request. This skips the pre-vote, because there is no leader to
+   * protect.
+   */
   void campaignInTransfer() {
     if (mayCampaign()) {
       becomeCandidate(true);
@@ -567,7 +595,9 @@ public final class Raft {
     next.begin();
   }
 
-  /** Follows the leader of this term after its first message, and takes that message. */
+  /**
+   * Becomes a follower of this term's leader on its first message, and then handles that message.
+   */
   void follow(Message message) {
     Check.that(message.term() == hardState.term(), "leader of another term (R1)", message.term());
     becomeFollower(hardState.term(), message.from());
@@ -590,11 +620,11 @@ public final class Raft {
       if (role instanceof Leader leader) {
         leader.nominateSuccessor();
       }
-      becomeFollower(hardState.term(), 0); // removed, or made a learner (R20)
+      becomeFollower(hardState.term(), 0); // removed, or demoted to a learner (R20)
     }
   }
 
-  // For the roles.
+  // Used by the roles.
 
   RaftConfig config() {
     return config;
@@ -628,7 +658,9 @@ public final class Raft {
     return role;
   }
 
-  /** An election timeout; random each time, so that split votes do not repeat (section 5.2). */
+  /**
+   * Picks a random election timeout, so that split votes do not recur (Raft paper, section 5.2).
+   */
   int drawElectionTicks() {
     return config.electionTicks() + random.nextInt(config.electionTicks());
   }
@@ -637,7 +669,7 @@ public final class Raft {
     output.send(message, hardState);
   }
 
-  /** Raises the commit index; a lower one changes nothing. */
+  /** Advances the commit index. A lower index is ignored. */
   void commit(long index) {
     if (index > log.committedIndex()) {
       log.commit(index);

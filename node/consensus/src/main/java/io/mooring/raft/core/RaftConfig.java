@@ -3,20 +3,19 @@ package io.mooring.raft.core;
 import io.mooring.base.Check;
 
 /**
- * Settings of a core, constant while it runs.
+ * Settings for the Raft core, which are constant while it runs.
  *
- * @param memberId this member, not 0
- * @param electionTicks shortest time without a leader after which a follower starts an election;
- *     each timeout is drawn at random from {@code [electionTicks, 2 * electionTicks)}
- * @param heartbeatTicks ticks between heartbeats of a leader
- * @param preVote whether a member asks for pre-votes first, so that it enters no term that it
- *     cannot win
- * @param limits bounds in bytes and numbers
+ * @param memberId this member's ID; never 0
+ * @param electionTicks the minimum time without a leader after which a follower starts an election.
+ *     Each timeout is picked at random from {@code [electionTicks, 2 * electionTicks)}
+ * @param heartbeatTicks the interval between a leader's heartbeats
+ * @param preVote whether a member requests pre-votes first, to avoid entering a term that it cannot
+ *     win
+ * @param limits the size and count limits
  */
 public record RaftConfig(
     long memberId, int electionTicks, int heartbeatTicks, boolean preVote, RaftLimits limits) {
 
-  /** Validates the values. */
   public RaftConfig {
     Check.that(memberId != 0, "member id is 0");
     Check.that(heartbeatTicks > 0, "heartbeatTicks", heartbeatTicks);
@@ -27,7 +26,10 @@ public record RaftConfig(
         heartbeatTicks);
   }
 
-  /** The ratio of etcd: one tick between heartbeats, ten for an election timeout. */
+  /**
+   * Returns settings with etcd's ratio: a heartbeat every tick, and an election timeout of ten
+   * ticks.
+   */
   public static RaftConfig of(long memberId) {
     return new RaftConfig(memberId, 10, 1, true, RaftLimits.DEFAULT);
   }

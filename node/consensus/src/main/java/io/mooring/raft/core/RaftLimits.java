@@ -4,22 +4,23 @@ import io.mooring.base.Check;
 import io.mooring.base.Limits;
 
 /**
- * The bounds of a core (R28). "May exceed" means that a single larger entry passes when nothing
- * else is there, so that no valid entry blocks for ever.
+ * The Raft core's limits (R28). Where a single entry "may exceed" a limit, an oversized entry is
+ * allowed through on its own, so that no valid entry is blocked forever.
  *
- * @param maxEntryBytes one proposal; a larger one is always refused
- * @param maxUncommittedBytes entries that wait to be committed; above it a leader refuses
- *     proposals. A single entry may exceed it
- * @param maxAppendBytes entries in one append to the log on disk; a single entry may exceed it
- * @param maxApplyingBytes entries handed out to apply and not applied; a single entry may exceed it
- * @param maxBacklogBytes entries committed and not applied; above it a leader refuses proposals,
- *     and a follower drops appends, so that its leader waits
- * @param retainedBytes applied entries kept for members that are behind; all in memory, unless they
- *     can be read from the disk
+ * @param maxEntryBytes the size of one proposal; a larger one is always rejected
+ * @param maxUncommittedBytes entries waiting to be committed, beyond which a leader rejects
+ *     proposals; a single entry may exceed it
+ * @param maxAppendBytes entries in one append to the on-disk log; a single entry may exceed it
+ * @param maxApplyingBytes entries handed to the state machine but not yet applied; a single entry
+ *     may exceed it
+ * @param maxBacklogBytes entries committed but not yet applied, beyond which a leader rejects
+ *     proposals and a follower drops appends to make its leader wait
+ * @param retainedBytes applied entries retained for lagging members. The full amount is kept in
+ *     memory only if entries cannot be read from disk
  * @param maxMessageBytes entries in one message; a single entry may exceed it
- * @param maxInflightBytes entries sent to one member and not acknowledged
- * @param maxInflightMessages the same, in messages
- * @param maxWaitingReads reads that wait for their confirmation at a leader
+ * @param maxInflightBytes entries sent to one member but not yet acknowledged
+ * @param maxInflightMessages appends sent to one member but not yet acknowledged
+ * @param maxWaitingReads reads waiting for leadership confirmation on a leader
  */
 public record RaftLimits(
     int maxEntryBytes,
@@ -35,7 +36,7 @@ public record RaftLimits(
 
   private static final long MEBIBYTE = 1L << 20;
 
-  /** The limits in production. */
+  /** The production limits. */
   public static final RaftLimits DEFAULT =
       new RaftLimits(
           (int) (64 * MEBIBYTE),
@@ -50,27 +51,28 @@ public record RaftLimits(
           4_096);
 
   /**
-   * A leader retains eight times as much while it sends a snapshot, until the member has caught up.
-   * Otherwise the entries behind a slow snapshot could be gone before it is installed; the member
-   * would need another snapshot, and never catch up.
+   * A leader retains this many times more entries from the start of a snapshot transfer until the
+   * member has caught up. Otherwise the entries that follow a slow snapshot could be gone before it
+   * is installed, so the member would need another snapshot and never catch up.
    */
   private static final int SNAPSHOT_RETENTION_FACTOR = 8;
 
-  /** Applied entries kept in memory while a snapshot is sent. */
+  /** Size of the applied entries kept in memory during a snapshot transfer. */
   public long retainedDuringSnapshotBytes() {
     return retainedBytes * SNAPSHOT_RETENTION_FACTOR;
   }
 
   /**
-   * Applied entries kept in memory if the disk has the rest. The garbage collector must copy them.
+   * Size of the applied entries kept in memory if older ones can be read from disk. It is small
+   * because the garbage collector has to copy them.
    */
   long retainedBesideDiskBytes() {
     return retainedBytes / 32;
   }
 
   /**
-   * Reduces the limits for a small heap, so that a burst of large requests does not fill the memory
-   * that the store needs. With 3 GiB or more nothing changes.
+   * Scales the limits down for a small heap, so that a burst of large requests cannot use up the
+   * memory that the store needs. With a heap of 3 GiB or more, nothing changes.
    */
   public RaftLimits within(long heapBytes) {
     long applying = Math.min(maxApplyingBytes, heapBytes / 32);
@@ -87,7 +89,6 @@ public record RaftLimits(
         maxWaitingReads);
   }
 
-  /** Validates the bounds. */
   public RaftLimits {
     Check.that(maxEntryBytes > 0, "maxEntryBytes", maxEntryBytes);
     Check.that(maxUncommittedBytes > 0, "maxUncommittedBytes", maxUncommittedBytes);

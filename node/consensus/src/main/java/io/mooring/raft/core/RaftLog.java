@@ -4,7 +4,7 @@ import io.mooring.base.Check;
 import java.util.List;
 
 /**
- * The log in memory: recent entries, and how far each stage has processed them. It reads nothing
+ * The in-memory log: the recent entries, and how far each stage has processed them. It never reads
  * from disk.
  *
  * <pre>
@@ -12,15 +12,16 @@ import java.util.List;
  *                                  persisted &lt;= appending &lt;= last
  * </pre>
  *
- * <p>Stages: {@code appending} was handed out to be written, {@code applying} to be applied.
+ * <p>{@code appending} is the last index handed to the driver to be written, and {@code applying}
+ * is the last one handed over to be applied.
  *
  * <p>A follower may have to replace entries while an append that contains them is still being
- * written. {@code keptIndex} is the last index of that append that is still valid, so that its
- * completion does not mark the replacements as durable (R11).
+ * written. {@code keptIndex} is the last index of that append that is still valid, which keeps its
+ * completion from marking the replacements as durable (R11).
  */
 final class RaftLog {
 
-  /** Bounds the applied entries that one {@link LagLimit} check has to add up. */
+  /** Limits the number of applied entries that one {@link LagLimit} check has to sum. */
   private static final int MAX_LAG_ENTRIES = 2_048;
 
   private final RaftLimits limits;
@@ -32,13 +33,19 @@ final class RaftLog {
   private long appendingIndex;
   private long keptIndex;
 
-  /** The configuration change that was handed out and has not taken effect; 0 for none (R18). */
+  /**
+   * Index of the configuration change that was handed out but has not taken effect, or 0 for none
+   * (R18).
+   */
   private long pendingConfigIndex;
 
   /** The commit index that a restart would find on disk. */
   private long storedCommitIndex;
 
-  /** The last committed configuration change; its commit is stored without further entries. */
+  /**
+   * Index of the last committed configuration change. Its commit is persisted even if there are no
+   * new entries to write.
+   */
   private long requiredCommitIndex;
 
   private long retainedBytes;
@@ -81,12 +88,14 @@ final class RaftLog {
     return window.lastIndex();
   }
 
-  /** The last entry. */
   EntryId last() {
     return new EntryId(lastIndex(), term(lastIndex()));
   }
 
-  /** The entry right before the oldest one in memory; the first whose term is known. */
+  /**
+   * The entry immediately before the oldest one in memory. It is the earliest entry whose term is
+   * known.
+   */
   EntryId base() {
     return window.base();
   }
@@ -96,15 +105,15 @@ final class RaftLog {
   }
 
   /**
-   * Committed entries that the machine has not applied. They become fewer without messages from
-   * other members, so a follower may drop appends because of this bound and still make progress.
-   * With uncommitted entries it would block itself.
+   * The size of the committed entries that have not been applied. This backlog drains without any
+   * message from other members, so a follower can drop appends while it is too large and still make
+   * progress. A limit that included uncommitted entries could block the follower forever.
    */
   long backlogBytes() {
     return unappliedBytes - uncommittedBytes;
   }
 
-  /** Whether the entries after the limit's index are known to fit it. */
+  /** Whether the entries after the limit's applied index are known to fit within its byte limit. */
   boolean isWithin(LagLimit limit) {
     long index = limit.appliedIndex();
     if (index < window.base().index() || appliedIndex - index > MAX_LAG_ENTRIES) {
@@ -117,7 +126,7 @@ final class RaftLog {
     return bytes <= limit.maxBytes();
   }
 
-  /** Term of an entry in memory, or of the one right before them. */
+  /** Returns the term of an in-memory entry, or of the {@link #base} entry. */
   long term(long index) {
     return index == window.base().index() ? window.base().term() : window.get(index).term();
   }
@@ -138,15 +147,16 @@ final class RaftLog {
     }
   }
 
-  /** Whether the log in memory has an entry, or begins right behind it. */
+  /** Whether the in-memory log contains the entry, or starts immediately after it. */
   boolean holds(EntryId id) {
     long base = window.base().index();
     return id.index() >= base && id.index() <= lastIndex() && term(id.index()) == id.term();
   }
 
   /**
-   * Adds a leader's entries behind one on which both logs agree. Entries that are here already
-   * stay; the first that differs is replaced, with all that follow it (section 5.3).
+   * Adds a leader's entries, which must follow an entry on which both logs match. Entries that are
+   * already present are kept. The first conflicting entry is replaced, along with everything after
+   * it (Raft paper, section 5.3).
    */
   void merge(List<Entry> entries) {
     for (Entry entry : entries) {
@@ -175,18 +185,18 @@ final class RaftLog {
   }
 
   /**
-   * Finds where this log may agree with another one that has an entry of the given term at the
-   * given index. Terms never fall along a log, so all entries of higher terms up to there differ,
-   * and one probe skips a whole term.
+   * Finds the last entry that could match another log, given that log's term at an index. Terms
+   * never decrease along a log, so every entry up to that index with a higher term must conflict.
+   * This lets one probe skip a whole term.
    *
-   * @return the last entry at or below the index whose term is at most the given one
+   * @return the last entry at or below {@code index} whose term is at most {@code term}
    */
   EntryId lastNotAbove(long index, long term) {
     long at = Math.min(index, lastIndex());
     while (at > window.base().index() && term(at) > term) {
       at--;
     }
-    // Entries before the window are committed, and so part of every later leader's log.
+    // Entries before the window are committed, so every later leader has them.
     return at < window.base().index() ? new EntryId(Math.max(at, 0), 0) : idAt(at);
   }
 
@@ -194,7 +204,10 @@ final class RaftLog {
     return new EntryId(index, term(index));
   }
 
-  /** Entries that begin at an index, up to a number of bytes, but at least one if there is any. */
+  /**
+   * Returns up to {@code maxBytes} of entries starting at {@code index}, but at least one if there
+   * are any.
+   */
   List<Entry> from(long index, long maxBytes) {
     long bytes = 0;
     long to = index - 1;
@@ -212,19 +225,19 @@ final class RaftLog {
     return window.slice(appliedIndex() + 1, index);
   }
 
-  // Written to disk.
+  // Persistence.
 
-  /** Whether an append is due, for entries or for the commit index alone. */
+  /** Whether an append is needed, either for new entries or only to persist the commit index. */
   boolean hasUnwritten() {
     return appendingIndex < lastIndex() || storedCommitIndex < requiredCommitIndex;
   }
 
-  /** An append with this commit index is durable. */
+  /** Records that an append with this commit index is durable. */
   void commitStored(long index) {
     storedCommitIndex = index;
   }
 
-  /** Hands out the next entries to write, at least one if there is any. */
+  /** Hands out the next entries to write: at least one, if there are any. */
   List<Entry> takeUnwritten() {
     List<Entry> entries = from(appendingIndex + 1, limits.maxAppendBytes());
     appendingIndex += entries.size();
@@ -237,7 +250,8 @@ final class RaftLog {
   }
 
   /**
-   * Everything up to an entry that was handed out is durable; some of it may be replaced by now.
+   * Records that the append ending at {@code last} is durable. Some of its entries may have been
+   * replaced in the meantime.
    */
   void persisted(EntryId last) {
     Check.that(
@@ -251,9 +265,9 @@ final class RaftLog {
     persistedIndex = keptIndex;
   }
 
-  // Committed and applied.
+  // Commit and apply.
 
-  /** Everything up to an index is durable on a quorum. */
+  /** Records that all entries up to {@code index} are durable on a quorum. */
   void commit(long index) {
     Check.that(index >= committedIndex, "commit index fell (R9)", index, committedIndex);
     Check.that(index <= lastIndex(), "commit index beyond the log (R9)", index, lastIndex());
@@ -269,11 +283,11 @@ final class RaftLog {
   }
 
   /**
-   * Hands out the next entries to apply: committed, durable here, within the bound of the apply
-   * queue, and none behind a configuration change that has not taken effect.
+   * Hands out the next entries to apply. They must be committed, be durable on this member, fit the
+   * apply queue's limit, and not follow a configuration change that has yet to take effect.
    *
-   * <p>A configuration change also waits until its commit is stored. Otherwise a restart could undo
-   * it, and this member would wait for the vote of one that has left (R18).
+   * <p>A configuration change also waits until its commit has been persisted. Otherwise a restart
+   * could undo it, and this member would wait for the vote of a member that has left (R18).
    */
   List<Entry> takeCommitted() {
     long from = applyingIndex + 1;
@@ -294,12 +308,12 @@ final class RaftLog {
     return window.slice(from, applyingIndex);
   }
 
-  /** Whether more entries can be handed out once apply has made progress. */
+  /** Whether entries are being held back until apply makes progress. */
   boolean holdsBack() {
     return pendingConfigIndex != 0 || applyingIndex < Math.min(committedIndex, persistedIndex);
   }
 
-  /** A configuration change has taken effect, or the machine has refused it. */
+  /** Records that a configuration change has taken effect or was rejected by the state machine. */
   void configApplied(long index) {
     Check.that(
         index == pendingConfigIndex,
@@ -310,9 +324,9 @@ final class RaftLog {
   }
 
   /**
-   * The machine has applied everything up to an index.
+   * Records that the state machine has applied all entries up to {@code index}.
    *
-   * @param maxRetainedBytes applied entries to keep in memory for members that are behind
+   * @param maxRetainedBytes the size of the applied entries to keep in memory for lagging members
    */
   void applied(long index, long maxRetainedBytes) {
     Check.that(index >= appliedIndex, "applied index fell (R9)", index, appliedIndex);
@@ -332,14 +346,14 @@ final class RaftLog {
     Check.that(
         appliedIndex <= committedIndex, "applied beyond the commit index (R9)", appliedIndex);
     Check.that(applyingBytes >= 0, "applying bytes (R28)", applyingBytes);
-    // Only applied entries may go: a new leader may still have to commit entries of an earlier one.
+    // Drop only applied entries: a new leader may still have to commit an earlier leader's entries.
     while (retainedBytes > maxRetainedBytes) {
       retainedBytes -= window.dropFirst().sizeBytes();
     }
     Check.that(window.base().index() <= appliedIndex, "dropped what is not applied (R25)");
   }
 
-  /** Whether a configuration change is committed here and not applied. */
+  /** Whether a configuration change is known to be committed but has not been applied. */
   boolean hasUnappliedConfig() {
     for (long i = appliedIndex + 1; i <= committedIndex; i++) {
       if (window.get(i).kind() == Entry.Kind.CONFIG) {
@@ -349,7 +363,7 @@ final class RaftLog {
     return false;
   }
 
-  /** Restarts behind an installed snapshot, which replaces everything that was here. */
+  /** Restarts the log after an installed snapshot, discarding all entries. */
   void restart(EntryId installed) {
     Check.that(installed.index() > committedIndex, "old snapshot (R24)", installed.index());
     window = new EntryWindow(installed);

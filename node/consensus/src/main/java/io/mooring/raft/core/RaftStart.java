@@ -4,20 +4,20 @@ import io.mooring.base.Check;
 import java.util.List;
 
 /**
- * The state with which a core begins. All of it is durable on this member.
+ * The initial state of the Raft core, all of which is durable on this member.
  *
  * <pre>
  *   base | retained … applied | entries …
  * </pre>
  *
- * @param hardState newest stored
- * @param applied last entry that the machine has applied
- * @param configuration in force after that entry, as the machine stores it (R21)
+ * @param hardState the latest stored term and vote
+ * @param applied the last entry that the state machine has applied
+ * @param configuration the configuration after that entry, as stored by the state machine (R21)
  * @param base the entry before the retained ones
- * @param retained applied entries that stay in memory, for members that are slightly behind when
- *     this one leads
- * @param entries behind the applied one, without a gap
- * @param commitIndex as stored; raised to the applied index if it is older
+ * @param retained applied entries to keep in memory for slightly lagging members, in case this
+ *     member becomes leader
+ * @param entries the consecutive entries after {@code applied}
+ * @param commitIndex the stored commit index, which is raised to the applied index if it is lower
  */
 public record RaftStart(
     HardState hardState,
@@ -28,7 +28,7 @@ public record RaftStart(
     List<Entry> entries,
     long commitIndex) {
 
-  /** Validates the order of the parts. */
+  /** Validates that the parts are contiguous and include the commit index. */
   public RaftStart {
     retained = List.copyOf(retained);
     entries = List.copyOf(entries);
@@ -41,7 +41,7 @@ public record RaftStart(
     Check.that(commitIndex <= last, "commit index beyond the log (R27)", commitIndex, last);
   }
 
-  /** A start without retained entries. */
+  /** Creates an initial state with no retained entries. */
   public RaftStart(
       HardState hardState,
       EntryId applied,
@@ -51,7 +51,7 @@ public record RaftStart(
     this(hardState, applied, configuration, applied, List.of(), entries, commitIndex);
   }
 
-  /** The start of a new member. */
+  /** Returns the initial state of a new member. */
   public static RaftStart first(Configuration configuration) {
     return new RaftStart(HardState.NONE, EntryId.ZERO, configuration, List.of(), 0);
   }

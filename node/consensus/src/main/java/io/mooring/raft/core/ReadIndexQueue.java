@@ -7,14 +7,16 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Reads that wait for proof that this leader still leads. The proof is a round of heartbeats that a
- * quorum answers; all reads that arrive before the round begins share it.
+ * Reads that are waiting for leadership confirmation. Leadership is confirmed when a quorum
+ * responds to a round of heartbeats, and all reads that arrive before a round begins share that
+ * round.
  *
- * <p>Why this is enough (R13): each member of that quorum was still in this term after the reads
- * had arrived. So no other leader can have committed anything before that moment, and the read
- * index from the beginning of the round covers every write that the reads must see.
+ * <p>This is sufficient (R13) because every member of that quorum was still in this term after the
+ * reads arrived. No other leader can therefore have committed anything before then, and the read
+ * index from the start of the round covers every write that the reads must see.
  *
- * <p>The queue belongs to one leader and ends with its role, so no answer crosses a leader change.
+ * <p>The queue belongs to one {@link Leader} and is discarded with it, so no read is confirmed
+ * across a leader change.
  */
 final class ReadIndexQueue {
 
@@ -22,16 +24,19 @@ final class ReadIndexQueue {
   private List<Read> arrived = new ArrayList<>();
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
 
-  /** The last round that each member has answered. */
+  /** The latest round that each member has acknowledged. */
   private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
   private long lastRound;
   private int waiting;
 
-  /** A read of one member, with the context that it chose. */
+  /** A read request, identified by the requesting member and the context that it chose. */
   record Read(long memberId, long context) {}
 
-  /** Reads that share a round of heartbeats; {@code index} was the read index when it began. */
+  /**
+   * Reads that share a round of heartbeats. {@code index} is the read index at the start of the
+   * round.
+   */
   record Round(long number, long index, List<Read> reads) {}
 
   ReadIndexQueue(int maxWaiting) {
@@ -48,18 +53,18 @@ final class ReadIndexQueue {
     return true;
   }
 
-  /** Whether a read waits for a round to begin. */
+  /** Whether any read is waiting for a round to begin. */
   boolean hasArrived() {
     return !arrived.isEmpty();
   }
 
   /**
-   * Begins a round. The caller must send its heartbeats right after.
+   * Begins a round. The caller must send the round's heartbeats immediately afterward.
    *
    * @param readIndex see {@link Leader#readIndex}
-   * @param mayRead whether this leader has committed an entry in its term. Before that, its commit
-   *     index may be below what an earlier leader acknowledged (R12)
-   * @return the number of the round, which is never reused
+   * @param mayRead whether this leader has committed an entry in its term. Until then, its commit
+   *     index may be lower than what an earlier leader acknowledged (R12)
+   * @return the round's number, which is never reused
    */
   long begin(long readIndex, boolean mayRead) {
     lastRound++;
@@ -70,7 +75,7 @@ final class ReadIndexQueue {
     return lastRound;
   }
 
-  /** A member has answered the heartbeat of a round, and so all rounds before it. */
+  /** Records a member's response to a round, which also acknowledges all earlier rounds. */
   void acknowledged(long memberId, long round) {
     if (round <= lastRound) {
       acknowledged.merge(memberId, round, Math::max);
@@ -78,9 +83,9 @@ final class ReadIndexQueue {
   }
 
   /**
-   * Removes the rounds that a quorum has answered.
+   * Removes and returns the rounds that a quorum has acknowledged.
    *
-   * @param self this leader, which counts without an answer
+   * @param self this leader's ID, which counts without a response
    */
   List<Round> confirmed(Quorum quorum, long self) {
     List<Round> confirmed = List.of();

@@ -4,23 +4,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that the core hands out, taken once per turn. The driver must do all of it, although
- * messages may get lost. The parts may be done at the same time: whatever depends on the disk is
- * handed out only after {@link Raft#persisted}.
+ * The work that the core hands to its driver once per turn. The driver must do all of it, although
+ * messages may be lost. The parts may run concurrently, because anything that depends on the disk
+ * is handed out only after {@link Raft#persisted}.
  *
- * @param append to the log; null while another one is in flight, or when there is nothing to write
- * @param messages to other members, to be sent now; those to the same member in this order
- * @param committed entries to apply, in order; durable here and on a quorum. A configuration change
- *     is always the last of them: the next entries follow after {@link Raft#applyConfigChange}
- * @param reads that the leader has confirmed
- * @param refused proposals of this member that the leader has not taken; they may be proposed again
- * @param logReads entries to read from the log on disk for members that are behind
- * @param snapshotRecipients members that need entries which the log no longer has, and therefore a
- *     snapshot; {@link Raft#reportSnapshot} reports the end of each
- * @param install a received snapshot, to be installed in two steps. First it is loaded beside the
- *     live state: {@link Raft#loaded}, or {@link Raft#installFailed}. Then, after everything
- *     committed so far has been applied, it replaces that state: {@link Raft#installed}
- * @param softState when it changed since the last Ready, otherwise null
+ * @param append the batch to write to the log, or null if another is in flight or there is nothing
+ *     to write
+ * @param messages messages to send now, in this order for each recipient
+ * @param committed entries to apply in order, all durable on this member and on a quorum. A
+ *     configuration change is always last, and later entries follow after {@link
+ *     Raft#applyConfigChange}
+ * @param reads reads that the leader has confirmed
+ * @param refused this member's proposals that the leader rejected, which may be proposed again
+ * @param logReads entries to read from the on-disk log for lagging members
+ * @param snapshotRecipients members that need a snapshot, because their next entries are no longer
+ *     in the log. Call {@link Raft#reportSnapshot} when each transfer finishes
+ * @param install a received snapshot to install in two steps. First, load it alongside the live
+ *     state and call {@link Raft#loaded} or {@link Raft#installFailed}. Then, once everything
+ *     committed so far has been applied, replace the live state and call {@link Raft#installed}
+ * @param softState the soft state if it has changed since the last {@code Ready}, otherwise null
  */
 public record Ready(
     @Nullable Append append,

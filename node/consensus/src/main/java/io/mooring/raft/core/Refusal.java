@@ -1,20 +1,26 @@
 package io.mooring.raft.core;
 
-/** Why the core refused a request. A refused request has had no effect. */
+/** The reason why the core rejected a request. A rejected request has no effect. */
 public enum Refusal {
-  /** No leader is known; try again when there is one. */
+  /** No leader is known. Retry when there is one. */
   NO_LEADER(1),
-  /** Another member leads, and only the leader can do this. */
+  /** Only the leader can do this, and this member is not the leader. */
   NOT_LEADER(2),
-  /** Leadership is being transferred; try again with the next leader (R23). */
+  /** Leadership is being transferred. Retry with the next leader (R23). */
   IN_TRANSFER(3),
-  /** The entry exceeds the limit for a single one. */
+  /** The entry exceeds the maximum entry size. */
   TOO_LARGE(4),
-  /** Too many bytes wait to be committed or applied (R28). */
+  /**
+   * Too many bytes are waiting to be committed or applied (R28), or too many reads are waiting for
+   * confirmation.
+   */
   FULL(5),
-  /** Another change is not applied yet, or this leader has not committed in its term (R18). */
+  /**
+   * Another change has not been applied yet, or this leader has not yet committed an entry in its
+   * term (R18).
+   */
   CHANGE_PENDING(6),
-  /** The change does not fit the configuration in force (R19). */
+  /** The change is not valid for the current configuration (R19). */
   CHANGE_INVALID(7),
   /** The member is not a voter. */
   NOT_VOTER(8),
@@ -27,7 +33,7 @@ public enum Refusal {
     this.id = id;
   }
 
-  /** The number in messages between members. */
+  /** The ID used in messages between members. */
   public int id() {
     return id;
   }

@@ -1,8 +1,8 @@
 package io.mooring.raft.core;
 
 /**
- * The behaviour of a member in its term, with the state that only this behaviour needs. A role
- * reacts to messages and ticks; only {@link Raft} replaces it by another.
+ * A member's behavior in its current term, along with the state that only this behavior needs. A
+ * role reacts to messages and ticks. Only {@link Raft} switches roles.
  */
 public sealed interface Role permits Follower, Campaign, Leader {
 
@@ -18,31 +18,36 @@ public sealed interface Role permits Follower, Campaign, Leader {
     LEADER
   }
 
-  /** The name of this role. */
   Kind kind();
 
-  /** The leader that this member knows; 0 for none. */
+  /** The leader's ID, or 0 if no leader is known. */
   long leaderId();
 
-  /** One tick has passed. */
+  /** Advances time by one tick. */
   void tick();
 
   /**
-   * Takes a message of this member's own term, or an answer to a pre-vote. {@link Elections}
-   * answers requests for votes.
+   * Handles a message from the current term, or a pre-vote response. Vote requests are handled by
+   * {@link Elections} instead.
    */
   void step(Message message);
 
-  /** An append was persisted; hard state and log show how far the disk is. */
+  /**
+   * Called after an append has been persisted, and the durable hard state and log index have been
+   * updated.
+   */
   default void persisted() {}
 
-  /** Ends a turn: sends what was collected, so that one message covers the whole turn. */
+  /**
+   * Called at the end of a turn to send what has accumulated, so that one message covers the whole
+   * turn.
+   */
   default void endTurn() {}
 
   /**
-   * Whether this member received a message from its leader within the last election timeout, and
-   * has no sign that the leader is down. It then ignores requests for votes, so that no other
-   * member can depose that leader (R15).
+   * Whether this member has heard from its leader within the last election timeout, and has no sign
+   * that the leader is down. If so, it ignores vote requests, so that no other member can depose
+   * that leader (R15).
    */
   default boolean hasLiveLeader() {
     return false;

@@ -1,8 +1,8 @@
 package io.mooring.raft.core;
 
 /**
- * Role and leader of a member. Unlike {@link HardState} it is not stored.
+ * A member's role and leader. Unlike {@link HardState}, it is not persisted.
  *
- * @param leaderId the leader in this term, as far as the member knows; 0 for none
+ * @param leaderId the leader in this term, or 0 if the member knows of none
  */
 public record SoftState(Role.Kind role, long term, long leaderId) {}

@@ -1,12 +1,13 @@
 /**
- * The Raft algorithm as a plain object: inputs are method calls, the output is one {@link Ready} a
- * turn. One thread at a time calls it, the raft loop in a member and a test in a simulation. It has
- * no I/O, clock, thread or randomness of its own, so the same inputs always give the same outputs.
+ * The Raft algorithm as a deterministic state machine. Its inputs are method calls, and its output
+ * is one {@link Ready} per turn of the driver. It is called by one thread at a time: the Raft event
+ * loop in a member, or a test in a simulation. It has no I/O, clock, threads or randomness of its
+ * own, so the same inputs always produce the same outputs.
  *
- * <p>Reading order: {@link Configuration} and {@link Quorum} define which members count, {@link
- * RaftLog} what this member holds, {@link Message} what members send to each other, {@link Role}
- * and its classes what a member does as follower, candidate or leader, and {@link Raft} when it
- * changes from one to another.
+ * <p>Reading order: {@link Configuration} and {@link Quorum} define which members count toward a
+ * quorum, {@link RaftLog} holds this member's entries, {@link Message} defines the protocol, {@link
+ * Role} and its implementations define the behavior of a follower, candidate and leader, and {@link
+ * Raft} switches between the roles.
  *
  * <p>Internal: not a supported API.
  */
