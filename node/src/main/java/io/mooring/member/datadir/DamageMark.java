@@ -33,13 +33,11 @@ public record DamageMark(Damage damage, long foundUnixMs) {
         Long.parseLong(values.getOrDefault("damage-found", "")));
   }
 
-  String lines() {
+  void addTo(StateFile file) {
     String finding = damage.finding().replaceAll("\\p{Cntrl}", " ");
-    return "damage=%s\ndamage-found=%s\ndamage-finding=%s\n"
-        .formatted(
-            damage.kind(),
-            foundUnixMs,
-            finding.substring(0, Math.min(finding.length(), MAX_FINDING_CHARS)));
+    file.add("damage", damage.kind())
+        .add("damage-found", foundUnixMs)
+        .add("damage-finding", finding.substring(0, Math.min(finding.length(), MAX_FINDING_CHARS)));
   }
 
   /** Says what was found, and when. */

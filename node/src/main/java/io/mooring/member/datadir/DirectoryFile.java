@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +51,7 @@ public record DirectoryFile(
   private static final String FORCE = "force-new-cluster";
   private static final String REFUSED = "refused-as-copy";
   private static final String MEMBER = "member-";
-  private static final String CHECKSUM = "checksum=";
+  private static final String CHECKSUM = "checksum";
 
   /** Creates the file of a directory that has recorded no start. */
   public DirectoryFile(DirectoryIds ids, boolean joining) {
@@ -94,9 +93,10 @@ public record DirectoryFile(
     if (!Files.exists(DataFile.DIRECTORIES.in(root))) {
       return null;
     }
-    String text = Files.readString(DataFile.DIRECTORIES.in(root), StandardCharsets.ISO_8859_1);
-    String lines = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
-    if (!text.equals(withChecksum(lines))) {
+    StateFile file = StateFile.read(DataFile.DIRECTORIES.in(root));
+    String text = file.text();
+    String body = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM + "=")));
+    if (!text.equals(body + CHECKSUM + "=" + checksum(body) + "\n")) {
       throw DataDirectory.refuse(
           root, DataFile.DIRECTORIES.path() + " is corrupted; restore it, or replace the member");
     }
@@ -106,9 +106,9 @@ public record DirectoryFile(
     List<String> peerUrls = new ArrayList<>();
     PreviousStart previousStart = PreviousStart.UNKNOWN;
     boolean refusedAsCopy = false;
-    for (String line : lines.lines().toList()) {
-      String key = line.substring(0, line.indexOf('='));
-      String value = line.substring(key.length() + 1);
+    for (StateFile.Line line : file.lines()) {
+      String key = line.key();
+      String value = line.value();
       switch (key) {
         case OWN -> ids.setOwn(parseId(value));
         case JOINING -> joining = Boolean.parseBoolean(value);
@@ -129,40 +129,34 @@ public record DirectoryFile(
 
   /** Writes the file atomically. */
   void write(Path root, Syncs syncs) throws IOException {
-    StringBuilder lines =
-        new StringBuilder(String.format(Locale.ROOT, "%s=%x\n", OWN, ids.getOwn()));
+    StateFile file = new StateFile().add(OWN, Long.toHexString(ids.getOwn()));
     if (joining) {
-      lines.append(line(JOINING, "true"));
+      file.add(JOINING, true);
     }
     if (location != null) {
-      lines.append(line(NAME, location.name()));
-      location.peerUrls().forEach(url -> lines.append(line(PEER_URL, url)));
+      file.add(NAME, URLEncoder.encode(location.name(), StandardCharsets.UTF_8));
+      for (String url : location.peerUrls()) {
+        file.add(PEER_URL, URLEncoder.encode(url, StandardCharsets.UTF_8));
+      }
     }
     if (previousStart != PreviousStart.UNKNOWN) {
-      lines.append(line(FORCE, String.valueOf(previousStart == PreviousStart.WITH_FLAG)));
+      file.add(FORCE, previousStart == PreviousStart.WITH_FLAG);
     }
     if (refusedAsCopy) {
-      lines.append(line(REFUSED, "true"));
+      file.add(REFUSED, true);
     }
     new TreeMap<>(ids.getServedMap())
-        .forEach(
-            (member, directory) ->
-                lines.append(String.format(Locale.ROOT, "%s%x=%x\n", MEMBER, member, directory)));
-    byte[] content = withChecksum(lines.toString()).getBytes(StandardCharsets.ISO_8859_1);
-    syncs.replace(DataFile.DIRECTORIES.in(root), content);
-  }
-
-  private static String line(String key, String value) {
-    return key + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8) + "\n";
+        .forEach((member, id) -> file.add(MEMBER + Long.toHexString(member), Long.toHexString(id)));
+    syncs.replace(DataFile.DIRECTORIES.in(root), file.add(CHECKSUM, checksum(file.text())).bytes());
   }
 
   private static long parseId(String hex) {
     return Long.parseUnsignedLong(hex, 16);
   }
 
-  private static String withChecksum(String lines) {
+  private static String checksum(String lines) {
     CRC32C checksum = new CRC32C();
-    checksum.update(lines.getBytes(StandardCharsets.ISO_8859_1));
-    return String.format(Locale.ROOT, "%s%s%x\n", lines, CHECKSUM, checksum.getValue());
+    checksum.update(lines.getBytes(StandardCharsets.UTF_8));
+    return Long.toHexString(checksum.getValue());
   }
 }

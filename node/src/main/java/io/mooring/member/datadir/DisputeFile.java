@@ -2,15 +2,11 @@ package io.mooring.member.datadir;
 
 import io.mooring.damage.Dispute;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The file DISPUTED, which exists while the member has a {@link Dispute}. Releases that do not know
@@ -23,8 +19,7 @@ import java.util.regex.Pattern;
  */
 public final class DisputeFile {
 
-  private static final Pattern INDEX = Pattern.compile("index=([0-9]{1,18})");
-  private static final Pattern DISSENTER = Pattern.compile("member-([0-9a-f]{1,16})=(\\w+)");
+  private static final String MEMBER = "member-";
   private static final String VERIFIED = "verified";
 
   private final Path root;
@@ -44,14 +39,12 @@ public final class DisputeFile {
     long index = 0;
     Map<Long, Boolean> dissenters = new HashMap<>();
     try {
-      for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
-        Matcher checkpoint = INDEX.matcher(line);
-        Matcher dissenter = DISSENTER.matcher(line);
-        if (checkpoint.matches()) {
-          index = Long.parseLong(checkpoint.group(1));
-        } else if (dissenter.matches()) {
-          dissenters.put(
-              Long.parseUnsignedLong(dissenter.group(1), 16), dissenter.group(2).equals(VERIFIED));
+      for (StateFile.Line line : StateFile.read(file).lines()) {
+        if (line.key().equals("index") && line.value().matches("[0-9]{1,18}")) {
+          index = Long.parseLong(line.value());
+        } else if (line.key().matches(MEMBER + "[0-9a-f]{1,16}") && line.value().matches("\\w+")) {
+          long id = Long.parseUnsignedLong(line.key().substring(MEMBER.length()), 16);
+          dissenters.put(id, line.value().equals(VERIFIED));
         }
       }
     } catch (IOException e) {
@@ -68,13 +61,11 @@ public final class DisputeFile {
       }
       return;
     }
-    StringBuilder lines = new StringBuilder("index=" + dispute.index() + "\n");
+    StateFile file = new StateFile().add("index", dispute.index());
     new TreeMap<>(dispute.dissenters())
         .forEach(
             (id, verified) ->
-                lines.append(
-                    String.format(
-                        Locale.ROOT, "member-%x=%s\n", id, verified ? VERIFIED : "unverified")));
-    syncs.replace(DataFile.DISPUTED.in(root), lines.toString().getBytes(StandardCharsets.US_ASCII));
+                file.add(MEMBER + Long.toHexString(id), verified ? VERIFIED : "unverified"));
+    syncs.replace(DataFile.DISPUTED.in(root), file.bytes());
   }
 }

@@ -3,10 +3,8 @@ package io.mooring.member.datadir;
 import io.mooring.base.StartException;
 import io.mooring.base.Version;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -93,15 +91,8 @@ public record FormatFile(
     if (Files.size(file) > MAX_BYTES) {
       throw DataDirectory.refuse(root, name + " is not a Mooring file");
     }
-    Map<String, String> values = new LinkedHashMap<>();
     // Earlier releases wrote numbers in the digits of their locale, all of which parseInt reads.
-    String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
-    for (String line : text.lines().toList()) {
-      int equals = line.indexOf('=');
-      if (equals > 0) {
-        values.put(line.substring(0, equals), line.substring(equals + 1));
-      }
-    }
+    Map<String, String> values = StateFile.read(file).values();
     if (!"mooring".equals(values.get("product"))) {
       throw DataDirectory.refuse(root, name + " is not a Mooring file");
     }
@@ -151,24 +142,19 @@ public record FormatFile(
   }
 
   byte[] bytes() {
-    String text =
-        """
-        product=mooring
-        format=%s
-        engine=%s
-        engine-format=%s
-        cluster-id=%s
-        member-id=%s
-        written-by=%s
-        """
-            .formatted(
-                format,
-                engine,
-                engineFormat,
-                Long.toHexString(identity.clusterId()),
-                Long.toHexString(identity.memberId()),
-                writtenBy);
-    return (mark == null ? text : text + mark.lines()).getBytes(StandardCharsets.UTF_8);
+    StateFile file =
+        new StateFile()
+            .add("product", "mooring")
+            .add("format", format)
+            .add("engine", engine)
+            .add("engine-format", engineFormat)
+            .add("cluster-id", Long.toHexString(identity.clusterId()))
+            .add("member-id", Long.toHexString(identity.memberId()))
+            .add("written-by", writtenBy);
+    if (mark != null) {
+      mark.addTo(file);
+    }
+    return file.bytes();
   }
 
   private static String required(Map<String, String> values, String key) {

@@ -3,12 +3,9 @@ package io.mooring.member.datadir;
 import io.mooring.api.internalpb.KnownCluster;
 import io.mooring.peer.PeerAddresses;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The files that say where the members of a cluster are. The first two keep a second cluster from
@@ -30,8 +27,8 @@ public enum KnownClusterFile {
   /** The other members. A repair cannot read them from the damaged store. */
   PEERS(DataFile.PEERS);
 
-  private static final String CLUSTER = "cluster=";
-  private static final String PEER_URL = "peer-url=";
+  private static final String CLUSTER = "cluster";
+  private static final String PEER_URL = "peer-url";
 
   private final String file;
 
@@ -48,32 +45,29 @@ public enum KnownClusterFile {
     if (!Files.exists(root.resolve(file))) {
       return KnownCluster.getDefaultInstance();
     }
-    String text;
+    List<StateFile.Line> lines;
     try {
-      text = new String(Files.readAllBytes(root.resolve(file)), StandardCharsets.UTF_8);
+      lines = StateFile.read(root.resolve(file)).lines();
     } catch (IOException e) {
       throw DataDirectory.refuse(root, e);
     }
-    List<String> lines = text.lines().toList();
     if (lines.isEmpty()
-        || !lines.get(0).matches(CLUSTER + "[0-9a-f]{1,16}")
-        || !lines.stream().skip(1).allMatch(line -> line.startsWith(PEER_URL))) {
+        || !lines.get(0).key().equals(CLUSTER)
+        || !lines.get(0).value().matches("[0-9a-f]{1,16}")
+        || !lines.stream().skip(1).allMatch(line -> line.key().equals(PEER_URL))) {
       throw DataDirectory.refuse(root, file + " is corrupted; restore or delete it");
     }
     return KnownCluster.newBuilder()
-        .setClusterId(Long.parseUnsignedLong(lines.get(0).substring(CLUSTER.length()), 16))
-        .addAllPeerUrls(lines.stream().skip(1).map(it -> it.substring(PEER_URL.length())).toList())
+        .setClusterId(Long.parseUnsignedLong(lines.get(0).value(), 16))
+        .addAllPeerUrls(lines.stream().skip(1).map(StateFile.Line::value).toList())
         .build();
   }
 
   /** Writes the file atomically. It leaves out URLs that reach no member, which may be any text. */
   public void write(Path root, KnownCluster known, Syncs syncs) throws IOException {
-    StringBuilder lines =
-        new StringBuilder(String.format(Locale.ROOT, "%s%x\n", CLUSTER, known.getClusterId()));
-    for (URI url : PeerAddresses.reachable(known.getPeerUrlsList())) {
-      lines.append(PEER_URL).append(url).append('\n');
-    }
-    syncs.replace(root.resolve(file), lines.toString().getBytes(StandardCharsets.UTF_8));
+    StateFile lines = new StateFile().add(CLUSTER, Long.toHexString(known.getClusterId()));
+    PeerAddresses.reachable(known.getPeerUrlsList()).forEach(url -> lines.add(PEER_URL, url));
+    syncs.replace(root.resolve(file), lines.bytes());
   }
 
   void delete(Path root) throws IOException {

@@ -3,15 +3,13 @@ package io.mooring.member.datadir;
 import io.mooring.api.os.FileOps;
 import io.mooring.log.SegmentLog;
 import java.io.IOException;
-import java.io.StringReader;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Properties;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,16 +44,17 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
           FileOps.device(path).orElse(UNKNOWN));
     }
 
-    private static Directory parse(Properties lines, String key) {
+    private static Directory parse(Map<String, String> lines, String key) {
       return new Directory(
-          Path.of(URI.create(lines.getProperty(key, ""))),
-          Long.parseLong(lines.getProperty(key + "-inode", "")),
-          Long.parseLong(lines.getProperty(key + "-device", "0")));
+          Path.of(URI.create(lines.getOrDefault(key, ""))),
+          Long.parseLong(lines.getOrDefault(key + "-inode", "")),
+          Long.parseLong(lines.getOrDefault(key + "-device", "0")));
     }
 
-    private String format(String key) {
-      return "%s=%s\n%s-inode=%s\n%s-device=%s\n"
-          .formatted(key, path.toUri().toASCIIString(), key, inode, key, device);
+    private void addTo(StateFile file, String key) {
+      file.add(key, path.toUri().toASCIIString())
+          .add(key + "-inode", inode)
+          .add(key + "-device", device);
     }
 
     private boolean hasNumbersOf(Directory now) {
@@ -77,12 +76,11 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
       return null;
     }
     try {
-      Properties lines = new Properties();
-      lines.load(new StringReader(Files.readString(file, StandardCharsets.ISO_8859_1)));
+      Map<String, String> lines = StateFile.read(file).values();
       return new LogOwner(
           Directory.parse(lines, "data-dir"),
           Directory.parse(lines, "log-dir"),
-          Long.parseLong(lines.getProperty("lock-changed-ns", "0")));
+          Long.parseLong(lines.getOrDefault("lock-changed-ns", "0")));
     } catch (IllegalArgumentException | FileSystemNotFoundException damaged) {
       return null;
     }
@@ -90,14 +88,11 @@ record LogOwner(Directory dataDir, Directory logDir, long lockChangedNs) {
 
   /** Writes the file atomically. */
   void write(Syncs syncs) throws IOException {
-    String lines =
-        dataDir.format("data-dir")
-            + logDir.format("log-dir")
-            + "lock-changed-ns="
-            + lockChangedNs
-            + "\n";
-    syncs.replace(
-        logDir.path.resolve(SegmentLog.OWNER_FILE), lines.getBytes(StandardCharsets.US_ASCII));
+    StateFile file = new StateFile();
+    dataDir.addTo(file, "data-dir");
+    logDir.addTo(file, "log-dir");
+    file.add("lock-changed-ns", lockChangedNs);
+    syncs.replace(logDir.path.resolve(SegmentLog.OWNER_FILE), file.bytes());
   }
 
   /**
