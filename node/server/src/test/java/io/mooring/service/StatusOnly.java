@@ -4,7 +4,7 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
 import java.util.function.LongSupplier;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * A consensus for classes that only look at the leader, the log position and the local state.
  * Anything else fails the test.
  */
-public final class StatusOnly implements Consensus {
+public final class StatusOnly implements FakeConsensus {
 
   public long leader = 1;
   public long lastIndex;

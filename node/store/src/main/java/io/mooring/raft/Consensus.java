@@ -22,9 +22,7 @@ public interface Consensus extends Proposals {
    *
    * @param write its times are readable once the future has completed
    */
-  default Future<Outcome> propose(Loop loop, Command command, long deadlineNs, ClientWrite write) {
-    return propose(loop, command, deadlineNs);
-  }
+  Future<Outcome> propose(Loop loop, Command command, long deadlineNs, ClientWrite write);
 
   /**
    * Proposes a command that was checked against a {@link #view} that may be stale.
@@ -32,10 +30,8 @@ public interface Consensus extends Proposals {
    * @param write null for a command of the member itself
    * @return fails with {@link StaleViewException} unless the leader finds the limit satisfied
    */
-  default Future<Outcome> propose(
-      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, LagLimit lagLimit) {
-    return Future.failedFuture(new StaleViewException());
-  }
+  Future<Outcome> propose(
+      Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, LagLimit lagLimit);
 
   /**
    * Whether writes of clients are refused for now because this member has applied too little of
@@ -56,9 +52,7 @@ public interface Consensus extends Proposals {
    * @return the encoded commands that may be committed but are not applied; with {@link #view} they
    *     contain every write acknowledged by any member before this call
    */
-  default Future<List<byte[]>> unappliedCommands(Loop loop, long deadlineNs) {
-    return linearizable(loop, deadlineNs).map(List.of());
-  }
+  Future<List<byte[]>> unappliedCommands(Loop loop, long deadlineNs);
 
   /**
    * Like {@link #unappliedCommands}, for requests that a follower has forwarded, and without a
@@ -68,9 +62,7 @@ public interface Consensus extends Proposals {
    * @return null if the follower's message is not enough to confirm this leader, or if there are
    *     too many commands to search; never fails
    */
-  default Future<@Nullable List<byte[]>> unappliedCommands(Loop loop, long followerId, long term) {
-    return Future.succeededFuture(null);
-  }
+  Future<@Nullable List<byte[]>> unappliedCommands(Loop loop, long followerId, long term);
 
   /** The newest view of this member. Never blocks. */
   View view();
@@ -82,15 +74,11 @@ public interface Consensus extends Proposals {
   RaftStatus status();
 
   /** For how long this member has known no leader; 0 exactly while it knows one. Never blocks. */
-  default long leaderlessNs() {
-    return status().leaderId() == 0 ? Long.MAX_VALUE : 0;
-  }
+  long leaderlessNs();
 
   /**
    * The age of this member's state while it lags: it has failed for several seconds to apply what
    * the leader has applied, although it may know a leader. Otherwise 0. Never blocks.
    */
-  default long lagNs() {
-    return 0;
-  }
+  long lagNs();
 }

@@ -18,7 +18,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.raft.ClientWrite;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.raft.StaleViewException;
 import io.mooring.raft.core.LagLimit;
@@ -30,7 +30,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.AfterEach;
 
 /** Admission over a real machine, on one of two members. A proposal is applied at once. */
-abstract class AdmissionFixture implements Consensus {
+abstract class AdmissionFixture implements FakeConsensus {
 
   static final long MEMBER = 1;
   static final long OTHER_MEMBER = 2;

@@ -16,7 +16,7 @@ import io.mooring.machine.cluster.AlarmTable;
 import io.mooring.machine.cluster.MemberTable;
 import io.mooring.machine.hash.StateHash.Checkpoint;
 import io.mooring.machine.lease.LeaseTable;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
@@ -131,7 +131,8 @@ class StateComparisonTest {
   }
 
   /** Passes one checkpoint a second. */
-  private final class Replica implements Consensus, StateComparison.Calls, StateComparison.Store {
+  private final class Replica
+      implements FakeConsensus, StateComparison.Calls, StateComparison.Store {
     private final long id;
     private final long hash;
     private final long beginNs;

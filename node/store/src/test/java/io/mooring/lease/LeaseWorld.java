@@ -20,7 +20,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.InlineReadBudget;
 import io.mooring.outage.Outages;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftStatus;
 import io.mooring.simulated.ConfigBuilder;
@@ -251,7 +251,7 @@ public final class LeaseWorld {
   }
 
   /** A member: its lease expiry, and its access to consensus. */
-  public final class Member implements Consensus {
+  public final class Member implements FakeConsensus {
 
     public final long id;
     public final SimScheduler.SimLoop loop;

@@ -9,7 +9,7 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.net.http.DirectConsensus;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
@@ -62,7 +62,7 @@ class PromotionTest {
   }
 
   /** A member whose linearizable reads fail while it is behind. */
-  private final class Learner implements Consensus {
+  private final class Learner implements FakeConsensus {
     private final View view;
     private final long behindFromMs;
     private final long behindUntilMs;

@@ -19,7 +19,7 @@ import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.InlineReadBudget;
-import io.mooring.raft.Consensus;
+import io.mooring.raft.FakeConsensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.storage.memory.MemoryEngineProvider;
 import io.vertx.core.Future;
@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** A real machine over a real memory engine, which applies each command at once, without a log. */
-public final class DirectConsensus implements Consensus, AutoCloseable {
+public final class DirectConsensus implements FakeConsensus, AutoCloseable {
 
   private final PinRegistry pins = new PinRegistry();
   private final MvccEngine engine;
