@@ -25,6 +25,7 @@ import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.RenewalCache;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
 import io.mooring.service.leader.LeaseClient;
@@ -141,6 +142,7 @@ public final class ServiceFactory {
   private final Auditor.@Nullable Log auditLog;
   private final HeaderWriter headers;
   private final LeaderRouter leaderRouter;
+  private final RenewalCache renewals = new RenewalCache();
 
   /** Creates the factory of a member without an audit log. */
   public ServiceFactory(
@@ -208,7 +210,7 @@ public final class ServiceFactory {
   public Core core(Loop loop) {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
-    AccessControl access = new AccessControl(consensus, tokens, leases);
+    AccessControl access = new AccessControl(consensus, tokens, leases, renewals);
     Admission admission = new Admission(cluster.admission(), ~seed);
     Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access, consensus::view);
     Proposer proposer =

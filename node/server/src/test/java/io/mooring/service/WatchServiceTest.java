@@ -34,6 +34,7 @@ import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.OpenAccess;
 import io.mooring.service.call.Origin;
+import io.mooring.service.call.RenewalCache;
 import io.mooring.service.call.ReplyStream;
 import io.mooring.service.call.RequestHandler;
 import io.mooring.service.call.StreamRetries;
@@ -526,7 +527,8 @@ class WatchServiceTest {
           }
         };
     AccessControl access =
-        new AccessControl(consensus, tokens, new LeaseReader(world.client, task -> false));
+        new AccessControl(
+            consensus, tokens, new LeaseReader(world.client, task -> false), new RenewalCache());
     return new WatchService(consensus, access, world.hub, WatchService.Bounds.of(CHECK_NS), memory);
   }
 

@@ -74,7 +74,7 @@ final class LeaseStore {
 
   /** Makes the next renewal of a lease check its keys again, because it has a new one. */
   void keyAttached(long leaseId) {
-    leases.put(Check.present(get(leaseId), "a key of an unknown lease (L1)").withUncheckedKeys());
+    leases.put(Check.present(get(leaseId), "a key of an unknown lease (L1)").withKeyAttached());
     table = null;
   }
 

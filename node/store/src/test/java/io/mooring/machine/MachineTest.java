@@ -105,7 +105,10 @@ class MachineTest {
     assertThat(after.appliedIndex()).isEqualTo(before.appliedIndex());
     assertThat(after.revision()).isEqualTo(before.revision());
     assertThat(after.compactRevision()).isEqualTo(before.compactRevision());
-    assertThat(after.leases().get(1)).isEqualTo(before.leases().get(1));
+    assertThat(after.leases().get(1))
+        .usingRecursiveComparison()
+        .ignoringFields("keysVersion") // not stored
+        .isEqualTo(before.leases().get(1));
     assertThat(after.alarms().noSpace()).isTrue();
     assertThat(after.members().list()).isEqualTo(before.members().list());
   }

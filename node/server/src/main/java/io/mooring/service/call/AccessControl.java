@@ -31,16 +31,20 @@ public final class AccessControl {
   private final Consensus consensus;
   private final Tokens tokens;
   private final LeaseReader leases;
+  private final RenewalCache renewals;
 
   /**
    * Creates the access control of a client loop.
    *
    * @param leases finds the keys that are attached to leases
+   * @param renewals shared by all loops
    */
-  public AccessControl(Consensus consensus, Tokens tokens, LeaseReader leases) {
+  public AccessControl(
+      Consensus consensus, Tokens tokens, LeaseReader leases, RenewalCache renewals) {
     this.consensus = consensus;
     this.tokens = tokens;
     this.leases = leases;
+    this.renewals = renewals;
   }
 
   /**
@@ -102,13 +106,14 @@ public final class AccessControl {
 
   private Future<Caller> requireRenewal(View view, Caller caller, long leaseId) {
     Lease lease = view.leases().get(leaseId);
-    if (lease != null && Authorizer.mayRenewAgain(view.auth(), caller, lease)) {
-      return Future.succeededFuture(caller);
+    Object permissions = Authorizer.permissionsToken(view.auth(), caller);
+    if (lease == null || permissions == null) {
+      return require(view, caller, Access.writingKeysOf(leaseId));
     }
-    Future<Caller> checked = require(view, caller, Access.writingKeysOf(leaseId));
-    return lease == null
-        ? checked
-        : checked.onSuccess(allowed -> Authorizer.rememberRenewal(view.auth(), allowed, lease));
+    return renewals.contains(lease, permissions)
+        ? Future.succeededFuture(caller)
+        : require(view, caller, Access.writingKeysOf(leaseId))
+            .onSuccess(allowed -> renewals.add(lease, permissions, consensus.view().leases()));
   }
 
   private Future<Caller> require(View view, Caller caller, Access access) {

@@ -16,11 +16,11 @@ public final class OpenAccess implements Tokens {
 
   /** Returns the access control over a consensus. */
   public static AccessControl over(Consensus consensus, Loop loop) {
-    return over(consensus, new LeaseReader(loop, task -> false));
+    return over(consensus, new LeaseReader(loop, task -> false), new RenewalCache());
   }
 
-  static AccessControl over(Consensus consensus, LeaseReader leases) {
-    return new AccessControl(consensus, new OpenAccess(), leases);
+  static AccessControl over(Consensus consensus, LeaseReader leases, RenewalCache renewals) {
+    return new AccessControl(consensus, new OpenAccess(), leases, renewals);
   }
 
   @Override

@@ -9,8 +9,12 @@ import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
 import io.mooring.auth.Accounts;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.Machine;
 import io.mooring.machine.View;
+import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.lease.Lease;
+import io.mooring.machine.lease.LeaseTable;
 import io.mooring.read.LeaseReader;
 import io.mooring.simulated.SimScheduler;
 import io.vertx.core.Future;
@@ -32,13 +36,14 @@ class RenewalPermissionTest {
   private final SimScheduler sim = new SimScheduler(1);
   private final Loop loop = sim.loop("client");
   private final List<Runnable> storageReads = new ArrayList<>();
+  private final RenewalCache cache = new RenewalCache();
   private Accounts accounts;
   private AccessControl access;
 
   @BeforeEach
   void aliceHasALeaseWithAKey(@TempDir Path directory) throws Exception {
     accounts = new Accounts(directory);
-    access = OpenAccess.over(accounts.consensus, new LeaseReader(loop, storageReads::add));
+    access = OpenAccess.over(accounts.consensus, new LeaseReader(loop, storageReads::add), cache);
     accounts.add("bob", "$2a$04$");
     asRoot("auth { role_add { name: 'r' } }");
     asRoot(
@@ -108,6 +113,47 @@ class RenewalPermissionTest {
     assertThat(renew("alice")).isNull();
 
     assertThat(finish(begin(outdated))).isEqualTo(EtcdError.OLD_AUTH_REVISION);
+  }
+
+  @Test
+  void aLeaseThatReusesAnIdIsCheckedAgain() throws Exception {
+    assertThat(renew("alice")).isNull();
+
+    asRoot("lease_revoke { ID: 7 }");
+    asRoot("lease_grant { ID: 7 TTL: 60 }");
+    asRoot("put { key: 'secret' lease: 7 }");
+
+    assertThat(renew("alice")).isEqualTo(EtcdError.PERMISSION_DENIED);
+  }
+
+  /** A restore resets the versions of the keys, so it must also invalidate every entry. */
+  @Test
+  void aRestoredMachineHasNewPermissionTokens() {
+    View view = accounts.consensus.view();
+    View restored = Machine.restore(view.engine()).view(view.engine());
+
+    assertThat(Authorizer.permissionsToken(restored.auth(), current("alice")))
+        .isNotNull()
+        .isNotEqualTo(Authorizer.permissionsToken(view.auth(), current("alice")));
+  }
+
+  @Test
+  void theCacheDropsRevokedLeasesAndKeepsAllOthers() {
+    int live = 100;
+    LeaseTable.Editor leases = LeaseTable.EMPTY.edit();
+    for (long id = 1; id <= 5_000; id++) {
+      Lease lease = new Lease(id, 60, 0, id);
+      leases.put(lease);
+      cache.add(lease, "permissions", leases.freeze());
+      if (id >= live) {
+        leases.remove(id);
+      }
+      assertThat(cache.size()).isLessThan(2 * live);
+    }
+
+    for (long id = 1; id < live; id++) {
+      assertThat(cache.contains(new Lease(id, 60, 0, id), "permissions")).isTrue();
+    }
   }
 
   private WireError renew(String user) {

@@ -39,12 +39,6 @@ final class PageFormat {
   /** Bytes of the meta that the checksum covers. */
   static final int CHECKED_META_BYTES = 56;
 
-  /** Stands for a freelist that is not stored: every page that no tree uses is free. */
-  static final long NO_FREELIST = -1;
-
-  /** A count that stands for "65535 or more"; the first element then is the real count. */
-  static final int LONG_FREELIST_COUNT = 0xffff;
-
   private PageFormat() {}
 
   /** Computes the FNV-1a checksum of a meta that starts at an index of the buffer. */

@@ -3,7 +3,6 @@ package io.mooring.machine.auth;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
-import io.mooring.machine.lease.Lease;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.Predicate;
@@ -59,21 +58,13 @@ public final class Authorizer {
   }
 
   /**
-   * Returns whether a caller may renew a lease because it {@link #rememberRenewal could before},
-   * and since then no permission has changed and no key has been attached.
-   */
-  public static boolean mayRenewAgain(AuthTable auth, Caller caller, Lease lease) {
-    return !isOutdated(auth, caller)
-        && lease.isKnownWritableBy(auth.permissionsToken(caller.user()));
-  }
-
-  /**
-   * Remembers that {@link Access#writingKeysOf} a lease was allowed.
+   * Returns a token that identifies a caller's permissions, for caching the result of a check.
+   * Changing users or roles, or restoring the machine, creates new tokens.
    *
-   * @param lease from a view that is no newer than the keys that were checked
+   * @return null if the caller's credentials are outdated
    */
-  public static void rememberRenewal(AuthTable auth, Caller caller, Lease lease) {
-    lease.markWritableBy(auth.permissionsToken(caller.user()));
+  public static @Nullable Object permissionsToken(AuthTable auth, Caller caller) {
+    return isOutdated(auth, caller) ? null : auth.permissionsToken(caller.user());
   }
 
   /** Returns all keys that a caller may read, as ascending ranges that do not touch. */

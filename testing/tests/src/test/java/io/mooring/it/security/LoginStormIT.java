@@ -27,6 +27,7 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.PasswordLogins;
+import io.mooring.service.call.RenewalCache;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
@@ -108,7 +109,8 @@ class LoginStormIT {
 
   private AuthService service(Accounts accounts, PasswordHasher passwords, SimpleTokens tokens) {
     AccessControl access =
-        new AccessControl(accounts.consensus, tokens, new LeaseReader(loop, task -> false));
+        new AccessControl(
+            accounts.consensus, tokens, new LeaseReader(loop, task -> false), new RenewalCache());
     Proposer proposer =
         new Proposer(
             accounts.consensus,
