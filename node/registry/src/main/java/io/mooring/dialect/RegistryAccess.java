@@ -74,13 +74,6 @@ public final class RegistryAccess {
       return all;
     }
 
-    /** Returns the instances of a service that the caller may see. */
-    public List<Instance> instancesOf(Service service) {
-      List<Instance> visible = new ArrayList<>();
-      selection.forEach(service, visible::add);
-      return visible;
-    }
-
     /** Counts the instances of a namespace that the caller may see. */
     public Tally count(Namespace namespace) {
       return selection.count(view.servicesOf(namespace));

@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.base.Limits;
 import io.mooring.config.Flag.Disclosure;
 import io.mooring.config.Flag.Group;
 import io.mooring.config.Flag.Kind;
@@ -741,7 +742,7 @@ public final class FlagCatalogue {
     honoured(
         "dns-rate-limit",
         Kind.NUMBER,
-        "1000",
+        String.valueOf(Limits.DNS_RATE),
         "Maximum number of UDP responses per second to one address. 0 means no limit.");
     honoured(
         "dns-max-udp-bytes",

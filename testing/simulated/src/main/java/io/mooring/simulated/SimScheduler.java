@@ -30,7 +30,6 @@ public final class SimScheduler {
   private final PriorityQueue<SimTimer> timers = new PriorityQueue<>();
   private long nowNs;
   private long sequence;
-  private long steps;
   private @Nullable SimLoop current;
 
   /** Creates a scheduler whose random choices all follow from the seed. */
@@ -67,11 +66,6 @@ public final class SimScheduler {
     return nowNs;
   }
 
-  /** Returns the number of tasks run so far. */
-  public long steps() {
-    return steps;
-  }
-
   /**
    * Runs one task or, if no task is ready, fires the next timer.
    *
@@ -91,7 +85,6 @@ public final class SimScheduler {
     }
     next.runOne();
     nowNs += stepNs;
-    steps++;
     return true;
   }
 
@@ -249,16 +242,6 @@ public final class SimScheduler {
 
     private boolean ready() {
       return !tasks.isEmpty() && pausedUntilNs <= nowNs;
-    }
-
-    /** Returns whether the loop was killed. */
-    public boolean isDead() {
-      return dead;
-    }
-
-    /** Returns the number of waiting tasks, without timers. */
-    public int waiting() {
-      return tasks.size();
     }
 
     /** Ends the loop as if its process died: it drops its waiting tasks and ignores new ones. */

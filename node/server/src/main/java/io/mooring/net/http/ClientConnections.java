@@ -114,8 +114,6 @@ public final class ClientConnections {
   /** Why the server has ended or refused a connection. */
   public enum Reason {
     TOO_MANY("too many connections", true),
-    /** Never occurs, but is a released label of the metric. */
-    EVICTED("the client exceeded its share of resources", false),
     NO_REQUEST("no request received", false),
     IDLE("idle timeout", false),
     VANISHED("the client did not respond to pings", false),

@@ -26,10 +26,6 @@ public final class PersistentTree<V> implements TreeReader<V> {
     this.height = height;
   }
 
-  /** An entry that {@link #first}, {@link #last}, {@link #ceiling} or {@link #floor} found. */
-  @SuppressWarnings("ArrayRecordComponent") // frozen, and entries are never compared
-  public record Entry<V>(byte[] key, V value) {}
-
   /** The tree without entries. */
   @SuppressWarnings("unchecked") // it holds no value of any type
   public static <V> PersistentTree<V> empty() {
@@ -49,26 +45,6 @@ public final class PersistentTree<V> implements TreeReader<V> {
   @Override
   public @Nullable V get(byte[] key) {
     return Search.get(root, key);
-  }
-
-  /** The first entry, or null. */
-  public @Nullable Entry<V> first() {
-    return Search.ceiling(root, Search.NO_BYTES);
-  }
-
-  /** The last entry, or null. */
-  public @Nullable Entry<V> last() {
-    return Search.last(root);
-  }
-
-  /** The first entry at or above a key, or null. */
-  public @Nullable Entry<V> ceiling(byte[] key) {
-    return Search.ceiling(root, key);
-  }
-
-  /** The last entry at or below a key, or null. */
-  public @Nullable Entry<V> floor(byte[] key) {
-    return Search.floor(root, key);
   }
 
   /** The number of keys below a key, in O(log n). */

@@ -1,6 +1,5 @@
 package io.mooring.api.storage.tree;
 
-import io.mooring.api.storage.tree.PersistentTree.Entry;
 import io.mooring.api.storage.tree.TreeNode.Branch;
 import io.mooring.api.storage.tree.TreeNode.Leaf;
 import org.jspecify.annotations.Nullable;
@@ -21,49 +20,6 @@ final class Search {
     Leaf leaf = (Leaf) node;
     int at = leaf.find(key);
     return at < 0 ? null : Search.<V>value(leaf, at);
-  }
-
-  static <V> @Nullable Entry<V> ceiling(TreeNode root, byte[] key) {
-    TreeNode node = root;
-    TreeNode rightOfPath = null;
-    while (node instanceof Branch branch) {
-      int at = branch.childFor(key);
-      if (at + 1 < branch.count) {
-        rightOfPath = branch.child(at + 1);
-      }
-      node = branch.child(at);
-    }
-    int at = node.lowerBound(key);
-    if (at < node.count) {
-      return entry((Leaf) node, at);
-    }
-    return rightOfPath == null ? null : firstOf(rightOfPath);
-  }
-
-  static <V> @Nullable Entry<V> floor(TreeNode root, byte[] key) {
-    TreeNode node = root;
-    TreeNode leftOfPath = null;
-    while (node instanceof Branch branch) {
-      int at = branch.childFor(key);
-      if (at > 0) {
-        leftOfPath = branch.child(at - 1);
-      }
-      node = branch.child(at);
-    }
-    int found = ((Leaf) node).find(key);
-    int at = found >= 0 ? found : -found - 2;
-    if (at >= 0) {
-      return entry((Leaf) node, at);
-    }
-    return leftOfPath == null ? null : last(leftOfPath);
-  }
-
-  static <V> @Nullable Entry<V> last(TreeNode root) {
-    TreeNode node = root;
-    while (node instanceof Branch branch) {
-      node = branch.child(branch.count - 1);
-    }
-    return node.count == 0 ? null : entry((Leaf) node, node.count - 1);
   }
 
   static long rank(TreeNode root, byte[] key) {
@@ -116,17 +72,5 @@ final class Search {
       sum += branch.child(i).size();
     }
     return branch.size - sum;
-  }
-
-  private static <V> Entry<V> firstOf(TreeNode root) {
-    TreeNode node = root;
-    while (node instanceof Branch branch) {
-      node = branch.child(0);
-    }
-    return entry((Leaf) node, 0);
-  }
-
-  private static <V> Entry<V> entry(Leaf leaf, int index) {
-    return new Entry<>(leaf.keys[index], Search.<V>value(leaf, index));
   }
 }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -95,7 +94,7 @@ class PersistentTreeTest {
       assertThat(tree.get(key)).isEqualTo(model.get(key));
       byte[] next = model.ceilingKey(key);
       if (i > 12_000 && next != null) {
-        assertThat(tree.ceiling(key).value()).isEqualTo(model.remove(next));
+        assertThat(tree.valueAt(tree.rank(key))).isEqualTo(model.remove(next));
         tree = tree.remove(next);
       } else {
         model.put(key, i);
@@ -143,8 +142,6 @@ class PersistentTreeTest {
       PersistentTree<Integer> empty = editor.freeze();
       assertThat(empty.isEmpty()).isTrue();
       assertThat(empty.cursor().next()).isFalse();
-      assertThat(empty.first()).isNull();
-      assertThat(empty.last()).isNull();
     }
   }
 
@@ -200,10 +197,6 @@ class PersistentTreeTest {
 
   private static void compareLookups(Frozen one, byte[] key, byte[] other) {
     assertThat(one.tree.get(key)).isEqualTo(one.model.get(key));
-    assertEntry(one.tree.ceiling(key), one.model.ceilingEntry(key));
-    assertEntry(one.tree.floor(key), one.model.floorEntry(key));
-    assertEntry(one.tree.first(), one.model.firstEntry());
-    assertEntry(one.tree.last(), one.model.lastEntry());
     assertThat(one.tree.rank(key)).isEqualTo(one.model.headMap(key, false).size());
     if (one.model.ceilingKey(key) != null) {
       assertThat(one.tree.valueAt(one.tree.rank(key)))
@@ -218,17 +211,6 @@ class PersistentTreeTest {
       assertThat(one.tree.cursor(key, other).next()).isFalse();
     }
     assertThat(one.tree.count(key, null)).isEqualTo(one.model.tailMap(key, true).size());
-  }
-
-  private static void assertEntry(
-      PersistentTree.@Nullable Entry<Integer> actual,
-      Map.@Nullable Entry<byte[], Integer> expected) {
-    if (actual == null || expected == null) {
-      assertThat(actual == null).isEqualTo(expected == null);
-    } else {
-      assertThat(actual.key()).isEqualTo(expected.getKey());
-      assertThat(actual.value()).isEqualTo(expected.getValue());
-    }
   }
 
   private static void compareRange(TreeCursor<Integer> cursor, Map<byte[], Integer> expected) {
