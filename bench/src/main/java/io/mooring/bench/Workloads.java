@@ -12,6 +12,7 @@ final class Workloads {
   /** Returns a new one of each load that has a name, in the order of the help. */
   static List<Workload> all(Setup setup) {
     return List.of(
+        new OperationsBench(setup),
         new SizeBench(setup),
         new FillBench(setup),
         new RestartBench(setup),

@@ -243,6 +243,30 @@ class BenchIT {
   }
 
   @Test
+  void timesEveryOperation() {
+    try (ServerProcess bench = bench("operations", "--keys=601", "--rounds=1", "--seconds=0.1s")) {
+      bench.awaitOutput("writes 1 of 1");
+      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsPattern("Page of 500 from all keys \\(old\\) +[1-9]")
+          .containsPattern("Put, p99 +[1-9]")
+          .containsPattern("Authentication: disable +[1-9]")
+          .containsPattern("Defragment +[1-9]")
+          .doesNotContain("failed");
+    }
+    assertThat(pages.resolve("a.json")).content().contains("Replay history with prev_kv");
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void rejectsAnUnknownOperation() {
+    try (ServerProcess bench = bench("operations", "--only=hashkv,lisst")) {
+      assertThat(bench.awaitEnd()).as(bench.output()).isNotZero();
+      assertThat(bench.output()).contains("no operation matches lisst", "List 500 (old)");
+    }
+  }
+
+  @Test
   void refusesAStoreThatIsTooLargeForTheDisk() {
     try (ServerProcess bench = bench("size", "--keys=100000000", "--versions=100000")) {
       assertThat(bench.awaitEnd()).as(bench.output()).isOne();
