@@ -3,7 +3,10 @@ package io.mooring.service.call;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseTable;
-import it.unimi.dsi.fastutil.longs.Long2ObjectLinkedOpenHashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Remembers, for each lease, the permissions that last allowed writing all of its keys, so that a
@@ -19,10 +22,13 @@ public final class RenewalCache {
 
   private record Entry(long grantIndex, long keysVersion, Object permissions) {}
 
-  private final Long2ObjectLinkedOpenHashMap<Entry> entries = new Long2ObjectLinkedOpenHashMap<>();
+  private final Map<Long, Entry> entries = new ConcurrentHashMap<>();
+
+  /** Contains each key of {@link #entries} once. */
+  private final Queue<Long> sweepOrder = new ConcurrentLinkedQueue<>();
 
   /** Returns whether these permissions have passed the check for this version of the keys. */
-  synchronized boolean contains(Lease lease, Object permissions) {
+  boolean contains(Lease lease, Object permissions) {
     Entry entry = entries.get(lease.id());
     return entry != null
         && entry.grantIndex == lease.grantIndex()
@@ -37,19 +43,25 @@ public final class RenewalCache {
    * @param permissions {@link Authorizer#permissionsToken} in the same view
    * @param existing the leases of the newest view
    */
-  synchronized void add(Lease lease, Object permissions, LeaseTable existing) {
-    entries.put(lease.id(), new Entry(lease.grantIndex(), lease.keysVersion(), permissions));
-    for (int i = 0; i < SWEEP_ENTRIES && !entries.isEmpty(); i++) {
-      long id = entries.firstLongKey();
-      if (existing.contains(id)) {
-        entries.getAndMoveToLast(id);
+  void add(Lease lease, Object permissions, LeaseTable existing) {
+    Long id = lease.id(); // one box for both collections
+    if (entries.put(id, new Entry(lease.grantIndex(), lease.keysVersion(), permissions)) == null) {
+      sweepOrder.add(id);
+    }
+    for (int i = 0; i < SWEEP_ENTRIES; i++) {
+      Long next = sweepOrder.poll();
+      if (next == null) {
+        return;
+      }
+      if (existing.contains(next)) {
+        sweepOrder.add(next);
       } else {
-        entries.removeFirst();
+        entries.remove(next);
       }
     }
   }
 
-  synchronized int size() {
+  int size() {
     return entries.size();
   }
 }
