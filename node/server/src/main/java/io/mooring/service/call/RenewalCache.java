@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  *
  * <p>The entry of an existing lease is never evicted. Instead, each insertion checks the next few
  * entries in rotation and drops those of revoked leases, which keeps the size below twice the
- * highest number of leases.
+ * highest number of leases. An entry takes about 120 bytes of heap.
  */
 public final class RenewalCache {
 
