@@ -96,7 +96,7 @@ final class AnnouncementInvariants {
   }
 
   private static String violation(Message.AppendEntries append, String reason) {
-    return "R34 member %d announces index %d to member %d %s"
+    return "R34 member %s announces index %s to member %s %s"
         .formatted(append.from(), append.announcedIndex(), append.to(), reason);
   }
 
@@ -130,7 +130,7 @@ final class AnnouncementInvariants {
     that(
         isDurable(follower, index, status.term()),
         () ->
-            "R34 %s commits index %d of term %d although its disk ends at %s"
+            "R34 %s commits index %s of term %s although its disk ends at %s"
                 .formatted(follower.member, index, status.term(), follower.log.last()));
   }
 
