@@ -34,14 +34,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one way of a write to consensus. Most commands are no larger than their requests, and pass at
- * once. Any other goes through these steps:
+ * The only path by which a write reaches consensus. Most commands cost no more than the size of
+ * their request, and pass immediately. The others go through these steps:
  *
  * <ol>
- *   <li>Wait for a linearizable view. A member that lags would judge by keys that it lacks.
- *   <li>Pass if even a delete of the whole store would fit the smallest member.
- *   <li>Make an {@link Estimate} on a reader thread, and refuse the command if it does not fit.
- *   <li>Reserve its disk space, and propose it.
+ *   <li>Wait for a linearizable view, because a lagging member's view may be missing keys.
+ *   <li>Pass the command if even deleting the whole store would fit on the smallest member.
+ *   <li>Compute an {@link Estimate} on a reader thread, and reject the command if it does not fit.
+ *   <li>Reserve disk space for the command, and propose it.
  * </ol>
  *
  * <p>A revoke or range delete that is far from every limit skips the first step, which would cost a
@@ -49,29 +49,29 @@ import org.jspecify.annotations.Nullable;
  * the entries that the view is missing, and the leader enforces that bound as a {@link LagLimit}. A
  * command that doesn't fit the local view goes through all the steps before it is rejected.
  *
- * <p>Before that, the memory for transactions and the {@link LeaseWindow} bound a burst of writes,
- * and a put above the default size of a request reserves disk space, since the floors of {@link
- * DiskSpace} do not cover it. In a full store, a write with a claim on the {@link Reserve} is still
- * proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
+ * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
+ * writes. A put that exceeds the default request size also reserves disk space, because the {@link
+ * DiskSpace} floors do not cover it. In a full store, a write with a claim on the {@link Reserve}
+ * is still proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
  *
- * <p>The expiry of leases cannot be refused, and takes the way of {@link ExpiryAdmission} instead.
+ * <p>Lease expiry cannot be rejected, and goes through {@link ExpiryAdmission} instead.
  *
- * <p>One for each loop that proposes, and confined to it.
+ * <p>Each loop that proposes has its own instance, which is confined to that loop.
  */
 public final class Admission implements Proposals {
 
-  /** Changes of leader that a command outlasts while it waits for its view. */
+  /** Number of leader changes that a command survives while it waits for a linearizable view. */
   private static final int LEADER_CHANGES = 3;
 
   /**
-   * Disk space for each byte of a very large put: in the log, the history and the index of keys,
-   * and for the copy or the tombstone that its delete writes.
+   * Disk space to reserve per byte of a very large put. It covers the log, the history, the key
+   * index, and the copy or tombstone that deleting the key will write.
    */
   private static final int LARGE_PUT_FACTOR = 8;
 
   /**
-   * The largest write, in percent of the heap for a revision. Request, entry, command and rows each
-   * hold a copy of it: 64 MiB need a heap of 512 MiB.
+   * The largest write, as a percentage of the heap limit for one revision. The request, entry,
+   * command and rows each hold a copy, so a 64 MiB write needs a 512 MiB heap.
    */
   private static final int LARGE_WRITE_PERCENT = 40;
 
@@ -81,10 +81,10 @@ public final class Admission implements Proposals {
   private final Random random;
   private final ExpiryAdmission expiries;
 
-  /** Whether the proposal to raise the alarm is not answered yet. */
+  /** Whether a proposal to raise the NOSPACE alarm is in flight. */
   private boolean raising;
 
-  /** What the loops of a member share. */
+  /** The admission state that all loops of a member share. */
   public static final class Shared {
     private final long id;
     private final Consensus consensus;
@@ -99,9 +99,9 @@ public final class Admission implements Proposals {
     private final TableLimits tables;
 
     /**
-     * Collects the parts of a member.
+     * Creates a member's shared state.
      *
-     * @param diskFull whether its disks have no space for further data; never blocks
+     * @param diskFull whether the member's disks have no space for more data; never blocks
      */
     public Shared(
         long memberId,
@@ -123,7 +123,9 @@ public final class Admission implements Proposals {
     }
   }
 
-  /** Creates the admission of a loop; the seed decides which puts have their leases measured. */
+  /**
+   * Creates the instance for one loop. The seed determines which puts are sampled for lease size.
+   */
   public Admission(Shared member, long seed) {
     this.member = member;
     this.consensus = member.consensus;
@@ -133,11 +135,12 @@ public final class Admission implements Proposals {
   }
 
   /**
-   * Checks that the quota and the disk have space for further data. The first refusal also raises
-   * the alarm NOSPACE, with which every member refuses puts until {@link SpaceAlarms} clears it.
+   * Checks that the quota and the disk have space for more data. The first rejection also raises
+   * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
-   * @param claim any but {@code NONE} passes here; the {@link Reserve} decides on it later
-   * @return the refusal, or null
+   * @param claim any claim other than {@code NONE} passes this check, and is decided later by the
+   *     {@link Reserve}
+   * @return the error to respond with, or null if the write may proceed
    */
   public @Nullable WireError checkSpace(Loop loop, long bytes, Reserve.Claim claim) {
     SpaceQuota quota = member.quota;
@@ -151,7 +154,7 @@ public final class Admission implements Proposals {
       return null;
     }
     if (!raising && !consensus.view().alarms().contains(SpaceAlarms.alarmOf(member.id))) {
-      raising = true; // if the proposal is lost, a later write repeats it
+      raising = true; // if the proposal is lost, a later write retries it
       consensus
           .propose(loop, SpaceAlarms.command(member.id, AlarmAction.ACTIVATE), Long.MAX_VALUE)
           .onComplete(done -> raising = false);
@@ -167,9 +170,9 @@ public final class Admission implements Proposals {
   }
 
   /**
-   * Proposes a valid command, or fails with its refusal.
+   * Proposes a validated command, or fails with the reason for rejecting it.
    *
-   * @param write null for a command of the member itself
+   * @param write null for a command issued by the member itself
    */
   public Future<Outcome> propose(
       Loop loop,
@@ -184,7 +187,7 @@ public final class Admission implements Proposals {
         : new Candidate(loop, command, deadlineNs, write, claim).begin();
   }
 
-  /** Returns the limits, after measuring this member's heap again if it is short. */
+  /** Returns the cluster's limits, first remeasuring this member's heap if heap is short. */
   private Smallest currentCapacity() {
     if (capacity.smallest().heapShort()) {
       capacity.measureHeap();
@@ -204,7 +207,7 @@ public final class Admission implements Proposals {
                     : Future.failedFuture(cause));
   }
 
-  /** A command that is proposed only if it fits. */
+  /** A command going through admission, which is proposed only if it fits. */
   private final class Candidate {
     private final Loop loop;
     private final Command command;
@@ -296,7 +299,7 @@ public final class Admission implements Proposals {
       EngineState state = view.engine().base().state();
       long heapBytes = smallest.deleteBytes() / 2;
       long diskBytes = smallest.diskBytes() / 2;
-      // A single voter's read needs no round trip.
+      // With a single voter, a linearizable read needs no round trip.
       if (view.members().voters().size() == 1
           || usesReserve()
           || Estimate.mostDiskBytes(state) > diskBytes) {
@@ -317,7 +320,7 @@ public final class Admission implements Proposals {
           .compose(fits -> fits ? sendWithin(limit) : checkCurrentView());
     }
 
-    /** On a reader thread. */
+    /** Runs on a reader thread. */
     private boolean fitsHeap(View view, Smallest smallest, long heapBytes) {
       try (Snapshot snapshot = view.engine().snapshot()) {
         return new Estimate(snapshot, smallest, heapBytes, UNLIMITED).add(footprint).fits();
@@ -373,13 +376,19 @@ public final class Admission implements Proposals {
           .compose(neededBytes -> admit(diskAtRisk ? neededBytes : 0));
     }
 
-    /** Any other command is refused when it is applied, and must learn nothing about the keys. */
+    /**
+     * Whether the caller is authorized. An unauthorized command is rejected when it is applied, and
+     * admission must not reveal anything about the keys to its caller.
+     */
     private boolean isPermitted(View view) {
       return command.getByMember()
           || Authorizer.check(view.auth(), Caller.of(command), Access.of(command)) == null;
     }
 
-    /** Returns the disk space that the command needs, or throws its refusal. On a reader thread. */
+    /**
+     * Returns the disk space that the command needs, or throws if it must be rejected. Runs on a
+     * reader thread.
+     */
     private long measure(View view, Smallest smallest, long diskBytes, long nowNs) {
       Refusals refusals = new Refusals(member.id, smallest);
       try (Snapshot snapshot = view.engine().snapshot()) {
@@ -409,7 +418,7 @@ public final class Admission implements Proposals {
         return send();
       }
       Reservation reservation = capacity.reserve(diskBytes);
-      if (reservation == null) { // another command has taken the space meanwhile
+      if (reservation == null) { // Another command has taken the space in the meantime.
         return judge(consensus.view());
       }
       return send().onComplete(done -> reservation.endAfterProposal(consensus));

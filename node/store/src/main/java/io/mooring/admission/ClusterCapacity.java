@@ -24,29 +24,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How large a command every member can apply. Each member reports its own capacity to the others
- * with its pings, and the smallest heap and the fullest disk set the limits. A member that is away
- * still counts with the size of its heap and its quota, since it will apply the log. What it has
- * reported of its disk and its clients ends.
+ * Tracks the largest command that every member can apply. Members report their capacity to each
+ * other in their pings, and the smallest heap and the fullest disk set the limits. An unreachable
+ * member's heap size and quota still count, because it will apply the log when it returns. What it
+ * reported about its disk and its clients' memory expires.
  *
- * <p>A disk shows a command only when the engine has committed it. Until then the command holds a
- * reservation, so that several commands cannot count on the same space.
+ * <p>A command shows up in disk usage only after the engine has committed it. Until then the
+ * command holds a reservation, so that several commands cannot count on the same space.
  *
- * <p>The reports also say how large a store each member can hold, which bounds the history.
+ * <p>The reports also state the largest store that each member can hold, which limits the history.
  *
- * <p>One for each member. Any thread; never blocks.
+ * <p>One instance per member. Any thread; never blocks.
  */
 public final class ClusterCapacity {
 
-  /** The size of what has no limit; sums of it do not overflow. */
+  /** Represents no limit. It is small enough that sums do not overflow. */
   public static final long UNLIMITED = Long.MAX_VALUE / 8;
 
-  /** Measurements of this member after which a silent one counts as away. */
+  /** Number of local disk measurements after which an unresponsive member's report expires. */
   static final long REPORT_LIFETIME = TimeUnit.SECONDS.toNanos(10) / DiskSpace.CHECK_INTERVAL_NS;
 
   /**
-   * Stands for a member that has raised the alarm and reports nothing, as those of 0.1.0 do. Its
-   * space is a quarter of what a disk has left when the alarm comes.
+   * The capacity assumed for a member that has raised the alarm but sends no reports, as in release
+   * 0.1.0. The disk space is a quarter of what a disk has left when the alarm is raised.
    */
   private static final MemberCapacity UNREPORTED =
       MemberCapacity.newBuilder()
@@ -55,7 +55,7 @@ public final class ClusterCapacity {
           .setCopiesBelow(Long.MAX_VALUE)
           .build();
 
-  /** A revision of this size fits whatever clients hold. */
+  /** A revision of this size always fits, however much memory clients are using. */
   private static final long SMALL_REVISION_BYTES = 1 << 20;
 
   private final long memberId;
@@ -70,28 +70,29 @@ public final class ClusterCapacity {
   private final AtomicLong measurements = new AtomicLong();
   private final AtomicReference<Smallest> smallest;
 
-  /** By id of a member that reports no limit: what its last alarm has shown. */
+  /** The last alarm of each member that reports no limit, by member ID. */
   private final Map<Long, FullAt> fullAt = new ConcurrentHashMap<>();
 
   private volatile long diskLimitBytes = UNLIMITED;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
 
-  /** The size of the store when an alarm was raised, and whether it still is. */
+  /** The store's size when an alarm was raised, and whether the alarm is still active. */
   private record FullAt(long bytes, boolean raised) {}
 
   /**
-   * The limits of all members together; {@link MemberCapacity} explains the figures.
+   * The lowest limits across all members. {@link MemberCapacity} explains the values.
    *
-   * @param revisionBytes the limit of a revision while all of its memory is free
+   * @param revisionBytes the heap limit for one revision when none of that memory is borrowed
    * @param heapMemberId the member with the smallest heap
-   * @param diskEngineRevisionBytes like {@code revisionBytes}, among the members whose store is on
-   *     disk; {@link #UNLIMITED} if there is none
-   * @param diskEngineMemberId the member that sets it
-   * @param deleteBytes what a revision may take now
-   * @param deleteMemberId the member that has the least left for a revision
+   * @param diskEngineRevisionBytes like {@code revisionBytes}, but only among members whose store
+   *     is on disk; {@link #UNLIMITED} if there are none
+   * @param diskEngineMemberId the member that sets {@code diskEngineRevisionBytes}
+   * @param deleteBytes the heap that one revision may use now
+   * @param deleteMemberId the member with the least heap left for a revision
    * @param diskMemberId the member with the fullest disk
-   * @param diskIndex the last entry that both that disk and this member's show
+   * @param diskIndex the last log index included in the measurements of both that disk and this
+   *     member's
    */
   record Smallest(
       long revisionBytes,
@@ -107,18 +108,20 @@ public final class ClusterCapacity {
       long diskMemberId,
       long diskIndex) {
 
-    /** Whether clients, tables or a store on the heap use memory that a revision could have. */
+    /**
+     * Whether clients, tables or a heap-resident store are using some of the memory for a revision.
+     */
     boolean heapShort() {
       return deleteBytes < revisionBytes;
     }
 
-    /** Whether even the deletes of single keys count. */
+    /** Whether space is so short that even single-key deletes must be checked. */
     boolean countsEachDelete() {
       return diskFull || (heapShort() && deleteBytes < SMALL_REVISION_BYTES);
     }
   }
 
-  /** Disk space for one command. */
+  /** Disk space reserved for one command. */
   static final class Reservation {
     private final long bytes;
     private volatile long index = Long.MAX_VALUE;
@@ -127,32 +130,33 @@ public final class ClusterCapacity {
       this.bytes = bytes;
     }
 
-    /** Ends the reservation with the first measurement that includes a log index. */
+    /** Releases the reservation at the first measurement that includes {@code appliedIndex}. */
     void endAt(long appliedIndex) {
       index = appliedIndex;
     }
 
     /**
-     * Ends the reservation of a command whose proposal has completed. One that has timed out may be
-     * committed, and the view may be ahead of the status.
+     * Schedules the release after the command's proposal has completed. It waits for the commit
+     * index, because a proposal that timed out may be committed, or for the view's applied index,
+     * because the view may be ahead of the status.
      */
     void endAfterProposal(Consensus consensus) {
       endAt(Math.max(consensus.status().commitIndex(), consensus.view().appliedIndex()));
     }
   }
 
-  /** Begins with a member that has no quota, and lends nothing. */
+  /** Creates an instance for a member that has no quota and lends no memory. */
   public ClusterCapacity(long memberId, long revisionBytes, Supplier<View> view) {
     this(memberId, revisionBytes, () -> UNLIMITED, SpaceQuota.NONE, view);
   }
 
   /**
-   * Begins with this member alone, and an unlimited disk.
+   * Creates an instance that initially knows only this member, and assumes an unlimited disk.
    *
-   * @param revisionBytes heap that the changes of one revision may take on this member
-   * @param unlentBytes what its clients have left of that; {@link #UNLIMITED} if they have borrowed
-   *     nothing
-   * @param view the newest view of this member
+   * @param revisionBytes the heap that one revision's changes may use on this member
+   * @param unlentBytes how much of that heap clients have not borrowed, or {@link #UNLIMITED} if
+   *     they have borrowed nothing
+   * @param view supplies this member's latest view
    */
   public ClusterCapacity(
       long memberId,
@@ -172,9 +176,9 @@ public final class ClusterCapacity {
   /**
    * Records a measurement of this member's disk.
    *
-   * @param diskBytes that deletes may use, 0 or more
-   * @param full whether even the deletes of single keys count
-   * @param appliedIndex the engine had committed this entry before the disk was measured
+   * @param diskBytes the space that deletes may use; never negative
+   * @param full whether even single-key deletes must be checked
+   * @param appliedIndex an index that the engine had committed before the disk was measured
    */
   public void measured(long diskBytes, boolean full, long appliedIndex) {
     measurements.incrementAndGet();
@@ -182,7 +186,7 @@ public final class ClusterCapacity {
     update();
   }
 
-  /** Measures this member's heap again, since deletes may follow each other faster than reports. */
+  /** Remeasures this member's heap, because deletes can arrive faster than the periodic reports. */
   void measureHeap() {
     reports.computeIfPresent(
         memberId,
@@ -195,14 +199,18 @@ public final class ClusterCapacity {
   }
 
   /**
-   * Records by how many bytes of keys and values the store may grow until this member's disk is
-   * full; negative if it must shrink. The next {@link #measured} reports it.
+   * Records how many more bytes of keys and values fit before this member's disk is full. The value
+   * is negative if the store must shrink. The next {@link #measured} call includes it in the
+   * report.
    */
   void measuredRoom(long bytes) {
     diskLimitBytes = Math.min(UNLIMITED, StoreFigures.liveBytes(view.get()) + bytes);
   }
 
-  /** A store that has raised the alarm must shrink until the alarm ends. */
+  /**
+   * Returns the quota limit to report. While this member's alarm is raised, that is the size to
+   * which the store must shrink to clear it.
+   */
   private long quotaLimitBytes() {
     View now = view.get();
     long bytes = quota.limitBytes(now);
@@ -212,8 +220,8 @@ public final class ClusterCapacity {
 
   private Report ownReport(long diskBytes, boolean full, long appliedIndex) {
     MvccEngine engine = view.get().engine().base();
-    // Deleting all keys may double a store on the heap. One that is too large for that limits
-    // deletes like a store on disk, to the heap that it has left.
+    // Deleting all keys can double the size of a heap-resident store. If the store is too large for
+    // that, it limits deletes to the remaining heap, as an on-disk store does.
     long storeBytes = engine.heapResident() ? engine.stats().heapBytes() : 0;
     long leftBytes = HeapLimit.PROCESS.maxBytesWithTombstones() - storeBytes;
     long unlent = Math.max(SMALL_REVISION_BYTES, unborrowedBytes());
@@ -234,14 +242,17 @@ public final class ClusterCapacity {
     return new Report(own.build(), measurements.get());
   }
 
-  /** Returns what clients and tables leave for a revision; unlimited if they borrow nothing. */
+  /**
+   * Returns the heap that clients and tables leave for a revision, or {@link #UNLIMITED} if they
+   * have borrowed nothing.
+   */
   private long unborrowedBytes() {
     long bytes = unlentBytes.getAsLong();
     long tableBytes = TableLimits.borrowedBytes(view.get(), revisionBytes);
     return tableBytes == 0 ? bytes : Math.min(bytes, revisionBytes) - tableBytes;
   }
 
-  /** Returns by how many bytes of keys and values this member's own store may grow. */
+  /** Returns how many more bytes of keys and values fit in this member's own store. */
   public long ownRoomBytes() {
     View now = view.get();
     return Math.min(quota.limitBytes(now), diskLimitBytes) - StoreFigures.liveBytes(now);
@@ -252,13 +263,16 @@ public final class ClusterCapacity {
     return Objects.requireNonNull(reports.get(memberId)).capacity;
   }
 
-  /** Records the report of another member. */
+  /** Records another member's report. */
   public void reported(long otherId, MemberCapacity capacity) {
     reports.put(otherId, new Report(capacity, measurements.get()));
     update();
   }
 
-  /** Follows a report, and ends the reservations that the fullest disk shows. */
+  /**
+   * Recomputes the limits after a report, and releases the reservations that the fullest disk's
+   * measurement now includes.
+   */
   private void update() {
     smallest.updateAndGet(old -> combine());
     long shownIndex = smallest().diskIndex;
@@ -271,7 +285,7 @@ public final class ClusterCapacity {
     }
   }
 
-  /** In a tie this member is the smallest. */
+  /** Computes the lowest limits from all reports. Ties go to this member. */
   private Smallest combine() {
     View now = view.get();
     reports.keySet().removeIf(id -> id != memberId && now.members().get(id) == null);
@@ -338,7 +352,10 @@ public final class ClusterCapacity {
         shownIndex);
   }
 
-  /** Returns a recent report whole, and of an older one what outlasts its member's process. */
+  /**
+   * Returns a recent report unchanged. For an expired one, returns only the limits that would
+   * survive a restart of its member.
+   */
   private MemberCapacity inForce(Report report) {
     MemberCapacity last = report.capacity;
     if (isRecent(report)) {
@@ -361,11 +378,12 @@ public final class ClusterCapacity {
   }
 
   /**
-   * Returns the limit of the member that is full first. The limit of an older release is known only
-   * from its alarm.
+   * Returns the limit of the member that will fill up first. For a member that runs an older
+   * release, the limit is inferred from its alarm.
    *
-   * @param liveBytes the size without history. A member that cannot hold even that counts only
-   *     while its alarm stops the writes; until then no loss of history would help anybody
+   * @param liveBytes the store's size without history. A member that cannot hold even that counts
+   *     only while its alarm is blocking writes, because until then discarding history would not
+   *     help
    */
   public StoreLimit storeLimit(long liveBytes) {
     View now = view.get();
@@ -402,7 +420,7 @@ public final class ClusterCapacity {
     return new StoreLimit(capacity.getQuotaLimitBytes(), id, kind);
   }
 
-  /** A member is taken to be full at the size that the store had when it last raised the alarm. */
+  /** Infers a member's limit from the store's size when that member last raised the alarm. */
   private long limitByAlarm(long id, boolean raised, View now) {
     FullAt known = fullAt.get(id);
     if (known == null && !raised) {
@@ -414,7 +432,7 @@ public final class ClusterCapacity {
     return bytes - SpaceAlarms.freeBytesToClear(bytes);
   }
 
-  /** Returns the number of members that admit writes, as far as they have reported. */
+  /** Returns the number of members that admit writes, counting only those that have reported. */
   int memberCount() {
     return reports.size();
   }
@@ -423,13 +441,14 @@ public final class ClusterCapacity {
     return Objects.requireNonNull(smallest.get());
   }
 
-  /** The disk space that a further command may use. */
+  /** Returns the disk space available to a new command. */
   long availableDiskBytes() {
-    long reserved = reservedBytes.get(); // first: an update ends reservations last
+    long reserved =
+        reservedBytes.get(); // read this first, because update() releases reservations last
     return Math.max(0, smallest().diskBytes - reserved);
   }
 
-  /** Reserves disk space; returns null if so much is not available. */
+  /** Reserves disk space, or returns null if not enough is available. */
   @Nullable Reservation reserve(long bytes) {
     long reserved;
     do {

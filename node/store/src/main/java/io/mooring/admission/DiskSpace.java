@@ -12,82 +12,85 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the free space of this member's disks. A write that finds no room on disk ends the
- * member, so puts must stop earlier, while there is still room to delete, to compact and to elect.
- * {@link SpaceAlarms} raises the alarm NOSPACE while {@link #isFull} holds.
+ * Monitors the free space on this member's disks. A write that finds the disk full stops the
+ * member, so puts must be rejected earlier, while there is still space to delete, compact and elect
+ * a leader. {@link SpaceAlarms} raises the NOSPACE alarm while {@link #isFull} is true.
  *
- * <p>The disk of the engine counts as full when less than {@link #ENGINE_FLOOR_BYTES} would be left
- * once the engine has written all that was committed. The log continues in a new segment every few
- * megabytes, so its disk needs {@link #LOG_FLOOR_BYTES} in any case. On a small disk a floor is an
- * eighth of it. Where log and engine share one, the log's floor is a quarter of the engine's: the
- * file of LMDB grows up to the engine's floor and never shrinks, and must leave that of the log.
+ * <p>Each disk has a <em>floor</em>, the minimum space to keep free. The engine's disk is full if
+ * less than {@link #ENGINE_FLOOR_BYTES} would remain after the engine has written everything
+ * committed so far. The log starts a new segment every few megabytes, so its disk always needs
+ * {@link #LOG_FLOOR_BYTES}. On a small disk, a floor is 1/8 of the disk. If the log and the engine
+ * share a disk, the log's floor is a quarter of the engine's, because the LMDB file grows until it
+ * reaches the engine's floor and never shrinks, and must leave the log's floor free.
  *
- * <p>Free pages inside the engine's files count as space, within two bounds. Those that are too
- * scattered for large values count for at most half of the space, so that the other half takes any
- * write. And a quarter of the floor must be free outside the files. A largest size of the files,
- * such as LMDB's map, is a further disk under the same rule.
+ * <p>Free pages inside the engine's files count as free space, with two restrictions. Pages that
+ * are too scattered for large values count for at most half of the space, so that the other half
+ * can take any write. And a quarter of the floor must be free outside the files. A maximum file
+ * size, such as LMDB's map size, is treated as an additional disk with the same rules.
  *
  * <pre>
- *   1 GiB disk, 200 MiB free, 20 MiB to be written     180 MiB left of 128: not full
- *   the same with 100 MiB free                          80 MiB left of 128: full
+ *   1 GiB disk, 200 MiB free, 20 MiB to be written     180 MiB left, floor 128: not full
+ *   the same with 100 MiB free                          80 MiB left, floor 128: full
  *   the same after keys were deleted in LMDB,           100 + 300 - 20 left: not full,
- *     whose file has 300 MiB of free pages now           since the engine writes there first
+ *     whose file now has 300 MiB of free pages           because the engine reuses them first
  *   60 MiB free, and those pages are scattered          40 + 40 left: full
  * </pre>
  *
- * <p>A member that needs a snapshot gets no entries, so refusing writes would not help it, and it
- * could not see its alarm to clear it. Its disk is no reason for the alarm until the snapshot has
- * replaced its state. Nor is the disk of a learner, which the cluster can do without, or the
- * temporary copy that a defragmentation writes.
+ * <p>A member that needs a Raft snapshot receives no entries, so rejecting writes would not help
+ * it, and it could not see its alarm in order to clear it. Its disk therefore raises no alarm until
+ * the snapshot has replaced its state. Neither does the disk of a learner, which the cluster can do
+ * without, or the temporary copy that defragmentation writes.
  *
- * <p>A full disk recovers as soon as a quarter more than the floor is free, or once the floor
- * itself has been free for {@link #RECOVERY_CHECKS}. Without the second rule, a temporary file
- * would leave the alarm raised on a disk that accepted writes before.
+ * <p>A full disk recovers as soon as its free space is a quarter above the floor, or once it has
+ * stayed above the floor for {@link #RECOVERY_CHECKS}. Without the second rule, a temporary file
+ * could leave the alarm raised on a disk that accepted writes before.
  *
- * <p>Runs on a thread that may block, since a system call can wait for a network disk.
+ * <p>Runs on a thread that may block, because a system call can hang on a network disk.
  */
 public final class DiskSpace {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
-  /** Interval between checks; a fast disk can take some 100 MB in this time. */
+  /** Interval between checks. A fast disk can write about 100 MB in this time. */
   static final long CHECK_INTERVAL_NS = 100_000_000;
 
   private static final long MEBIBYTE = 1L << 20;
 
-  /** Room for what arrives until the alarm is raised, and for the clean-up after it. */
+  /** Space for the writes that arrive until the alarm is raised, and for cleaning up afterward. */
   static final long ENGINE_FLOOR_BYTES = 128 * MEBIBYTE;
 
-  /** Two segments of the log. */
+  /** Two log segments. */
   static final long LOG_FLOOR_BYTES = 32 * MEBIBYTE;
 
-  /** While a disk is full, the engine is asked to release space after each five seconds. */
+  /** While a disk is nearly full, the engine is asked to release space every five seconds. */
   static final int RELEASE_CHECKS = 50;
 
   /** The alarm clears after ten seconds above the floor, even without a margin. */
   static final int RECOVERY_CHECKS = 100;
 
-  /** On a small disk, this part of it is the floor. */
+  /** On a small disk, the floor is the disk size divided by this. */
   static final int DISK_PART = 8;
 
-  /** This part of the floor must be free outside the engine's files. */
+  /** The floor divided by this must be free outside the engine's files. */
   private static final int OUTSIDE_PART = 4;
 
-  /** The log may have to take so many of the largest requests until the alarm is raised. */
+  /** Number of maximum-size requests that the log may have to accept before the alarm is raised. */
   private static final int LARGE_REQUESTS = 2;
 
-  /** Stands for an engine that is being closed or replaced. */
+  /** Placeholder statistics for an engine that is being closed or replaced. */
   private static final EngineStats NO_ENGINE = new EngineStats(0, 0, 0, 0, 0, 0, 0, 0);
 
-  /** Deletes leave this part of the floor in any case, for the compaction after them. */
+  /** Deletes always leave the floor divided by this for the compaction that follows them. */
   private static final int RESERVE_PART = 8;
 
-  /** Deletes may use this part of the free space even if the engine has announced a need for it. */
+  /**
+   * Deletes may always use the free space divided by this, even if the engine expects to need it.
+   */
   private static final int DELETE_PART = 8;
 
   /**
-   * Disk space that a byte of keys and values is expected to take. It is not measured: an engine
-   * that deletes its files late would seem to need more with each compaction.
+   * Expected disk usage per byte of keys and values. It is a constant, because if it were measured,
+   * an engine that deletes its files late would appear to need more after every compaction.
    */
   private static final int DISK_BYTES_PER_BYTE = 3;
 
@@ -96,10 +99,10 @@ public final class DiskSpace {
   private final long maxRequestBytes;
   private final Periodic timer;
 
-  /** Checks until the engine is asked again to release space. */
+  /** Checks remaining until the engine is next asked to release space. */
   private int checksToRelease = RELEASE_CHECKS;
 
-  /** Consecutive checks that have found the floors free, up to {@link #RECOVERY_CHECKS}. */
+  /** Consecutive checks that found the disks above their floors, up to {@link #RECOVERY_CHECKS}. */
   private int checksAboveFloor;
 
   private volatile boolean low;
@@ -109,7 +112,10 @@ public final class DiskSpace {
   private volatile long totalBytes;
   private volatile long spareBytes;
 
-  /** What a member has on its disks. The methods about the engine fail while it is being closed. */
+  /**
+   * Access to a member's disks, engine and log. The engine methods throw while the engine is being
+   * closed.
+   */
   public interface Storage {
 
     /** The disk that holds the engine. Blocks. */
@@ -118,40 +124,43 @@ public final class DiskSpace {
     /** The disk that holds the log. Blocks. */
     Disk logDisk();
 
-    /** The size of the engine's files, and how they will grow. */
+    /** The size and expected growth of the engine's files. */
     EngineStats engineStats();
 
     /** The last log index that {@link #engineStats} includes. */
     long engineIndex();
 
-    /** Whether the log has found no space for its next segment. */
+    /** Whether the log ran out of space when it preallocated its next segment. */
     boolean logLacksSpace();
 
-    /** Whether the member waits for a snapshot, or has two engines for one or to defragment. */
+    /**
+     * Whether the member is waiting for a Raft snapshot, or has a second engine for a snapshot or
+     * defragmentation.
+     */
     boolean isReplacingState();
 
     /** Whether the member is a learner. */
     boolean isLearner();
 
-    /** Asks the engine to release space, and tells it how much is free. Blocks. */
+    /** Asks the engine to release space, given how much is currently free. Blocks. */
     void releaseSpace(long freeBytes);
   }
 
   /**
-   * The size of a disk.
+   * A disk's free and total space.
    *
-   * @param freeBytes what this process may still write
-   * @param totalBytes 0 when the system does not know the sizes of this disk
+   * @param freeBytes the space still available to this process
+   * @param totalBytes 0 if the OS does not report this disk's size
    */
   public record Disk(long freeBytes, long totalBytes) {
 
-    /** Asks for the disk that holds a directory. */
+    /** Measures the disk that contains a directory. */
     public static Disk of(Path directory) {
       File file = directory.toFile();
       return new Disk(file.getUsableSpace(), file.getTotalSpace());
     }
 
-    /** The free space with which this disk, if it holds an engine, does not count as full. */
+    /** The free space that this disk needs in order to hold an engine without counting as full. */
     public long marginBytes() {
       return withHysteresis(floorBytes(this, ENGINE_FLOOR_BYTES));
     }
@@ -163,11 +172,11 @@ public final class DiskSpace {
   }
 
   /**
-   * Prepares the checks; nothing runs before {@link #start}.
+   * Creates the monitor. Nothing runs until {@link #start}.
    *
-   * @param loop its tasks may block
-   * @param capacity gets the space that deletes may use
-   * @param maxRequestBytes the largest request of a client
+   * @param loop a loop whose tasks may block
+   * @param capacity is told how much space deletes may use
+   * @param maxRequestBytes the maximum size of a client request
    */
   public DiskSpace(Loop loop, Storage storage, ClusterCapacity capacity, long maxRequestBytes) {
     this.maxRequestBytes = maxRequestBytes;
@@ -188,41 +197,44 @@ public final class DiskSpace {
   }
 
   /**
-   * Whether less than twice the floor is free. The log then gives up what it holds for other
-   * members: one that is away must not bring about the alarm. Any thread, never blocks.
+   * Whether less than twice the floor is free. The log then stops retaining entries for other
+   * members, so that a member that is down cannot trigger the alarm. Any thread; never blocks.
    */
   public boolean isLow() {
     return low;
   }
 
-  /** Whether too little space is free for further data. Any thread, never blocks. */
+  /** Whether there is too little free space for more data. Any thread; never blocks. */
   public boolean isNearlyFull() {
     return nearlyFull;
   }
 
-  /** Whether that is a reason to refuse writes on all members. Any thread, never blocks. */
+  /**
+   * Whether the disk is {@linkplain #isNearlyFull nearly full} and all members must therefore
+   * reject writes. Any thread; never blocks.
+   */
   public boolean isFull() {
     return full;
   }
 
-  /** The free space with which the engine's disk does not count as full. Blocks. */
+  /** The free space that the engine's disk needs in order not to count as full. Blocks. */
   public long marginBytes() {
     return storage.engineDisk().marginBytes();
   }
 
-  /** Free bytes of the fuller disk; {@link Long#MAX_VALUE} when they are unknown. Any thread. */
+  /** Free space on the fuller disk, or {@link Long#MAX_VALUE} if unknown. Any thread. */
   public long freeBytes() {
     return freeBytes;
   }
 
-  /** The size of the disk of {@link #freeBytes}; 0 when it is unknown. Any thread. */
+  /** Size of the disk that {@link #freeBytes} refers to, or 0 if unknown. Any thread. */
   public long totalBytes() {
     return totalBytes;
   }
 
   /**
-   * By how much the engine's files may grow until its disk counts as full; {@link Long#MAX_VALUE}
-   * when that is unknown. Any thread.
+   * How much the engine's files can grow before its disk counts as full, or {@link Long#MAX_VALUE}
+   * if unknown. Any thread.
    */
   public long spareBytes() {
     return spareBytes;
@@ -233,10 +245,10 @@ public final class DiskSpace {
     return engine.totalBytes == 0 ? Long.MAX_VALUE : Math.max(0, engine.freeBytes - reservedBytes);
   }
 
-  /** Measures the disks now. On the loop. */
+  /** Measures the disks now. Must be called on the monitor's loop. */
   public void check() {
-    // Both before the disk, or it might be measured with an engine that is gone, or without an
-    // entry.
+    // Read both before measuring the disk. Otherwise the measurement could include a second engine
+    // that has since been deleted, or miss an entry that the index includes.
     boolean replacing = storage.isReplacingState();
     long index = askEngine(storage::engineIndex, 0L);
     EngineStats stats = askEngine(storage::engineStats, NO_ENGINE);
@@ -250,7 +262,7 @@ public final class DiskSpace {
     boolean wasNearlyFull = nearlyFull;
     boolean belowFloor = isShort(engine, log, stats, /* withMargin= */ false);
     checksAboveFloor = belowFloor ? 0 : Math.min(RECOVERY_CHECKS, checksAboveFloor + 1);
-    // A shortage that never raised the alarm needs no margin once the second store is gone.
+    // A shortage that never raised the alarm needs no hysteresis once the second store is gone.
     boolean withMargin = (full || (nearlyFull && excused)) && checksAboveFloor < RECOVERY_CHECKS;
     boolean atLimit = isShortForEngine(limit, stats, withMargin);
     nearlyFull = belowFloor || isShort(engine, log, stats, withMargin);
@@ -290,8 +302,9 @@ public final class DiskSpace {
   }
 
   /**
-   * Returns the keys and values that a disk has room for; negative if it counts as full. A disk
-   * that lacks more than the whole store takes sets no limit: no loss of history would help it.
+   * Returns how many more bytes of keys and values fit on a disk, which is negative if the disk
+   * counts as full. A disk whose shortfall exceeds the size of the whole store sets no limit,
+   * because discarding history could not help it.
    */
   private long roomBytes(Disk disk, EngineStats stats) {
     long growthBytes = growthBytes(disk, stats);
@@ -303,7 +316,7 @@ public final class DiskSpace {
         : bytes / DISK_BYTES_PER_BYTE;
   }
 
-  /** Says what is nearly full. */
+  /** Describes what is nearly full, for the server log. */
   private String shortage(boolean atLimit, Disk limit) {
     return atLimit
         ? ("the store is near its engine's maximum size of %s MiB (for lmdb, the map-bytes engine"
@@ -316,15 +329,16 @@ public final class DiskSpace {
     try {
       storage.releaseSpace(engineFreeBytes);
     } catch (EngineException e) {
-      // An engine reports its faults itself; this one may also have been closed or replaced.
+      // The engine reports its own faults. It may also just have been closed or replaced.
       LOG.debug("the storage engine failed to release space: {}", e.getMessage());
     }
   }
 
   /**
-   * Deletes leave the floor of the log: the file of LMDB never shrinks, so the alarm would stay for
-   * good. That, or the worst case that an engine announces, may be more than is free. Small deletes
-   * go on then, since they are the way out.
+   * Returns the space that deletes may use. They must leave the log's floor free, because the LMDB
+   * file never shrinks and the alarm would then be permanent. That floor, or the engine's
+   * worst-case growth estimate, may exceed the free space. Small deletes are still allowed in that
+   * case, because they are the only way to recover.
    */
   private static long deleteBytes(Disk engine, long growthBytes) {
     if (engine.totalBytes == 0) {
@@ -340,11 +354,13 @@ public final class DiskSpace {
     try {
       return figure.get();
     } catch (EngineException e) {
-      return withoutEngine; // it is being closed or replaced
+      return withoutEngine; // the engine is being closed or replaced
     }
   }
 
-  /** The largest size of the engine's files as a disk, whose size is unknown if there is none. */
+  /**
+   * Models the engine's maximum file size as a disk, whose size is unknown if there is no maximum.
+   */
   private static Disk sizeLimit(EngineStats stats) {
     long maxBytes = stats.maxDiskBytes();
     return maxBytes == Long.MAX_VALUE
@@ -352,7 +368,10 @@ public final class DiskSpace {
         : new Disk(Math.max(0, maxBytes - stats.diskBytes()), maxBytes);
   }
 
-  /** The engine's growth on a disk, without the scattered pages that do not count there. */
+  /**
+   * Returns the engine's expected growth on a disk, crediting only as many scattered free pages as
+   * may count there.
+   */
   private static long growthBytes(Disk disk, EngineStats stats) {
     long scatteredBytes = stats.diskBytesScattered();
     long largeGrowthBytes = stats.diskGrowthBytes() + scatteredBytes;
@@ -361,8 +380,9 @@ public final class DiskSpace {
   }
 
   /**
-   * What a disk of the log alone needs beyond its floor, if requests may be larger than by default.
-   * On the engine's disk {@link Admission} reserves the space of each such request.
+   * Returns the space that a dedicated log disk needs above its floor if the request size limit
+   * exceeds the default. On the engine's disk, {@link Admission} reserves space for each such
+   * request instead.
    */
   private long largeEntryBytes(Disk engine, Disk log) {
     long bytes = LARGE_REQUESTS * Math.max(0, maxRequestBytes - Limits.REQUEST_BYTES);
@@ -387,7 +407,10 @@ public final class DiskSpace {
     return disk.totalBytes != 0 && disk.freeBytes - growthBytes < thresholdBytes;
   }
 
-  /** The free space at which the alarm is raised, or with the margin, at which it clears. */
+  /**
+   * Returns the free space below which the alarm is raised or, with the margin, above which it
+   * clears.
+   */
   private static long thresholdBytes(long floorBytes, boolean withMargin) {
     return withMargin ? withHysteresis(floorBytes) : floorBytes;
   }
@@ -401,14 +424,14 @@ public final class DiskSpace {
     return Math.min(mostFloorBytes, disk.totalBytes / DISK_PART);
   }
 
-  /** Disks of the same size are taken for one. */
+  /** Returns the log's floor. Two disks of the same size are assumed to be the same disk. */
   private static long logFloorBytes(Disk engine, Disk log) {
     return engine.totalBytes == log.totalBytes
         ? floorBytes(log, ENGINE_FLOOR_BYTES) / (ENGINE_FLOOR_BYTES / LOG_FLOOR_BYTES)
         : floorBytes(log, LOG_FLOOR_BYTES);
   }
 
-  /** Adds the margin of a quarter, which keeps the alarm from flapping. */
+  /** Adds a 25% margin, which keeps the alarm from flapping. */
   private static long withHysteresis(long floorBytes) {
     return floorBytes / 4 * 5;
   }

@@ -15,34 +15,36 @@ import io.mooring.machine.mvcc.KeyRangeSet;
 import java.util.List;
 
 /**
- * Estimates, from above, the heap and the disk space that a command takes before it frees any.
+ * Computes an upper bound on the heap and disk space that a command uses before it frees any.
  *
  * <ul>
- *   <li>A revision is one engine commit, so all its changes are on the heap at once.
- *   <li>A delete writes a tombstone for each key, into the history and into the index of keys.
- *   <li>An engine may keep a version from before the compact revision only in its index. To replace
- *       such a version, it first copies it for reads at older revisions.
- *   <li>For the same reason a compaction copies the versions before its revision that were replaced
- *       after it. A compaction to the newest revision copies nothing.
- *   <li>A put with {@code ignore_value} writes the stored value again.
+ *   <li>A revision is one engine commit, so all its changes are on the heap at the same time.
+ *   <li>A delete writes a tombstone for each key, to both the history and the key index.
+ *   <li>An engine may keep a version that predates the compact revision only in its index. Before
+ *       replacing such a version, it copies it for reads at older revisions.
+ *   <li>For the same reason, a compaction copies the versions that were written before its revision
+ *       and replaced after it. Compacting to the latest revision copies nothing.
+ *   <li>A put with {@code ignore_value} rewrites the stored value.
  * </ul>
  *
- * <p>An estimate reads keys until a limit is exceeded, so it runs on a reader thread.
+ * <p>An estimate scans keys until a limit is exceeded, so it runs on a reader thread.
  */
 public final class Estimate {
 
-  /** Heap of the row that detaches a key from its lease, without the key. */
+  /** Heap used by the row that detaches a key from its lease, excluding the key itself. */
   private static final int ATTACHMENT_BYTES = 140;
 
-  /** Two copies of a key, in pages that are not full, or in files that are being merged. */
+  /**
+   * Disk usage per key byte: two copies, in partly filled pages or in files that are being merged.
+   */
   private static final int KEY_FACTOR = 3;
 
-  /** LMDB splits a key that is longer than this, and its index gets a level for each part. */
+  /** LMDB splits keys longer than this, and its index gains a level for each fragment. */
   private static final int LONG_KEY_BYTES = 500;
 
   private static final int LONG_KEY_FACTOR = 4;
 
-  /** A value just above half a page takes a whole one. */
+  /** Disk usage per value byte: a value just over half a page takes a whole page. */
   private static final int VALUE_FACTOR = 2;
 
   private static final int ROW_BYTES = 160;
@@ -50,7 +52,7 @@ public final class Estimate {
   /** The encoded size of a transaction's put of a one-byte key. */
   private static final int SMALLEST_PUT_BYTES = 7;
 
-  /** The mean length of keys that a member reserves memory for. */
+  /** The average key length for which a member reserves memory. */
   private static final int RESERVED_KEY_BYTES = 128;
 
   private final Snapshot snapshot;
@@ -65,7 +67,10 @@ public final class Estimate {
   private long diskBytes;
   private long keys;
 
-  /** Begins an empty estimate over the newest state. A limit may be {@code UNLIMITED}. */
+  /**
+   * Creates an empty estimate against the snapshot's latest revision. Either limit may be {@code
+   * UNLIMITED}.
+   */
   Estimate(Snapshot snapshot, Smallest smallest, long maxHeapBytes, long maxDiskBytes) {
     this.snapshot = snapshot;
     this.smallest = smallest;
@@ -77,14 +82,17 @@ public final class Estimate {
             : Math.min(smallest.copiesBelow(), snapshot.state().compactRevision());
   }
 
-  /** Heap that no command exceeds, apart from the size of its request. Reads nothing. */
+  /**
+   * Returns an upper bound on the heap that any command needs, excluding its request. Reads
+   * nothing.
+   */
   static long mostHeapBytes(EngineState state) {
     return heapOfDeletes(state.keyCount(), state.logicalBytes());
   }
 
   /**
-   * Heap to keep from clients for deleting all keys; values and history take none. A command that
-   * needs more is measured against what the clients have left. Reads nothing.
+   * Returns the heap to withhold from clients so that all keys can be deleted. Values and history
+   * need none. A command that needs more is checked against what clients have left. Reads nothing.
    */
   public static long reservedHeapBytes(EngineState state) {
     long keyBytes = Math.min(state.logicalBytes(), state.keyCount() * RESERVED_KEY_BYTES);
@@ -95,7 +103,7 @@ public final class Estimate {
     return keyCount * (Footprint.CHANGE_BYTES + ATTACHMENT_BYTES) + 2 * keyBytes;
   }
 
-  /** Disk space that no command exceeds. Reads nothing. */
+  /** Returns an upper bound on the disk space that any command needs. Reads nothing. */
   static long mostDiskBytes(EngineState state) {
     return diskOfDeletes(state.keyCount(), state.logicalBytes());
   }
@@ -114,7 +122,7 @@ public final class Estimate {
     return bytes / perPut * SMALLEST_PUT_BYTES;
   }
 
-  /** Returns the heap for deleting a key. */
+  /** Returns the heap needed to delete one key. */
   static long heapOfDelete(int keyBytes, boolean leased) {
     return Footprint.CHANGE_BYTES + (long) keyBytes + (leased ? ATTACHMENT_BYTES + keyBytes : 0);
   }
@@ -135,12 +143,12 @@ public final class Estimate {
     return diskBytes;
   }
 
-  /** The number of the first keys that fit both limits. */
+  /** The number of keys that were added before either limit was exceeded. */
   long keys() {
     return keys;
   }
 
-  /** Adds what a command deletes and writes again, each key once. */
+  /** Adds the keys that a command deletes or rewrites. Overlapping ranges count only once. */
   Estimate add(Footprint footprint) {
     List<KeyRange> ranges =
         footprint.deletes().stream()
@@ -169,7 +177,7 @@ public final class Estimate {
     }
   }
 
-  /** Adds the delete of all keys of a lease. */
+  /** Adds the deletion of all keys attached to a lease. */
   Estimate addLease(long leaseId) {
     try (TableCursor rows = LeaseRows.attachments(snapshot, leaseId, LeaseRows.nothing(), null)) {
       while (fits() && rows.next()) {
@@ -191,7 +199,10 @@ public final class Estimate {
     }
   }
 
-  /** Adds a compaction. Versions below {@link #copiedBelow} were copied when they were replaced. */
+  /**
+   * Adds a compaction. Versions below {@link #copiedBelow} were already copied when they were
+   * replaced.
+   */
   Estimate addCompaction(long revision) {
     long below = Math.min(smallest.copiesBelow(), revision);
     long newest = snapshot.state().revision();

@@ -25,21 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the expiry of those leases whose deletes fit. The others are postponed and come due
- * again, so one large lease does not keep the rest alive. The heap needs a check only while it is
- * short: {@link FullLeases} gives no lease more keys than its expiry can delete otherwise.
+ * Proposes the expiry of only those leases whose key deletions fit. The others are postponed and
+ * come due again, so one large lease does not keep the rest alive. The heap is checked only while
+ * it is short, because {@link FullLeases} otherwise keeps each lease small enough to expire.
  *
- * <p>Only a leader proposes an expiry, and it must not wait for a further round (P22). So this
- * class uses the member's own view, not a linearizable one. Confined to one loop.
+ * <p>Only a leader proposes an expiry, and it must not wait for an additional round trip (P22).
+ * This class therefore uses the member's local view rather than a linearizable one. Confined to one
+ * loop.
  */
 final class ExpiryAdmission implements Proposals {
 
   private static final Logger LOG = LoggerFactory.getLogger(ExpiryAdmission.class);
 
-  /** An expired lease that did not fit is measured again after this time. */
+  /** Delay before an expired lease that did not fit is measured again. */
   static final long POSTPONED_NS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The leases that fit, with the disk space that their deletes need. */
+  /** The leases that fit, and the disk space needed to delete their keys. */
   private record Fitting(List<Long> ids, long diskBytes) {}
 
   private final long memberId;
@@ -79,14 +80,17 @@ final class ExpiryAdmission implements Proposals {
             loop, () -> measure(view, smallest, candidates, diskBytes), EtcdError.TOO_MANY_REQUESTS)
         .compose(
             fitting -> proposeFitting(loop, command, fitting, deadlineNs),
-            // Busy readers must not keep leases alive on a disk that has space (P22).
+            // Busy reader threads must not keep leases alive if the disk has space (P22).
             cause ->
                 smallest.diskFull() || heapAtRisk
                     ? Future.failedFuture(cause)
                     : consensus.propose(loop, command, deadlineNs));
   }
 
-  /** The machine expires a large lease in an entry of its own, so each one may take all. */
+  /**
+   * Returns the heap available to one lease. The state machine expires a large lease in a separate
+   * entry, so each lease may use the whole limit.
+   */
   private static long heapBytesOfLease(Smallest smallest) {
     return smallest.heapShort() ? smallest.deleteBytes() : UNLIMITED;
   }
@@ -127,7 +131,7 @@ final class ExpiryAdmission implements Proposals {
       return consensus.propose(loop, admitted, deadlineNs);
     }
     Reservation reservation = capacity.reserve(fitting.diskBytes);
-    if (reservation == null) { // another command has taken the space meanwhile
+    if (reservation == null) { // Another command has taken the space in the meantime.
       return propose(loop, command, deadlineNs);
     }
     return consensus

@@ -16,40 +16,42 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The leases that may get no further keys. An expiry cannot be refused, so a lease must stay below
- * what the heap can delete at once. Leases do not count their keys, and puts must stay cheap;
- * therefore the lease of a put is measured only at random intervals, or if it was full.
+ * Limits the number of keys per lease, by tracking the leases that are full. An expiry cannot be
+ * rejected, so a lease must stay small enough for the heap to delete all its keys in one revision.
+ * Leases do not count their keys, and puts must stay cheap, so a put's lease is measured only at
+ * random intervals, or if it was full last time.
  *
- * <p>A lease is full 1/8 below the limit of a revision. That leaves 1/32 for the keys that are
- * under way in the {@link LeaseWindow}s of all members, and the rest for a measurement that comes
- * late. Each member must find out by itself, so the members divide both among them. Any thread.
+ * <p>A lease is full at 7/8 of the heap limit for one revision. That leaves 1/32 for the keys in
+ * flight in all members' {@link LeaseWindow}s, and the rest for a late measurement. Each member has
+ * to detect a full lease independently, so both allowances are divided among the members. Any
+ * thread.
  */
 final class FullLeases {
 
-  /** Mean number of measurements while a lease grows from nothing to the limit. */
+  /** Average number of measurements while a lease grows from empty to the limit. */
   private static final int SAMPLES = 64;
 
-  /** The windows of all members together hold this part of the limit of a revision. */
+  /** All members' windows together hold the revision limit divided by this. */
   private static final int WINDOW_PART = 32;
 
-  /** A lease is large from this part of the limit of a revision on. */
+  /** A lease is large once it reaches the revision limit divided by this. */
   private static final int LARGE_PART = 4;
 
-  /** Time after which a full lease is measured again; its keys may have been deleted. */
+  /** Delay before a full lease is measured again, in case its keys have been deleted. */
   private static final long VERDICT_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** When each full lease was measured, by its id. */
+  /** When each full lease was last measured, by lease ID. */
   private final Map<Long, Long> measuredNs = new ConcurrentHashMap<>();
 
   /** The leases that were large when they were last measured. */
   private final Set<Long> large = ConcurrentHashMap.newKeySet();
 
-  /** Returns the heap from which on a lease is full. */
+  /** Returns the heap cost at which a lease is full. */
   static long limitBytes(Smallest smallest) {
     return smallest.revisionBytes() - smallest.revisionBytes() / 8;
   }
 
-  /** Returns the heap from which on a lease is large. */
+  /** Returns the heap cost at which a lease is large. */
   static long largeBytes(Smallest smallest) {
     return smallest.revisionBytes() / LARGE_PART;
   }
@@ -60,8 +62,8 @@ final class FullLeases {
   }
 
   /**
-   * Returns what some puts take of the {@link LeaseWindow}. That is nothing for a few keys on small
-   * leases, which cannot fill a lease before a measurement finds it large.
+   * Returns how much of the {@link LeaseWindow} the puts occupy. A few keys on small leases occupy
+   * none, because they cannot fill a lease before a measurement finds that it is large.
    */
   long bytesInWindow(List<PutRequest> puts, Smallest smallest) {
     boolean many = puts.size() > Footprint.FREE_OPERATIONS;
@@ -78,8 +80,9 @@ final class FullLeases {
   }
 
   /**
-   * Returns whether to measure the leases of some puts. Each key has a chance in proportion to its
-   * cost, so that all leases are sampled alike, however loops and members share the puts.
+   * Returns whether to measure the leases of these puts. Each key is sampled with a probability
+   * proportional to its cost, so all leases are sampled equally, however the puts are distributed
+   * across loops and members.
    */
   boolean isDue(List<PutRequest> puts, Smallest smallest, int memberCount, Random random) {
     long bytes = 0;
@@ -97,7 +100,10 @@ final class FullLeases {
         && random.nextDouble() * smallest.revisionBytes() < (double) bytes * SAMPLES * memberCount;
   }
 
-  /** Returns a full lease to which one of the puts would add a key, or 0. Blocks. */
+  /**
+   * Returns the ID of a full lease to which one of the puts would add a key, or 0 if there is none.
+   * Blocks.
+   */
   long find(List<PutRequest> puts, View view, Snapshot snapshot, Smallest smallest, long nowNs) {
     measuredNs.keySet().removeIf(id -> !view.leases().contains(id));
     large.removeIf(id -> !view.leases().contains(id));
@@ -124,7 +130,7 @@ final class FullLeases {
     if (lastNs != null && nowNs - lastNs < VERDICT_NS) {
       return true;
     }
-    measuredNs.replace(leaseId, nowNs); // so that other puts do not measure it too
+    measuredNs.replace(leaseId, nowNs); // keeps concurrent puts from measuring it too
     Estimate lease =
         new Estimate(snapshot, smallest, limitBytes(smallest), ClusterCapacity.UNLIMITED)
             .addLease(leaseId);

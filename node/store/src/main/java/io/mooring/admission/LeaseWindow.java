@@ -13,17 +13,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Limits the keys that are on their way to large leases, since {@link FullLeases} can measure only
- * what is applied. Further writes wait in the order of their arrival.
+ * Limits the keys in flight to large leases, because {@link FullLeases} can measure only what has
+ * been applied. Additional writes wait in arrival order.
  *
- * <p>The window slides: a write leaves it only after all earlier ones. So while one write has its
- * lease measured, no more than a window passes it, however long that takes.
+ * <p>This is a sliding window: a write leaves it only after all earlier writes have. While one
+ * write's lease is being measured, at most one window of writes can overtake it, however long the
+ * measurement takes.
  *
- * <p>One for each member. Any thread.
+ * <p>One instance per member. Any thread.
  */
 final class LeaseWindow {
 
-  /** Without a leader each window takes a whole timeout; those that wait must not add them up. */
+  /**
+   * Maximum wait to enter the window. Without a leader, each window of writes takes a full timeout,
+   * and waiting writes must not accumulate those delays.
+   */
   private static final long MAX_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
   private static final class Place {
@@ -39,20 +43,24 @@ final class LeaseWindow {
     }
   }
 
-  /** Each place that waits is an open call, and those are bounded. */
+  /** Bounded, because each waiting write is an open call and the number of calls is limited. */
   private final Queue<Place> waiting = new ConcurrentLinkedQueue<>();
 
-  /** The thread that raises it from 0 slides the window, also for those that raise it meanwhile. */
+  /**
+   * The thread that increments this from 0 slides the window, including on behalf of threads that
+   * increment it in the meantime.
+   */
   private final AtomicInteger slidesDue = new AtomicInteger();
 
-  // Confined to the thread that slides.
+  // Confined to the thread that is sliding the window.
   private final Deque<Place> inside = new ArrayDeque<>();
   private long insideBytes;
 
   /**
-   * Starts a write on its loop when it fits the window; one that is larger runs alone.
+   * Starts a write on its loop once it fits in the window. A write that is larger than the window
+   * runs alone.
    *
-   * @param bytes the heap for deleting its keys
+   * @param bytes the heap needed to delete the write's keys
    */
   <T> Future<T> run(Loop loop, long bytes, long windowBytes, Supplier<Future<T>> write) {
     long arrivedNs = loop.nowNs();
@@ -67,7 +75,7 @@ final class LeaseWindow {
                 loop.nowNs() - arrivedNs > MAX_WAIT_NS
                     ? Future.<T>failedFuture(BackPressure.Reason.LARGE_LEASE.exception())
                     : write.get())
-        // In a new turn, so that a long line of refusals does not hold the loop.
+        // Leave in a new task, so that a long queue of rejections does not hog the loop.
         .andThen(done -> loop.execute(() -> leave(place)));
   }
 

@@ -10,9 +10,9 @@ import io.mooring.machine.mvcc.TxnShape;
 import java.util.Locale;
 
 /**
- * The errors for commands that are too large. Each says what would fit.
+ * Builds the errors for commands that are too large. Each error says what would fit.
  *
- * @param memberId this member; an error names another one whose limit it is
+ * @param memberId this member's ID; if the limit is another member's, the error names that member
  */
 record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
 
@@ -48,7 +48,9 @@ record Refusals(long memberId, ClusterCapacity.Smallest smallest) {
             + " at once; use another lease");
   }
 
-  /** Not RESOURCE_EXHAUSTED, after which clients repeat the same request. */
+  /**
+   * Uses FAILED_PRECONDITION, because RESOURCE_EXHAUSTED would make clients retry the same request.
+   */
   private EtcdException ofHeap(long smallestId, String reason) {
     String text = "mooring: " + reason + ", or raise -Xmx on all members";
     return new TransportError(Code.FAILED_PRECONDITION, text + limitOf(smallestId)).exception();

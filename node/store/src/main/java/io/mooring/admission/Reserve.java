@@ -15,49 +15,55 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Lets a full store take the puts that belong to a removal, such as the move of a dead instance to
- * standby. They draw on the space that deletes have. The member decides which writes have a {@link
- * Claim}; no client can ask for one.
+ * Lets a full store accept the puts that are part of a removal, such as moving a dead instance to
+ * standby. These puts draw on the space reserved for deletes. The member decides which writes have
+ * a {@link Claim}, and clients cannot request one.
  *
- * <p>Every release refuses a put while the alarm NOSPACE is raised, when it applies the entry. A
- * new kind of entry would therefore be applied differently by older members, also years later from
- * the log. So the command goes between ordinary entries, which are proposed together:
+ * <p>Every release rejects a put at apply time while the NOSPACE alarm is raised. Older members
+ * would apply a new kind of entry differently, even when replaying the log years later. The command
+ * is therefore bracketed by ordinary entries, which are all proposed together:
  *
  * <pre>
  *   clear each alarm   the command   raise each alarm again
  * </pre>
  *
- * <p>Nothing depends on their being adjacent. If an alarm is raised between them, the command is
- * refused without effect, and proposed again. If the last entries are lost, {@link SpaceAlarms}
- * raises the alarm of a member that is still full. A client's put that lands between them has
- * passed the quota and the disk of its own member. An operator's alarm, which no member would raise
- * again, is never cleared.
+ * <p>The entries need not be adjacent in the log. If an alarm is raised between them, the command
+ * is rejected without effect and proposed again. If the final entries are lost, {@link SpaceAlarms}
+ * raises the alarm again on any member that is still full. A client's put that lands between them
+ * has passed its own member's quota and disk checks. An operator's alarm is never cleared, because
+ * no member would raise it again.
  *
- * <p>One for each member. Any thread.
+ * <p>One instance per member. Any thread.
  */
 public final class Reserve {
 
-  /** How much of the reserve a write may use, from the least to the most. */
+  /** How much of the reserve a write may use, in increasing order. */
   public enum Claim {
-    /** None: a full store refuses it. */
+    /** None. A full store rejects the write. */
     NONE,
 
     /**
-     * Half: it undoes a removal, as when a failed instance recovers. Instances that flap thus leave
-     * the other half to those that die.
+     * Half, for a write that undoes a removal, such as when a failed instance recovers. Flapping
+     * instances thus leave the other half for instances that die.
      */
     RECOVERY,
 
-    /** All: it takes an instance out, ends a session or deletes a key. */
+    /**
+     * All, for a write that takes an instance out of service, terminates a session or deletes a
+     * key.
+     */
     REMOVAL
   }
 
-  /** The store may grow by this part of the size at which it was first found full. */
+  /** The store may grow by the size at which it was first found full, divided by this. */
   private static final int STORE_PART = 16;
 
   private static final long MIN_BYTES = 1 << 20;
 
-  /** The alarms of several members may be raised, and cleared for other commands, at once. */
+  /**
+   * Several attempts may be needed, because other members can raise their alarms, and other
+   * commands can clear them, concurrently.
+   */
   private static final int ATTEMPTS = 5;
 
   private static final long NOT_FULL = -1;
@@ -66,7 +72,7 @@ public final class Reserve {
   private final ClusterCapacity capacity;
   private final SpaceQuota quota;
 
-  /** The size of the store when the first claim was made on this reserve. */
+  /** The store's size when the first claim was made on the reserve. */
   private final AtomicLong fullAtBytes = new AtomicLong(NOT_FULL);
 
   Reserve(Consensus consensus, ClusterCapacity capacity, SpaceQuota quota) {
@@ -75,14 +81,17 @@ public final class Reserve {
     this.quota = quota;
   }
 
-  /** Makes the whole reserve available again, if no alarm is raised. Every write may call it. */
+  /**
+   * Makes the whole reserve available again unless an alarm is raised. Cheap enough to call on
+   * every write.
+   */
   void refillUnlessFull() {
     if (fullAtBytes.get() != NOT_FULL && !consensus.view().alarms().noSpace()) {
       fullAtBytes.set(NOT_FULL);
     }
   }
 
-  /** Proposes a command, on the reserve if the store is full. */
+  /** Proposes a command, using the reserve if the store is full. */
   Future<Outcome> propose(
       Loop loop, Command command, long deadlineNs, ClientWrite write, Claim claim) {
     Future<Outcome> outcome = attempt(loop, command, deadlineNs, write, claim);
@@ -112,14 +121,15 @@ public final class Reserve {
     setAlarms(loop, fullMembers, AlarmAction.DEACTIVATE);
     Future<Outcome> outcome = consensus.propose(loop, command, deadlineNs, new InOrder(write));
     Future<?> raised = setAlarms(loop, fullMembers, AlarmAction.ACTIVATE);
-    // The caller's next write must find the alarm again.
+    // Wait until the alarm is raised again, so that the caller's next write sees it.
     return raised.transform(done -> outcome);
   }
 
   private boolean covers(View view, long bytes, Claim claim) {
     long usedBytes = quota.usedBytes(view);
     long baseBytes = fullAtBytes.updateAndGet(known -> known == NOT_FULL ? usedBytes : known);
-    // Half of what the fullest disk has left stays for deletes and their compaction.
+    // Half of the space left on the fullest disk is kept for deletes and the compaction that
+    // follows.
     long reserveBytes =
         Math.min(Math.max(MIN_BYTES, baseBytes / STORE_PART), capacity.availableDiskBytes() / 2);
     long allowedBytes = claim == Claim.REMOVAL ? reserveBytes : reserveBytes / 2;
@@ -133,7 +143,7 @@ public final class Reserve {
             .toList());
   }
 
-  /** A write that takes the queue of the alarms, and so keeps its place between them. */
+  /** Sends a write through the same queue as the alarm commands, so that it stays between them. */
   private static final class InOrder extends ClientWrite {
     private final ClientWrite write;
 

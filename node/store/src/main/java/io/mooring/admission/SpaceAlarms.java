@@ -19,42 +19,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises and clears the NOSPACE alarm of this member. It raises the alarm when the store has
- * reached its quota, or when a disk is nearly full. The check of each write is not enough for that:
- * writes through other members are checked against the quotas and disks of those members only.
+ * Raises and clears this member's NOSPACE alarm. The alarm is raised when the store reaches its
+ * quota or a disk is nearly full. The per-write check is not enough for that, because a write
+ * through another member is checked only against that member's quota and disks.
  *
- * <p>It also clears alarms that no longer apply. Members may have different quotas and disks, so
- * free space on one member says nothing about another; if each member cleared all alarms, they
- * would be raised and cleared in turn. Therefore a member clears only
+ * <p>Members may have different quotas and disks, so free space on one member says nothing about
+ * another. If every member cleared all alarms, the alarms would flap. A member therefore clears
+ * only:
  *
  * <ul>
- *   <li>its own alarm, once its disks have room and a share of its quota is free for {@link
+ *   <li>its own alarm, once its disks have space and part of its quota has been free for {@link
  *       #ROOM_NS};
- *   <li>while it leads, the alarms of members that were removed, or that for {@link
+ *   <li>while it is the leader, the alarms of members that were removed, or that for {@link
  *       #UNREACHABLE_NS} have been unreachable or too far behind to have their own alarm in their
- *       log. They cannot do it themselves, and raise the alarm again if they return with a full
- *       store.
+ *       log. Those members cannot clear it themselves, and will raise it again if they return with
+ *       a full store.
  * </ul>
  *
- * <p>An alarm under any other member id was raised by an operator, and stays until the operator
- * disarms it. Runs on the background loop of every member.
+ * <p>An alarm with any other member ID was raised by an operator, and stays until the operator
+ * disarms it. Runs on every member's background loop.
  */
 public final class SpaceAlarms {
 
   private static final Logger LOG = LoggerFactory.getLogger(SpaceAlarms.class);
 
-  /** Interval between checks; a check reads only a few numbers. */
+  /** Interval between checks. A check reads only a few numbers. */
   static final long CHECK_INTERVAL_NS = 100_000_000;
 
   /**
-   * How long there must be room before a member clears its own alarm. Scripts written for etcd
-   * compact, defragment and disarm, and expect to find the alarm that they disarm.
+   * How long space must be available before a member clears its own alarm. Scripts written for etcd
+   * compact, defragment and then disarm, and expect the alarm to still be there.
    */
   static final long ROOM_NS = 1_000_000_000;
 
   /**
-   * A defragmentation restarts {@link #ROOM_NS} until there has been room for this long, so that
-   * the alarm outlasts a short one, but a long one doesn't block writes.
+   * A defragmentation restarts the {@link #ROOM_NS} delay until space has been available for this
+   * long. The alarm thus outlasts a short defragmentation, but a long one doesn't block writes.
    */
   static final long ROOM_WHILE_DEFRAGMENTING_NS = 5_000_000_000L;
 
@@ -62,10 +62,10 @@ public final class SpaceAlarms {
   static final long UNREACHABLE_NS = 10_000_000_000L;
 
   /**
-   * The share of the quota that must be free before the alarm is cleared. A write that does not fit
-   * raises the alarm while almost its size is still free; with less distance the alarm would come
-   * and go. Therefore a small quota needs more than this share: room for {@link
-   * Limits#REQUEST_BYTES}, but at most half of the quota.
+   * The quota divided by this must be free before the alarm is cleared. A write that does not fit
+   * raises the alarm while almost its own size is still free, so a smaller margin would make the
+   * alarm flap. A small quota therefore needs a larger fraction: space for {@link
+   * Limits#REQUEST_BYTES}, up to half of the quota.
    */
   static final long FREE_SHARE = 16;
 
@@ -81,30 +81,32 @@ public final class SpaceAlarms {
   private final Periodic timer;
 
   /**
-   * By id of a member with an alarm: since when the alarm may be over, because this member has room
-   * again or another one is unreachable or lagging.
+   * For each member with an alarm, since when the alarm has appeared obsolete: because this member
+   * has space again, or because that other member is unreachable or lagging.
    */
   private final Map<Long, Long> overSinceNs = new HashMap<>();
 
-  /** By id of a member with an alarm: the applied index at which this member first saw it. */
+  /** For each member with an alarm, the applied index at which this member first saw the alarm. */
   private final Map<Long, Long> raisedAtIndex = new HashMap<>();
 
-  /** Proposals in flight; until all of them complete there are no new ones. */
+  /**
+   * Number of proposals in flight. Later checks propose nothing until all of them have completed.
+   */
   private int inFlight;
 
-  /** Checks until {@link #ROOM_NS} has passed since the last defragmentation. */
+  /** Checks remaining until {@link #ROOM_NS} has passed since the last defragmentation. */
   private long checksAfterDefragmentation;
 
   /** Whether this member's alarm was raised at the last check. */
   private boolean reported;
 
   /**
-   * Prepares the checks; nothing runs before {@link #start}.
+   * Creates the task. Nothing runs until {@link #start}.
    *
-   * @param memberId this member's id
-   * @param quotaBytes this member's quota, 0 for none
+   * @param memberId this member's ID
+   * @param quotaBytes this member's quota, or 0 for none
    * @param usedBytes the size of its store; never blocks
-   * @param diskFull whether its disks have no room for further data; never blocks
+   * @param diskFull whether its disks have no space for more data; never blocks
    * @param defragmenting whether it is replacing its store with a copy; never blocks
    */
   public SpaceAlarms(
@@ -165,7 +167,10 @@ public final class SpaceAlarms {
     }
   }
 
-  /** Logs that the quota is the reason of this member's alarm; {@link DiskSpace} logs the other. */
+  /**
+   * Logs a warning if the quota caused this member's alarm. {@link DiskSpace} logs one if a disk
+   * did.
+   */
   private void report(boolean raised) {
     if (raised && !reported && !diskFull.getAsBoolean() && !hasRoom()) {
       LOG.warn(
@@ -198,7 +203,10 @@ public final class SpaceAlarms {
     return AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
-  /** Whether a sign that an alarm is over was there at all checks of a period. */
+  /**
+   * Whether {@code sign}, which suggests that an alarm is obsolete, has been true at every check
+   * for {@code periodNs}.
+   */
   private boolean lasts(long raisedBy, boolean sign, long periodNs) {
     if (!sign) {
       overSinceNs.remove(raisedBy);
@@ -218,7 +226,7 @@ public final class SpaceAlarms {
     return Math.min(Math.max(quotaBytes / FREE_SHARE, Limits.REQUEST_BYTES), quotaBytes / 2);
   }
 
-  /** Proposes to raise or clear an alarm. If the proposal is lost, a later check repeats it. */
+  /** Proposes raising or clearing an alarm. If the proposal is lost, a later check retries it. */
   private void propose(long raisedBy, AlarmAction action) {
     inFlight++;
     consensus
@@ -226,7 +234,7 @@ public final class SpaceAlarms {
         .onComplete(done -> inFlight--);
   }
 
-  /** Returns the command that raises or clears the alarm of a member. */
+  /** Returns the command that raises or clears a member's alarm. */
   static Command command(long raisedBy, AlarmAction action) {
     AlarmRequest.Builder request =
         AlarmRequest.newBuilder()

@@ -15,21 +15,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The space that this member's store may use.
  *
- * <p>A quota set by the user counts live bytes, which are keys and values alone, on every engine.
- * An engine that keeps its data on the heap also has a limit of heap, overhead included, which no
- * setting raises. The store is full when it reaches either. What clients have borrowed of that heap
- * counts as used.
+ * <p>A user-defined quota counts live bytes, meaning only keys and values, on every engine. A
+ * heap-resident engine also has a heap limit, which includes overhead and which no setting can
+ * raise. The store is full when it reaches either limit. Heap that clients have borrowed from the
+ * store counts as used.
  *
- * @param liveBytes the user's quota; 0 for none
- * @param heapBytes the limit of heap; 0 for none
- * @param clients may borrow of the heap; null if none do
+ * @param liveBytes the user-defined quota, or 0 for none
+ * @param heapBytes the heap limit, or 0 for none
+ * @param clients the clients that may borrow from that heap, or null if none can
  */
 public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares clients) {
 
   /** No quota. */
   public static final SpaceQuota NONE = new SpaceQuota(0, 0);
 
-  /** Added to both sides of a ratio, since a store that is nearly empty says nothing about it. */
+  /**
+   * Added to both sides of the ratio of store size to heap usage, which is meaningless for a nearly
+   * empty store.
+   */
   private static final double PRIOR_BYTES = 1 << 20;
 
   public SpaceQuota(long liveBytes, long heapBytes) {
@@ -37,9 +40,9 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
   }
 
   /**
-   * Returns the quota in force.
+   * Returns the effective quota.
    *
-   * @param setBytes the user's setting: 0 or negative for none
+   * @param setBytes the user's setting; 0 or negative for none
    */
   public static SpaceQuota of(long setBytes, EngineProvider engine, Resources resources) {
     return new SpaceQuota(Math.max(0, setBytes), engine.defaultQuotaBytes(resources.heapBytes()));
@@ -49,12 +52,12 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return new SpaceQuota(liveBytes, heapBytes, borrowers);
   }
 
-  /** Returns this quota as it is while clients have borrowed nothing. */
+  /** Returns this quota as it would be if clients had borrowed nothing. */
   SpaceQuota withoutLoans() {
     return new SpaceQuota(liveBytes, heapBytes);
   }
 
-  /** Returns the lower of the limits; 0 if there is none. */
+  /** Returns the lower of the two limits, or 0 if neither is set. */
   public long bytes() {
     return liveBytes == 0 || heapBytes == 0
         ? Math.max(liveBytes, heapBytes)
@@ -62,10 +65,10 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
   }
 
   /**
-   * Returns the size of keys, values and history at which the store is full, if further versions
-   * take as much heap as the present ones. Any thread, never blocks.
+   * Returns the size of keys, values and history at which the store is full, assuming that new
+   * versions use as much heap as the existing ones. Any thread; never blocks.
    *
-   * @return {@link ClusterCapacity#UNLIMITED} without a limit
+   * @return {@link ClusterCapacity#UNLIMITED} if there is no limit
    */
   long limitBytes(View view) {
     long limitBytes = liveBytes == 0 ? ClusterCapacity.UNLIMITED : liveBytes;
@@ -78,7 +81,10 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return Math.min(limitBytes, storeBytes + (long) (freeHeapBytes(view) * bytesPerHeap));
   }
 
-  /** Returns {@link #bytes} less what is free below the nearer limit. Any thread, never blocks. */
+  /**
+   * Returns {@link #bytes} minus the space remaining under the nearer limit. Any thread; never
+   * blocks.
+   */
   public long usedBytes(View view) {
     if (heapBytes == 0) {
       return StoreFigures.liveBytes(view);
@@ -98,7 +104,10 @@ public record SpaceQuota(long liveBytes, long heapBytes, @Nullable ClientShares 
     return clients == null || heapBytes == 0 ? 0 : clients.ledger().lentBytes(MemoryUse.STORE);
   }
 
-  /** Returns the error for a write that finds no space. It names a client that is the cause. */
+  /**
+   * Returns the error for a write that does not fit. If borrowed memory is the cause, the error
+   * names the client that uses the most.
+   */
   WireError refusal(View view) {
     long lentBytes = lentBytes();
     if (clients == null || lentBytes == 0 || freeHeapBytes(view) > Limits.REQUEST_BYTES) {

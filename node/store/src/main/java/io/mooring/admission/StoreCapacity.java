@@ -6,21 +6,22 @@ import io.mooring.read.StoreFigures;
 import java.util.function.LongSupplier;
 
 /**
- * How large the store may grow, for the Status request and metrics. Any thread, never blocks.
+ * The store's maximum size, as reported by the Status request and metrics. Any thread; never
+ * blocks.
  *
- * <p>Without a quota that is what the disk permits. etcd's -1 for "no quota" would not do: {@code
- * etcdctl} prints it as 18 EB, and etcd's alert on growth fires for any size above it.
+ * <p>Without a quota, this is what the disk allows. etcd's -1 for "no quota" is not usable: {@code
+ * etcdctl} prints it as 18 EB, and etcd's growth alert fires for any size above it.
  *
- * @param spareDiskBytes by how much the engine's files may grow until the disk counts as full;
- *     {@link Long#MAX_VALUE} if the file system does not say
- * @param resources their heap limits a store that lives on it
+ * @param spareDiskBytes how much the engine's files can grow before the disk counts as full, or
+ *     {@link Long#MAX_VALUE} if the file system does not report it
+ * @param resources provides the heap size, which limits a heap-resident store
  */
 public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes, Resources resources) {
 
-  /** The {@link #limitBytes} without a quota on a disk of unknown size. */
+  /** Returned by {@link #limitBytes} if there is no quota and the disk's size is unknown. */
   public static final long UNKNOWN = 0;
 
-  /** Returns the size at which writes are refused, or {@link #UNKNOWN}. */
+  /** Returns the size at which writes are rejected, or {@link #UNKNOWN}. */
   public long limitBytes(View view) {
     if (quota.bytes() > 0) {
       return quota.bytes();
@@ -36,7 +37,7 @@ public record StoreCapacity(SpaceQuota quota, LongSupplier spareDiskBytes, Resou
     return diskBytes == Long.MAX_VALUE ? UNKNOWN : diskBytes;
   }
 
-  /** Returns what counts towards {@link #limitBytes}. */
+  /** Returns the usage that counts toward {@link #limitBytes}. */
   public long usedBytes(View view) {
     return quota.bytes() > 0 ? quota.usedBytes(view) : StoreFigures.of(view).inUseBytes();
   }

@@ -3,19 +3,21 @@ package io.mooring.admission;
 /**
  * The size of keys, values and history at which a member is full.
  *
- * @param bytes {@link ClusterCapacity#UNLIMITED} if there is none
+ * @param bytes {@link ClusterCapacity#UNLIMITED} if there is no limit
  */
 public record StoreLimit(long bytes, long memberId, Kind kind) {
 
   static final StoreLimit NONE = new StoreLimit(ClusterCapacity.UNLIMITED, 0, Kind.QUOTA);
 
-  /** What sets a limit. */
+  /** The source of a limit. */
   public enum Kind {
     QUOTA("the quota"),
-    /** Of a store on the heap, whose member reports only the lower of the two. */
+    /**
+     * For a heap-resident store, whose member reports only the lower of its quota and heap limit.
+     */
     HEAP("the quota or the heap"),
     DISK("the disk"),
-    /** Of a release that reports no limit. */
+    /** For a member whose release reports no limit. */
     ALARM("the last NOSPACE alarm");
 
     private final String text;
@@ -25,7 +27,7 @@ public record StoreLimit(long bytes, long memberId, Kind kind) {
     }
   }
 
-  /** Names the limit and its member, for the log. */
+  /** Describes the limit and its member, for the server log. */
   public String describe() {
     return "%s of member %s limits the store to %s bytes"
         .formatted(kind.text, Long.toHexString(memberId), bytes);

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The tables use up to 1/32 of the heap without affecting anything else. Beyond that they {@link
  * #borrowedBytes borrow} the memory that is reserved for one revision, as clients do, so the
- * largest delete gets smaller. At both limits, more than 1/8 of that memory is left.
+ * largest delete gets smaller. With both leases and users at their limits, more than 1/8 of that
+ * memory is left.
  *
  * <p>The check uses this member's view, so commands in flight can exceed a limit. They are bounded
  * by the memory for calls and for the Raft log. One instance per member; any thread.
@@ -41,8 +42,8 @@ public final class TableLimits {
 
   private static final int URL_OVERHEAD_BYTES = 48;
 
-  // The limits are in 1/96 of the heap, because members report the limit of a revision, which is
-  // 32/96. Releases that don't limit these tables report it too.
+  // The limits are in units of 1/96 of the heap, because members report their revision limit, which
+  // is 32/96. Releases that don't limit these tables report it too.
   private static final int REVISION_UNITS = 32;
   private static final int LEASE_UNITS = 24;
   private static final int AUTH_UNITS = 6;
@@ -51,10 +52,10 @@ public final class TableLimits {
   /** Leases may not borrow the last 1/8 of the memory for a revision, which deletes need. */
   private static final int DELETE_UNITS = 4;
 
-  /** The lowest limit, even if the limit of a revision is tiny. */
+  /** The minimum for each limit, even if the revision limit is tiny. */
   private static final long MIN_BYTES = 1 << 20;
 
-  /** A grant with a {@link Reserve.Claim} may exceed the limit by this part. */
+  /** A grant with a {@link Reserve.Claim} may exceed the limit by the limit divided by this. */
   private static final int CLAIM_PART = 16;
 
   /** A password hash up to this size replaces one of about the same size. bcrypt needs 80. */
@@ -70,10 +71,10 @@ public final class TableLimits {
   /**
    * Returns how much of the memory for a revision the tables use. Cheap; never blocks.
    *
-   * @param revisionBytes the limit of a revision on this member
+   * @param revisionBytes this member's heap limit for one revision
    */
   public static long borrowedBytes(View view, long revisionBytes) {
-    // An engine on the heap counts leases as part of its store.
+    // A heap-resident engine counts leases as part of its store.
     long leaseBytes = view.engine().base().heapResident() ? 0 : view.leases().size() * LEASE_BYTES;
     return Math.max(0, leaseBytes + view.auth().heapBytes() - bytes(revisionBytes, FREE_UNITS));
   }
@@ -155,7 +156,7 @@ public final class TableLimits {
         : null;
   }
 
-  /** Checks the peer URLs of a member, whose id is 0 if it is new. */
+  /** Checks a member's peer URLs. {@code id} is 0 for a new member. */
   private static @Nullable String checkMembers(MemberTable members, long id, List<String> urls) {
     Member old = members.get(id);
     long addedBytes = urlBytes(urls) - (old == null ? 0 : urlBytes(old.getPeerURLsList()));

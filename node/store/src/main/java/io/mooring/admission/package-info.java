@@ -1,9 +1,10 @@
 /**
- * Decides whether a write may be proposed. Afterwards it is too late: every member must apply a
- * committed command, and again at each start, so one that exhausts a heap or a disk stops them all.
+ * Admission control: decides whether a write may be proposed. The check cannot come later, because
+ * every member must apply a committed command, and replays it at startup. A command that exhausts
+ * the heap or the disk would therefore stop them all.
  *
  * <pre>
- *   a write that would                    is refused with           see
+ *   a write that would                    is rejected with          see
  *   fill the quota, a disk or LMDB's map  NOSPACE                   SpaceAlarms
  *   change more keys than a heap holds    "too many keys at once"   Estimate
  *   be too large for a heap               "too large"               Admission
@@ -12,8 +13,9 @@
  *   join too many open transactions       "too many requests"       Admission
  * </pre>
  *
- * <p>{@link io.mooring.admission.DiskSpace} measures this member, and {@link
- * io.mooring.admission.ClusterCapacity} knows what the smallest member can take.
+ * <p>Start with {@link io.mooring.admission.Admission}. {@link io.mooring.admission.DiskSpace}
+ * measures this member's disks, and {@link io.mooring.admission.ClusterCapacity} tracks the limits
+ * of the most constrained member.
  *
  * <p>Internal: not a supported API.
  */

@@ -45,63 +45,64 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies committed entries to the machine and the engine. It takes whatever has arrived, commits
- * it as one engine batch (up to a size limit), and then publishes the result in this order:
+ * Applies committed entries to the state machine and the engine. It takes all entries that have
+ * arrived, commits them as one engine batch (up to a size limit), and then publishes the result in
+ * this order:
  *
  * <ol>
- *   <li>the engine shows the batch to new snapshots;
- *   <li>the view is published, so that each of its readers can open such a snapshot;
- *   <li>the watch hubs get the events;
- *   <li>the raft loop gets the applied index, which releases the reads that wait for it;
- *   <li>lease expiry and the metrics get the changes of leases;
- *   <li>callers get their outcomes, so that their next request sees what they wrote.
+ *   <li>The batch becomes visible to new engine snapshots.
+ *   <li>The view is published, so that any reader of the view can open such a snapshot.
+ *   <li>The watch hubs receive the events.
+ *   <li>The Raft event loop receives the applied index, which releases the reads waiting for it.
+ *   <li>Lease expiry and the metrics receive the lease changes.
+ *   <li>Callers receive their outcomes, so that their next request sees what they wrote.
  * </ol>
  *
- * <p>Runs on the apply loop, whose tasks may block: a commit waits while the engine's write-behind
- * buffer is full, and this slows down the whole system as intended. Any exception here stops the
- * member, and no command of the batch is acknowledged. The delete of very many keys would take
- * seconds, and is left to a {@link LargeDeleteDriver}.
+ * <p>Runs on the apply loop, whose tasks may block. A commit waits while the engine's write-behind
+ * buffer is full, which deliberately applies back pressure to the whole member. Any exception stops
+ * the member, and no command in the batch is acknowledged. Deleting a very large number of keys
+ * would take seconds, so that is delegated to a {@link LargeDeleteDriver}.
  */
 public final class ApplyDriver implements Applier {
 
   private static final Logger LOG = LoggerFactory.getLogger(ApplyDriver.class);
 
-  /** Maximum number of entries in one engine commit; larger ones would delay their replies. */
+  /** Maximum number of entries in one engine commit. Larger commits would delay their responses. */
   static final int MAX_COMMIT_ENTRIES = 4_096;
 
   /**
-   * Bytes of changes after which a batch is committed, about a millisecond of work. Its callers can
-   * then send their next writes, and the log can sync them, while this thread applies the rest.
+   * A batch is committed once its changes reach this size, which is about a millisecond of work.
+   * Its callers can then send their next writes, and the log can sync them, while this thread
+   * applies the rest.
    */
   static final long MAX_COMMIT_CHANGE_BYTES = 192 << 10;
 
-  /** Bytes of entries and replies after which a batch is committed. */
+  /** A batch is committed once its entries and responses reach this size. */
   static final long MAX_COMMIT_BYTES = 8L << 20;
 
   /**
-   * Queued batches. The raft core limits the bytes that are committed but not applied, and reaches
-   * that limit long before this one.
+   * Maximum number of queued batches. The Raft core limits the bytes that are committed but not
+   * applied, and reaches that limit long before this one.
    */
   private static final int MAILBOX_CAPACITY = 1 << 20;
 
   /**
-   * Pause between two slices of the engine's maintenance, so that it takes only a share of the
-   * thread.
+   * Delay between slices of engine maintenance, which keeps it from monopolizing the apply thread.
    */
   private static final long MAINTAIN_PAUSE_NS = 10_000_000;
 
-  /** Interval between attempts to remove compacted history that a reader has held back. */
+  /** Interval between attempts to remove compacted history that a reader was still using. */
   private static final long RECLAIM_RETRY_NS = 100_000_000;
 
-  /** How long a deferred read of a reply may hold back the physical removal of old revisions. */
+  /** How long a response's deferred read may delay the physical removal of old revisions. */
   private static final long DEFERRED_PIN_NS = 30_000_000_000L;
 
   /**
-   * The limits of a driver, and the threads that work for it.
+   * The driver's limits and helper threads.
    *
-   * @param slowNs duration above which a command is logged and counted as slow; most such commands
-   *     delete very many keys
-   * @param previousMemory counts the previous values that a batch collects for watchers
+   * @param slowNs the duration above which a command is logged and counted as slow; most such
+   *     commands are large deletes
+   * @param previousMemory accounts for the previous values that a batch collects for watchers
    * @param prefetchThreads see {@link Prefetcher}
    */
   public record Settings(
@@ -115,7 +116,7 @@ public final class ApplyDriver implements Applier {
 
   private final Loop loop;
 
-  /** Replaced by a snapshot from another member, and by a preview during a large delete. */
+  /** Replaced when a Raft snapshot is installed, and by a preview during a large delete. */
   private MvccEngine engine;
 
   private Machine machine;
@@ -145,10 +146,11 @@ public final class ApplyDriver implements Applier {
   private volatile View view;
 
   /**
-   * Restores the machine from an engine. Nothing runs before {@link #start}.
+   * Restores the state machine from an engine. Nothing runs until {@link #start}.
    *
-   * @param loop the apply loop; from now on only this loop may write to the engine
-   * @param pins the engine's pins, for replies that are read after the command
+   * @param loop the apply loop, which from now on is the only one that may write to the engine
+   * @param pins the engine's pins, for responses whose data is read after the command has been
+   *     applied
    */
   public ApplyDriver(
       Settings settings,
@@ -173,18 +175,19 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Starts the engine's maintenance, for example a compaction that a crash interrupted. Any thread.
+   * Starts engine maintenance, which resumes a compaction that a crash interrupted, for example.
+   * Any thread.
    */
   public void start() {
     loop.execute(() -> guarded(this::scheduleMaintenance));
   }
 
-  /** Returns the newest view. Any thread. */
+  /** Returns the latest view. Any thread. */
   public View view() {
     return view;
   }
 
-  /** Returns the pins of the engine, which stay the same when the engine is replaced. */
+  /** Returns the pin registry, which stays the same when the engine is replaced. */
   public PinRegistry pins() {
     return pins;
   }
@@ -194,29 +197,29 @@ public final class ApplyDriver implements Applier {
     return largeDeletes.deleteLoop();
   }
 
-  /** Returns counts and times of commands and commits. Any thread. */
+  /** Returns the metrics for commands and commits. Any thread. */
   public ApplyMeter meter() {
     return meter;
   }
 
   /**
-   * Adds a receiver of events. It gets every batch from now on; the first one begins after its
-   * {@code fromRevision}. Any thread.
+   * Adds an event sink, which receives every batch from now on. Its events start after the first
+   * batch's {@code fromRevision}. Any thread.
    */
   public void addEventSink(EventSink sink) {
     eventSinks.add(sink);
   }
 
   /**
-   * Adds a receiver of lease changes. Existing leases are not repeated to it; it reads them from a
-   * view. Any thread.
+   * Adds a sink for lease changes. Existing leases are not replayed, so the sink must read them
+   * from a view. Any thread.
    */
   public void addLeaseSink(LeaseSink sink) {
     leaseSinks.add(sink);
   }
 
   /**
-   * Sets the receiver of new tokens. Tokens from before this call, such as those of a replay, are
+   * Sets the sink for new tokens. Tokens issued before this call, such as during log replay, remain
    * unknown to this member, and their users must log in again. Any thread.
    */
   public void sendTokensTo(TokenSink sink) {
@@ -234,9 +237,9 @@ public final class ApplyDriver implements Applier {
         () ->
             guarded(
                 () -> {
-                  // Maintenance first, because it updates the engine's size. While that size says
-                  // that the store is full there are no writes, and without writes nothing else
-                  // would update it.
+                  // Run maintenance first, because it updates the engine's size. While that size
+                  // says that the store is full there are no writes, so nothing else would update
+                  // it.
                   if (engine.maintain()) {
                     scheduleMaintenance();
                   }
@@ -246,17 +249,18 @@ public final class ApplyDriver implements Applier {
 
   /**
    * Called when the engine has written buffered data to disk. Maintenance then frees the buffers,
-   * even if no further commit follows. Any thread.
+   * even if no other commit follows. Any thread.
    */
   public void wrote() {
     loop.execute(() -> guarded(this::scheduleMaintenance));
   }
 
   /**
-   * Takes a snapshot of the newest view, or of a later one if that is a preview. Any thread.
+   * Takes an engine snapshot that matches the latest view. During a large delete, waits until the
+   * preview is over. Any thread.
    *
    * @param caller the loop on which the future completes
-   * @return the snapshot, to be closed by the caller; fails if the engine cannot open one now
+   * @return the snapshot, which the caller must close; fails if the engine cannot open one now
    */
   public Future<ViewSnapshot> freeze(Loop caller) {
     Reply<ViewSnapshot> reply = Reply.on(caller);
@@ -281,16 +285,16 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Continues with another engine, into which a snapshot from another member was loaded durably.
-   * That snapshot covers all entries that have arrived. Any thread.
+   * Switches to an engine into which a Raft snapshot has been durably loaded. The snapshot covers
+   * all entries that have arrived. Any thread.
    *
-   * <p>Watch hubs notice that revisions are missing, and read them from the new engine's history; a
-   * watcher whose position is below the compact revision is cancelled as compacted. Lease deadlines
-   * need no update: only a leader keeps them, and a member that becomes leader loads all leases.
+   * <p>Watch hubs notice the missing revisions and read them from the new engine's history. A
+   * watcher whose position is below the compact revision is canceled as compacted. Lease deadlines
+   * need no update, because only a leader keeps them, and a new leader loads all leases.
    *
    * @param caller the loop on which the future completes
-   * @param next belongs to the apply loop from now on; the caller closes the old engine
-   * @return the view that has been published
+   * @param next owned by the apply loop from now on; the caller closes the old engine
+   * @return the newly published view
    */
   public Future<View> replaceEngine(Loop caller, MvccEngine next) {
     Reply<View> reply = Reply.on(caller);
@@ -314,12 +318,13 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Continues with a copy of the engine. No entry is applied while it is completed. Any thread.
+   * Switches to a copy of the engine. No entry is applied while {@code copier} completes the copy.
+   * Any thread.
    *
    * @param caller the loop on which the future completes
-   * @param copier runs on the apply loop, and returns the copy, or the same engine to go on with
-   *     that. An exception stops the member
-   * @return the view that has been published
+   * @param copier runs on the apply loop, and returns the copy, or the same engine to keep using
+   *     it. An exception stops the member
+   * @return the newly published view
    */
   public Future<View> copyEngine(Loop caller, UnaryOperator<MvccEngine> copier) {
     Reply<View> reply = Reply.on(caller);
@@ -341,11 +346,11 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Applies all entries that have arrived, then closes the engine, which saves what it can in a
-   * short time. Later entries are not applied.
+   * Applies all entries that have arrived and then closes the engine, which persists what it can in
+   * a short time. Later entries are not applied.
    *
    * @param caller the loop on which the future completes
-   * @return the applied index that is durable in the engine; the log has the entries after it
+   * @return the applied index that is durable in the engine; later entries are in the log
    */
   public Future<Long> stop(Loop caller) {
     Reply<Long> reply = Reply.on(caller);
@@ -361,7 +366,10 @@ public final class ApplyDriver implements Applier {
     return reply.promise().future();
   }
 
-  /** Runs a step after all entries that have arrived are in the real engine. Any thread. */
+  /**
+   * Runs a step once all entries that have arrived are in the real engine rather than a preview.
+   * Any thread.
+   */
   private void onRealEngine(Runnable step) {
     loop.execute(() -> guarded(() -> runOrHold(step)));
   }
@@ -392,7 +400,8 @@ public final class ApplyDriver implements Applier {
       Entry entry = entries.get(i);
       Reply<Outcome> reply = committed.replies().get(i);
       if (entry.index() <= machine.appliedIndex()) {
-        // The log begins before the engine's applied index, so a replay at start repeats entries.
+        // The log starts before the engine's applied index, so the replay at startup includes
+        // entries that were already applied.
         Check.that(reply == null, "an entry with a caller was applied twice (R26)", entry.index());
         continue;
       }
@@ -409,7 +418,7 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  /** Applies an entry, unless it must wait for the end of a large delete. */
+  /** Applies an entry, or returns false if it must wait for a large delete to finish. */
   private boolean tryApply(Entry entry, @Nullable Reply<Outcome> reply) {
     if (!largeDeletes.acceptsEntries()) {
       return false;
@@ -455,7 +464,7 @@ public final class ApplyDriver implements Applier {
     meter.applied(command.getBodyCase(), outcome.refusal() == null, tookNs);
     if (tookNs > slowNs) {
       meter.appliedSlowly();
-      // Later commands waited for this one; the log shows the reason.
+      // This command delayed the later ones, so log it to explain their latency.
       LOG.warn(
           "applying entry {}, a {} of {} bytes, took {} ms",
           entry.index(),
@@ -479,8 +488,8 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Pins the revisions of a deferred read, if the outcome has one. The engine has no later command
-   * yet, so no compaction can have removed them.
+   * Pins the revisions that the outcome's deferred reads need, if it has any. The engine has not
+   * committed any later command yet, so no compaction can have removed them.
    */
   private Outcome pinned(Outcome outcome, MvccEngine in) {
     DeferredReads reads = outcome.deferred();
@@ -500,12 +509,12 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Replies to a compaction when the engine has removed everything below its revision. As in etcd,
-   * this includes a compaction of a revision that is already compacted.
+   * Responds to a physical compaction once the engine has removed everything below its revision. As
+   * in etcd, this also applies if the revision was already compacted.
    */
   private void replyWhenReclaimed(long revision, Reply<Outcome> reply, Outcome outcome) {
     boolean waits = outcome.refusal() == null || outcome.refusal() == EtcdError.COMPACTED;
-    // The store begins at revision 1, so there is nothing below it.
+    // The store starts at revision 1, so there is nothing to remove below it.
     if (waits && revision > 1) {
       compactionWaiters.add(revision, reply, outcome);
     } else {
@@ -527,7 +536,11 @@ public final class ApplyDriver implements Applier {
     commit(null);
   }
 
-  /** Commits the open batch, if there is one. See {@link EventBatch#unlisted}. */
+  /**
+   * Commits the open batch, if there is one.
+   *
+   * @param unlisted see {@link EventBatch#unlisted}
+   */
   private void commit(@Nullable KeyRange unlisted) {
     WriteBatch open = batch;
     if (open == null) {
@@ -557,15 +570,16 @@ public final class ApplyDriver implements Applier {
     }
     EventBatch events = new EventBatch(before.revision(), now, effects.takeRevisions(), unlisted);
     for (EventSink sink : eventSinks) {
-      // A hub whose queue is full has marked its watchers unsynced; they will read from the engine.
+      // If a hub's queue is full, it marks its watchers as unsynced, and they catch up from the
+      // engine.
       boolean ignored = sink.offer(events);
     }
     for (ConfigurationChange change : configurationChanges) {
       listener.configured(change.index(), change.accepted(), change.now());
     }
     configurationChanges.clear();
-    // Before the lease changes: lease expiry looks up each granted lease in the view of the raft
-    // loop. If the lease were not there yet it would be dropped, and would never expire.
+    // This must precede the lease changes. Lease expiry looks up each granted lease in the Raft
+    // event loop's view, so a lease that was not there yet would be dropped and never expire.
     listener.applied(now);
     LeaseDelta delta = effects.takeLeaseDelta(now.appliedIndex());
     if (delta != null) {
@@ -608,7 +622,8 @@ public final class ApplyDriver implements Applier {
     if (more) {
       scheduleMaintenance();
     } else if (view.compactRevision() > Math.max(1, engine.reclaimedRevision())) {
-      // Nothing reports the end of a pin or a snapshot, and a full store gets no further commit.
+      // Poll, because nothing signals that a pin or snapshot was released, and a full store gets no
+      // more commits.
       reclaimRetry = loop.timer(RECLAIM_RETRY_NS, () -> guarded(this::scheduleMaintenance));
     }
   }
@@ -628,7 +643,7 @@ public final class ApplyDriver implements Applier {
     }
   }
 
-  /** What large deletes may do with machine, engine and batch. */
+  /** Gives the large delete driver access to the state machine, the engine and the open batch. */
   private final class LargeDeleteWriter implements LargeDeleteDriver.Writer {
 
     @Override
@@ -691,8 +706,9 @@ public final class ApplyDriver implements Applier {
   }
 
   /**
-   * Compactions whose callers wait until the engine has physically removed the old revisions. Their
-   * number is limited; one more fails with a timeout, because its result is not known.
+   * Compactions whose callers are waiting for the engine to physically remove the old revisions.
+   * The number of waiters is limited. Any beyond the limit fail with a timeout, which tells the
+   * client that the result is unknown.
    */
   private final class CompactionWaiters {
 
@@ -707,7 +723,7 @@ public final class ApplyDriver implements Applier {
       return waiting.isEmpty();
     }
 
-    /** Replies when everything below the revision has been removed. */
+    /** Responds once everything below the revision has been removed. */
     void add(long revision, Reply<Outcome> reply, Outcome outcome) {
       if (waiting.size() == MAX_WAITING) {
         replies.fail(reply, EtcdError.TIMEOUT.exception());

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
-/** Times and counts what an {@link ApplyDriver} does. Any thread may read it. */
+/** Metrics for an {@link ApplyDriver}. Readable from any thread. */
 public final class ApplyMeter {
 
   private static final long NONE = Long.MIN_VALUE;
@@ -40,7 +40,7 @@ public final class ApplyMeter {
     return Check.present(applyNs.get(kind), "kind of command without a timer");
   }
 
-  /** A command took longer than an operator wants to see. */
+  /** Counts a command that exceeded {@link ApplyDriver.Settings#slowNs}. */
   void appliedSlowly() {
     slow.increment();
   }
@@ -50,7 +50,7 @@ public final class ApplyMeter {
     putBytes.add(batchPutBytes);
   }
 
-  /** Returns the keys and values of all puts since the start. */
+  /** Returns the total size of the keys and values put since startup. */
   public long putBytes() {
     return putBytes.sum();
   }
@@ -69,14 +69,16 @@ public final class ApplyMeter {
   }
 
   /**
-   * Returns for how long the apply thread was busy at a time, in nanoseconds. An entry that arrives
-   * meanwhile waits.
+   * Returns the durations of the apply thread's busy periods, in nanoseconds. An entry that arrives
+   * during one has to wait.
    */
   public Histogram turnNs() {
     return turnNs;
   }
 
-  /** A compaction was applied. If one is still running, both are measured as one. */
+  /**
+   * Records that a compaction was applied. If another is still running, the two are timed as one.
+   */
   void compactionBegan(long revision, long nowNs) {
     if (compactingTo == 0) {
       compactionBeganNs = nowNs;
@@ -84,7 +86,7 @@ public final class ApplyMeter {
     compactingTo = revision;
   }
 
-  /** The engine has removed everything below a revision. */
+  /** Records that the engine has removed everything below a revision. */
   void reclaimed(long revision, long nowNs) {
     if (compactingTo != 0 && revision >= compactingTo) {
       compactingTo = 0;
@@ -98,7 +100,7 @@ public final class ApplyMeter {
     applyNs.forEach(visitor);
   }
 
-  /** Returns the time that this member has spent on applying expiries of leases. */
+  /** Returns the total time that this member has spent applying lease expirations. */
   public long expiryNs() {
     return durations(Command.BodyCase.EXPIRE_LEASES).succeeded().sum();
   }
@@ -117,22 +119,22 @@ public final class ApplyMeter {
   }
 
   /**
-   * Returns how long compactions took, in milliseconds, from apply until the engine had removed the
-   * old revisions.
+   * Returns the durations of compactions in milliseconds, from being applied until the engine had
+   * removed the old revisions.
    */
   public Histogram compactionMs() {
     return compactionMs;
   }
 
   /**
-   * Returns when the last compaction ended, on the apply loop's clock. Only valid if {@link
-   * #compacted}.
+   * Returns when the last compaction finished, on the apply loop's clock. Valid only if {@link
+   * #compacted} is true.
    */
   public long compactionEndedNs() {
     return compactionEndedNs;
   }
 
-  /** Returns whether any compaction has ended since the start. */
+  /** Returns whether any compaction has finished since startup. */
   public boolean compacted() {
     return compactionEndedNs != NONE;
   }

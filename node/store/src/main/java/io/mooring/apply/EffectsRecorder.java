@@ -9,15 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the changes of one engine batch, as events for watch hubs and as lease changes. Keys and
- * new values are in memory anyway. Previous values are not, so their bytes are limited; watchers
- * that need more read them from the engine. Apply thread.
+ * Collects one engine batch's changes, as events for the watch hubs and as lease changes. Keys and
+ * new values are already in memory, but previous values are not, so their total size is limited.
+ * Watchers read any others from the engine. Confined to the apply thread.
  */
 final class EffectsRecorder implements Effects {
 
   private final MemoryAccount previousMemory;
 
-  /** Bytes of previous values after which a batch collects no more of them. */
+  /** A batch stops collecting previous values once they reach this size. */
   private long maxPreviousBytes;
 
   private List<RevisionEvents> revisions = new ArrayList<>();
@@ -35,7 +35,7 @@ final class EffectsRecorder implements Effects {
   /**
    * Begins a batch.
    *
-   * @param withPrevious whether some watcher wants previous values
+   * @param withPrevious whether any watcher wants previous values
    */
   void begin(boolean withPrevious) {
     maxPreviousBytes = withPrevious ? previousMemory.capacityBytes() : 0;
@@ -44,19 +44,19 @@ final class EffectsRecorder implements Effects {
     currentRevision = 0;
   }
 
-  /** Returns the estimated heap of the batch's rows in the engine. */
+  /** Returns the estimated heap that the batch's rows use in the engine. */
   long changeBytes() {
     return changeBytes;
   }
 
-  /** Returns the keys and values that the batch has put. */
+  /** Returns the size of the keys and values that the batch has put. */
   long putBytes() {
     return putBytes;
   }
 
-  /** Returns the events of the batch by revision, and forgets them. */
+  /** Returns and clears the batch's events, grouped by revision. */
   List<RevisionEvents> takeRevisions() {
-    previousMemory.resize(0); // the queues of events count them from here on
+    previousMemory.resize(0); // the event queues account for them from now on
 
     endRevision();
     if (revisions.isEmpty()) {
@@ -67,7 +67,7 @@ final class EffectsRecorder implements Effects {
     return taken;
   }
 
-  /** Returns the lease changes of the batch, or null if there are none, and forgets them. */
+  /** Returns and clears the batch's lease changes, or returns null if there are none. */
   @Nullable LeaseDelta takeLeaseDelta(long appliedIndex) {
     if (leaseChanges.isEmpty()) {
       return null;
@@ -123,7 +123,7 @@ final class EffectsRecorder implements Effects {
     add(LeaseDelta.Kind.CHECKPOINTED, leaseId, remainingSeconds);
   }
 
-  /** Sets the receiver of new tokens. Any thread. */
+  /** Sets the sink for new tokens. Any thread. */
   void sendTokensTo(TokenSink sink) {
     tokens = sink;
   }

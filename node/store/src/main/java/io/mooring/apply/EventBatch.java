@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one engine batch. Batches follow each other without a gap: {@code fromRevision} is
- * the revision of the view before, {@code view.revision()} the one after.
+ * The events of one engine batch. Batches are contiguous: {@code fromRevision} is the revision
+ * before the batch, and {@code view.revision()} is the revision after it.
  *
  * @param fromRevision exclusive
  * @param view the view published with the batch
  * @param revisions ascending and immutable; empty if the batch changed no keys
- * @param unlisted null, unless the batch has too many events to list them all. Then this range has
+ * @param unlisted null unless the batch has too many events to list. In that case this range covers
  *     all changed keys, and their events must be read from the engine
  */
 public record EventBatch(

@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * The lease changes of one engine batch.
  *
- * @param changes in the order in which they were applied; immutable, not empty
- * @param appliedIndex log index up to which all lease changes have been reported
+ * @param changes in apply order; immutable and never empty
+ * @param appliedIndex the log index up to which all lease changes have been reported
  */
 public record LeaseDelta(List<Change> changes, long appliedIndex) {
 
-  /** Kinds of change. */
+  /** The kind of a change. */
   public enum Kind {
     /** The lease was granted. */
     GRANTED,
@@ -21,9 +21,10 @@ public record LeaseDelta(List<Change> changes, long appliedIndex) {
   }
 
   /**
-   * One change.
+   * A change to one lease.
    *
-   * @param ttlSeconds the granted TTL; for a checkpoint the remaining TTL; 0 for a revocation
+   * @param ttlSeconds the granted TTL for a grant, the remaining TTL for a checkpoint, or 0 for a
+   *     revocation
    */
   public record Change(Kind kind, long leaseId, long ttlSeconds) {}
 }

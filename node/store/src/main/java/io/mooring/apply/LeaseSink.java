@@ -6,8 +6,8 @@ import io.mooring.machine.View;
 public interface LeaseSink {
 
   /**
-   * Accepts changes, and the view that contains them. An implementation whose queue is full drops
-   * the changes, and loads all leases from a view later.
+   * Offers a batch of changes and the view that includes them. If its queue is full, an
+   * implementation drops the changes and later reloads all leases from a view.
    */
   void offer(LeaseDelta delta, View view);
 }

@@ -27,10 +27,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the keys of committed entries ahead of the apply thread while the store is cold. A put
- * needs the version that it replaces. If that comes from the disk in 100 microseconds, one thread
- * applies 10,000 puts a second at most, although the disk could serve many such reads at once.
+ * needs the version that it replaces. If reading that from disk takes 100 microseconds, one thread
+ * can apply at most 10,000 puts per second, even though the disk could serve many such reads
+ * concurrently.
  *
- * <p>The results are dropped: the reads only bring pages into memory, so they cannot change an
+ * <p>The results are discarded. The reads only bring pages into memory, so they cannot affect an
  * outcome. Nothing is read, and no thread runs, unless the engine {@link MvccEngine#isCold is
  * cold}.
  *
@@ -40,38 +41,38 @@ public final class Prefetcher {
 
   private static final Logger LOG = LoggerFactory.getLogger(Prefetcher.class);
 
-  /** Reads that wait for the disk at the same time. */
+  /** Maximum number of concurrent disk reads. */
   public static final int THREADS = 8;
 
-  /** Keys of one lease or range that are read ahead. */
+  /** Maximum number of keys to prefetch for one lease or range. */
   private static final int GROUP_KEYS = 4_096;
 
   private final Executor threads;
 
-  /** The keys of the current turn that no thread has taken yet. */
+  /** The current turn's reads that no thread has taken yet. */
   private @Nullable Deque<Read> waiting;
 
-  /** What a command reads. */
+  /** Something that a command will read. */
   sealed interface Read {}
 
   /** A key, and whether its command needs the value, which may be on another page. */
   record Key(ByteString key, boolean withValue) implements Read {}
 
-  /** The keys of a lease or a range, which take a read of their own to find. */
+  /** The keys of a lease or range, which must first be listed by a separate read. */
   private record Group(Function<Snapshot, List<byte[]>> keys, boolean withValues) implements Read {}
 
   /**
-   * Creates an inactive prefetcher.
+   * Creates an idle prefetcher.
    *
-   * @param threads runs up to {@link #THREADS} tasks at once; may drop tasks, and never blocks.
-   *     Tasks start further ones
+   * @param threads runs up to {@link #THREADS} tasks concurrently. It may drop tasks, and must
+   *     never block. Tasks submit additional tasks
    */
   Prefetcher(Executor threads) {
     this.threads = threads;
   }
 
   /**
-   * Starts to read the keys of entries that are about to be applied, if the store is cold.
+   * Starts reading the keys of entries that are about to be applied, if the store is cold.
    *
    * @param allValues whether watchers want the previous values
    */
@@ -88,7 +89,7 @@ public final class Prefetcher {
       }
     }
     if (reads.peek() instanceof Key) {
-      reads.poll(); // the apply thread reaches the first one sooner
+      reads.poll(); // the apply thread will get to the first key sooner
     }
     waiting = reads;
     startTasks(reads.size(), reads, engine, allValues);
@@ -100,7 +101,7 @@ public final class Prefetcher {
     }
   }
 
-  /** Drops the keys that were applied before a thread took them. */
+  /** Discards the reads whose entries were applied before a thread took them. */
   void endTurn() {
     if (waiting != null) {
       waiting.clear();
@@ -121,12 +122,12 @@ public final class Prefetcher {
           }
           startTasks(keys.size() - 1, reads, engine, allValues);
         } else if (read instanceof Key one && !one.key().isEmpty()) {
-          // The machine refuses an empty key; an engine may take it for a fault.
+          // The state machine rejects an empty key, and an engine might treat one as a fault.
           snapshot.get(one.key().toByteArray(), Long.MAX_VALUE, allValues || one.withValue());
         }
       }
     } catch (RuntimeException e) {
-      // The engine was closed, or the apply thread meets the same fault and reports it.
+      // Either the engine was closed, or the apply thread will hit the same fault and report it.
       LOG.debug("prefetch failed: {}", e.toString());
     }
   }
@@ -159,7 +160,10 @@ public final class Prefetcher {
         snapshot -> LeaseRows.attachedKeys(snapshot, id, LeaseRows.nothing(), GROUP_KEYS), false);
   }
 
-  /** Visits the keys that a command may read. Only the member that replies reads its ranges. */
+  /**
+   * Visits the keys that a command may read. Range reads are omitted, because only the responding
+   * member executes them.
+   */
   static void forEachKey(Command command, Consumer<Read> visitor) {
     Footprint footprint = Footprint.of(command);
     for (Compare compare : footprint.compares()) {

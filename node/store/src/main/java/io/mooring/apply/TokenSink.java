@@ -7,10 +7,10 @@ import io.mooring.api.internalpb.IssueToken;
 public interface TokenSink {
 
   /**
-   * Makes a token known to this member, before the client gets it.
+   * Registers a token with this member, before the client receives it.
    *
-   * @param index log index of the command
-   * @param authRevision revision of the auth tables at that moment
+   * @param index the command's log index
+   * @param authRevision the auth revision at that index
    */
   void issued(long index, IssueToken token, long authRevision);
 }

@@ -1,8 +1,10 @@
 /**
- * Applies committed log entries: it is the only writer of the machine and of the engine, and
- * publishes views, events, lease changes and replies. Everything runs on the apply thread, which
- * may block in the engine. Deletes of very many keys run beside it, see {@code apply.largedelete}.
- * It never decides what is committed, and never talks to clients or other members.
+ * Applies committed log entries. This package is the only writer of the state machine and the
+ * engine, and publishes views, events, lease changes and responses. It never decides what is
+ * committed, and never talks to clients or other members. Start with {@link ApplyDriver}.
+ *
+ * <p>Everything runs on the apply thread, which may block in the engine, except that large deletes
+ * run alongside it (see {@code apply.largedelete}).
  *
  * <p>Internal: not a supported API.
  */

@@ -14,19 +14,23 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Tells empty members at addresses that have left the cluster that the cluster still exists (R31).
+ * Tells empty members at the cluster's former addresses that the cluster still exists (R31).
  *
- * <p>Raft connects only to the members in its table. A recovery removes all others from it, and
- * founders may also have been removed one by one. Started on empty disks, they would ask only each
- * other, and found a second cluster. So a member goes on calling them, with a request that has no
- * effect on a member with data. Confined to one loop, except where a method says otherwise.
+ * <p>Raft connects only to the members in its table. A recovery removes all other members from the
+ * table, and the initial members may also have been removed one by one. If they were started on
+ * empty disks, they would contact only each other and bootstrap a second cluster. A member
+ * therefore keeps calling them, with a request that has no effect on a member with data. Confined
+ * to one loop, unless a method says otherwise.
  */
 public final class ClusterAnnouncer {
 
-  /** Several calls arrive while the first founder listens, see {@link ClusterSearch}. */
+  /**
+   * Calls per election timeout, so that several arrive while the first initial member is listening
+   * for an existing cluster. See {@link ClusterSearch}.
+   */
   private static final int CALLS_PER_TIMEOUT = 2;
 
-  /** A call to a peer URL. Its future completes on the loop, and fails after the timeout. */
+  /** Calls a peer URL. The future completes on the loop, and fails after the timeout. */
   public interface Call {
     Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs);
   }
@@ -41,10 +45,10 @@ public final class ClusterAnnouncer {
   private volatile boolean stopped;
 
   /**
-   * Prepares the calls of a member.
+   * Creates a member's announcer.
    *
-   * @param self its cluster, and its own peer URLs
-   * @param members the table that it has applied
+   * @param self the member's cluster and its own peer URLs
+   * @param members supplies the member table that it has applied
    */
   public ClusterAnnouncer(
       Loop loop,
@@ -62,10 +66,11 @@ public final class ClusterAnnouncer {
   }
 
   /**
-   * Begins to call each of these peer URLs whenever no member has it. Any thread; once.
+   * Starts calling each of these peer URLs, skipping any that currently belongs to a member. Call
+   * once, from any thread.
    *
-   * @param founderUrls those of initial-cluster
-   * @param formerUrls those of the members that a recovery of this one has removed
+   * @param founderUrls the peer URLs in initial-cluster
+   * @param formerUrls the peer URLs of the members that were removed when this member was recovered
    */
   public void start(Collection<String> founderUrls, Collection<String> formerUrls) {
     Set<String> urls = new LinkedHashSet<>(founderUrls);
@@ -74,7 +79,7 @@ public final class ClusterAnnouncer {
     loop.execute(() -> urls.forEach(this::announce));
   }
 
-  /** Begins no further call. Any thread. */
+  /** Stops making new calls. Any thread. */
   public void stop() {
     stopped = true;
   }
@@ -97,7 +102,7 @@ public final class ClusterAnnouncer {
     loop.timer(electionTimeoutNs / CALLS_PER_TIMEOUT, () -> announce(url));
   }
 
-  /** Returns a request that tells of a cluster, if one is known. */
+  /** Returns a request that announces the cluster, or an empty request if no cluster is known. */
   static DescribeCluster announcement(KnownCluster cluster, String token) {
     return cluster.getClusterId() == 0
         ? DescribeCluster.getDefaultInstance()

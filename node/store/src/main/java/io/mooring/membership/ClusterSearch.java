@@ -35,33 +35,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for the place of a member without data: asks the others in rounds, and follows {@link
- * NewcomerDecision}. It asks the founders, the members that they name, and members that have called
- * it, since the leader need not be a founder. It also asks its own peer URLs.
+ * Finds the cluster for a member with no data. It queries the other members in rounds, and carries
+ * out the steps that {@link NewcomerDecision} returns. It queries the initial members, the members
+ * that they list, and any members that have called it, because the leader need not be an initial
+ * member. It also queries its own peer URLs.
  *
- * <p>Once it has met a cluster, it remembers that across restarts, and says so in every question
- * and answer. So one contact with any empty member keeps all of them from founding a second
- * cluster. Confined to one loop, except where a method says otherwise.
+ * <p>Once it has seen a cluster, it remembers that across restarts, and reports it in every request
+ * and response. A single contact with any one empty member therefore keeps all of them from
+ * bootstrapping a second cluster. Confined to one loop, unless a method says otherwise.
  */
 public final class ClusterSearch implements NewcomerNetwork.Requests {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
-  // In election timeouts. A running member tries to connect more than once in the last of them.
+  // Durations in election timeouts. A running member tries to connect more than once within
+  // LISTEN_TIMEOUTS.
   private static final int DESCRIBE_TIMEOUTS = 2;
   private static final int JOIN_TIMEOUTS = 7;
   private static final int LISTEN_TIMEOUTS = 2;
 
   private static final int ROUNDS_PER_TIMEOUT = 2;
 
-  /** Far above the peer URLs of a cluster. */
+  /** Far more peer URLs than any cluster has. */
   private static final int MAX_LEARNED_URLS = 64;
 
   private static final int MAX_URL_CHARS = 1_024;
 
   private static final long REPEAT_LOG_NS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Calls to peer URLs. Their futures complete on the loop, and fail after the timeout. */
+  /** Calls peer URLs. The futures complete on the loop, and fail after the timeout. */
   public interface Calls {
 
     Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs);
@@ -76,13 +78,13 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   private final long electionTimeoutNs;
   private final Promise<Step> result;
 
-  /** The oldest first. */
+  /** Oldest first. */
   private final Set<String> learnedUrls = new LinkedHashSet<>();
 
-  /** The calls of {@code mooring init} that the next round answers. */
+  /** The {@code mooring init} requests that the next round will respond to. */
   private final List<Promise<InitAnswer>> inits = new ArrayList<>();
 
-  /** The first cluster that it has met, with the learned URLs. */
+  /** The first cluster that this member has seen, together with the learned URLs. */
   private KnownCluster known;
 
   private long startedNs;
@@ -90,10 +92,11 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
   private volatile String waitingFor = "contacting the other members";
 
   /**
-   * Prepares a search; nothing runs before {@link #start}.
+   * Creates a search. Nothing runs until {@link #start}.
    *
-   * @param known what {@code remember} was given last, in an earlier start
-   * @param remember stores what the member knows of a cluster; called on the loop, never blocks
+   * @param known the value last passed to {@code remember}, in an earlier run
+   * @param remember persists what the member knows about a cluster; called on the loop, and must
+   *     not block
    */
   public ClusterSearch(
       Loop loop,
@@ -107,16 +110,16 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     this.calls = calls;
     this.known = known;
     this.remember = remember;
-    this.startedNs = loop.nowNs(); // others may ask before the start
+    this.startedNs = loop.nowNs(); // other members may query this one before start()
     this.learnedUrls.addAll(known.getPeerUrlsList());
     this.electionTimeoutNs = electionTimeoutNs;
     this.result = loop.promise();
   }
 
   /**
-   * Begins, once the member listens on its peer URLs. Any thread; once.
+   * Starts the search. Call once, from any thread, after the member is listening on its peer URLs.
    *
-   * @return a {@link NewcomerDecision.Place}, or {@link Spent}
+   * @return a {@link NewcomerDecision.Place} or {@link Spent}
    */
   public Future<Step> start() {
     loop.execute(
@@ -127,31 +130,35 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     return result.future();
   }
 
-  /** Ends the search, whose future fails with the reason unless it is complete. Any thread. */
+  /**
+   * Stops the search, and fails its future with {@code reason} unless it has already completed. Any
+   * thread.
+   */
   public void stop(Throwable reason) {
     loop.execute(() -> result.tryFail(reason));
   }
 
-  /** Why the member has no place yet. Any thread. */
+  /** Returns what the member is waiting for. Any thread. */
   public String waitingFor() {
     return waitingFor;
   }
 
-  /** Fails once the search has ended: this member may have a cluster. */
+  /** Fails once the search has finished, because this member may belong to a cluster by then. */
   @Override
   public Future<ClusterDescription> describe(DescribeCluster request) {
     if (result.future().isComplete()) {
       return Future.failedFuture("this member is starting");
     }
-    // The digest excludes a cluster with another token, whose former member had this address.
+    // The digest filters out a cluster with a different token, one of whose former members had this
+    // address.
     KnownCluster told = request.getKnown();
     if (request.getKnownDigest().equals(Newcomer.knownDigest(told.getClusterId(), self.token()))) {
       learn(told.getClusterId(), told.getPeerUrlsList());
     }
     ClusterDescription.Builder answer = ClusterDescription.newBuilder();
     answer.setClusterId(self.clusterId()).setKnown(known).setListening(!hasListened());
-    // A founder of an older version ignores the field known. Withholding this member's id keeps it
-    // from founding a cluster.
+    // An initial member that runs an older release ignores the "known" field. Withholding this
+    // member's ID keeps it from bootstrapping a cluster.
     boolean foundsWithCaller =
         known.getClusterId() == 0 && request.getFoundingDigest().equals(self.foundingDigest());
     if (foundsWithCaller || request.getNewcomerId() == self.member().getID()) {
@@ -160,7 +167,7 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     return Future.succeededFuture(answer.build());
   }
 
-  /** The request counts for one round, which begins after it, and is never stored. */
+  /** The request applies only to the next round that starts, and is never persisted. */
   @Override
   public Future<InitAnswer> init(InitRequest request, boolean certified) {
     if (result.future().isComplete()) {
@@ -182,7 +189,10 @@ public final class ClusterSearch implements NewcomerNetwork.Requests {
     return answer.future();
   }
 
-  /** After the loss of all founders' disks, only a greeting reveals members that joined later. */
+  /**
+   * If all initial members have lost their disks, only a greeting reveals the members that joined
+   * later.
+   */
   @Override
   public void greeted(PeerGreeting greeting) {
     learn(greeting.getClusterId(), greeting.getPeerUrlsList());

@@ -7,36 +7,38 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Whether a data directory is a copy of a member's own. A pure function.
+ * Decides whether a data directory is a copy of a member's real one. A pure function.
  *
- * <p>A copy has the id of its original, but not the votes and entries that the original has stored
- * since. The others cannot tell the two apart while the original is down, so the copy has to refuse
- * its own start.
+ * <p>A copy has the original's member ID, but not the votes and entries that the original has
+ * stored since. Other members cannot tell the two apart while the original is down, so the copy
+ * itself must fail at startup.
  *
  * <pre>
  *   the directory                                it is
- *   has moved, as the operator says              the member's own
- *   was refused as a copy by another member      a copy
- *   keeps its name, or one of its addresses      the member's own
- *   has another name and other addresses         a copy
+ *   was moved, according to the operator         the original
+ *   was rejected as a copy by another member     a copy
+ *   keeps its name or one of its addresses       the original
+ *   has a new name and only new addresses        a copy
  * </pre>
  *
- * <p>The operator names the member that has moved. If the move gives it another name, the setting
- * no longer matches, so a later clone of the machine is refused although it has the setting, too.
+ * <p>The operator declares a move by giving the member's previous name. If the move also renames
+ * the member, the setting no longer matches afterward, so a later clone of the machine is rejected
+ * even though it has the setting too.
  */
 public final class CopyDecision {
 
   private CopyDecision() {}
 
-  /** The name and the advertised peer URLs with which a data directory starts. */
+  /** The name and advertised peer URLs with which a data directory is started. */
   public record Location(String name, List<String> peerUrls) {
 
-    /** Copies the URLs. */
     public Location {
       peerUrls = List.copyOf(peerUrls);
     }
 
-    /** Returns whether two locations have a host and port in common. No name is resolved. */
+    /**
+     * Returns whether two locations have a host and port in common. Host names are not resolved.
+     */
     public boolean sharesAddressWith(Location other) {
       return !Collections.disjoint(addresses(), other.addresses());
     }
@@ -53,12 +55,13 @@ public final class CopyDecision {
   }
 
   /**
-   * Returns whether a start must be refused. The caller exempts the only member of a cluster, whose
-   * votes and acknowledgements no other member relies on.
+   * Returns whether startup must fail because the directory is a copy. The caller exempts a
+   * cluster's only member, since no other member relies on its votes and acknowledgements.
    *
-   * @param previous of the directory's previous start
-   * @param refusedAsCopy whether another member has then refused it, in favour of the original
-   * @param movedFrom the setting {@code moved-from}; empty if it is not set
+   * @param previous the location at the directory's previous startup
+   * @param refusedAsCopy whether another member rejected it in favor of the original during that
+   *     run
+   * @param movedFrom the {@code moved-from} setting, or empty if it is not set
    */
   public static boolean isCopy(
       Location previous, boolean refusedAsCopy, Location now, String movedFrom) {

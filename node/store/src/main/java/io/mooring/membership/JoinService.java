@@ -31,27 +31,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers newcomers as the leader: gathers the facts, and carries out the steps of {@link
- * LeaderDecision}, for one request at a time. It acts only when a newcomer asks, so a learner that
- * blocks no other is never dropped. Confined to one loop.
+ * Handles join and promotion requests on the leader, one at a time. It gathers the facts and
+ * carries out the steps that {@link LeaderDecision} returns. It acts only in response to a joining
+ * member, so a learner that blocks no other member is never removed. Confined to one loop.
  */
 public final class JoinService {
 
   private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
 
-  /** Election timeouts without progress after which a learner is stalled: five minutes. */
+  /**
+   * Election timeouts without progress after which a learner counts as stalled: five minutes by
+   * default.
+   */
   private static final int STALL_TIMEOUTS = 300;
 
   private static final int PROBE_TIMEOUTS = 2;
 
-  /** Finds out which member answers at a peer URL. */
+  /** Finds out which member responds at a peer URL. */
   public interface Prober {
 
     /**
-     * Resolves the URL anew, and calls it on a connection of its own.
+     * Resolves the URL again, and calls it on a new connection.
      *
      * @param newcomerId the member that is expected there
-     * @return completes on the loop, and fails after the timeout
+     * @return a future that completes on the loop, and fails after the timeout
      */
     Future<ClusterDescription> describe(String url, long newcomerId, long timeoutNs);
   }
@@ -70,13 +73,17 @@ public final class JoinService {
   private boolean busy;
   private BiConsumer<Command, Future<Outcome>> observer = (command, outcome) -> {};
 
-  /** Where a learner has stood since some time, as the leader of a term sees it. */
+  /**
+   * A learner's match index as seen by the leader of {@code term}, and since when it has been
+   * unchanged.
+   */
   private record Progress(long term, long matchIndex, long sinceNs) {}
 
   /**
-   * Creates the service of a member.
+   * Creates a member's join service.
    *
-   * @param receivesSnapshot whether a member receives or loads a snapshot from this one
+   * @param receivesSnapshot whether a given member is receiving or loading a Raft snapshot from
+   *     this one
    */
   public JoinService(
       Loop loop,
@@ -98,7 +105,10 @@ public final class JoinService {
     this.stallNs = STALL_TIMEOUTS * electionTimeoutNs;
   }
 
-  /** Reports each change that this service proposes, on its loop. Call it before any request. */
+  /**
+   * Sets a listener that is called on the loop for each change that this service proposes. Must be
+   * set before the first request.
+   */
   public void onProposal(BiConsumer<Command, Future<Outcome>> listener) {
     observer = listener;
   }
@@ -121,7 +131,8 @@ public final class JoinService {
   }
 
   /**
-   * Other newcomers are served during the probe, or one with an unreachable URL would block them.
+   * Probes the joining member, and then decides again. Other requests are served during the probe,
+   * so that a member with an unreachable URL cannot block them.
    */
   private Future<Step> joinAfter(
       Probe probe, JoinRequest request, boolean certified, long deadlineNs) {
@@ -141,7 +152,10 @@ public final class JoinService {
                     deadlineNs));
   }
 
-  /** Carries out the changes that a decision asks for, and returns its first other step. */
+  /**
+   * Carries out the changes that a decision asks for, and returns the first step that is not a
+   * change.
+   */
   private Future<Step> serve(Function<Facts, Step> decision, long deadlineNs) {
     if (busy) {
       return obstacle("the leader is handling another join request");
@@ -152,7 +166,10 @@ public final class JoinService {
         .andThen(answered -> busy = false);
   }
 
-  /** The read proves that a quorum is there, and brings in the changes of earlier leaders. */
+  /**
+   * The linearizable read confirms that there is a quorum, and ensures that the view includes the
+   * changes made by earlier leaders.
+   */
   private Future<Step> step(Function<Facts, Step> decision, long deadlineNs) {
     return consensus
         .linearizable(loop, deadlineNs)
@@ -188,7 +205,10 @@ public final class JoinService {
     return new Facts(members, view.auth().enabled(), connected, stalled(members, connected));
   }
 
-  /** A newcomer that waits asks often, so the learner in its way is observed often enough. */
+  /**
+   * Returns the stalled learners. No timer is needed: a waiting member retries often, so the
+   * learner that blocks it is sampled often enough.
+   */
   private Set<Long> stalled(MemberTable members, Set<Long> connected) {
     long term = consensus.status().term();
     long nowNs = loop.nowNs();

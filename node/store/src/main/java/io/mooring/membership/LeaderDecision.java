@@ -19,13 +19,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader does next for a newcomer. Pure functions.
+ * Decides the leader's next step for a joining member. Pure functions.
  *
- * <p>A voter is removed only for a newcomer that the leader itself finds at the voter's peer URL,
- * only while it is not connected, and only when no learner is in that newcomer's way (R32). A
- * newcomer waits while its vote would raise the quorum beside a voter that is down. There is one
- * newcomer at a time. It is recognized by {@linkplain MemberIds#isAutomatic its id}, so a learner
- * that an operator has added is neither promoted nor dropped.
+ * <p>A voter is removed only in favor of a joining member that the leader itself finds at the
+ * voter's peer URL, only while the voter is disconnected, and only if no learner blocks the joining
+ * member (R32). A joining member waits if its vote would raise the quorum size while a voter is
+ * down. Members join one at a time. A joining member is recognized by {@linkplain
+ * MemberIds#isAutomatic its ID}, so a learner that an operator added is neither promoted nor
+ * removed.
  */
 public final class LeaderDecision {
 
@@ -34,30 +35,32 @@ public final class LeaderDecision {
 
   private LeaderDecision() {}
 
-  /** The next step of the leader. */
+  /** The leader's next step. */
   public sealed interface Step {}
 
   /**
-   * It proposes a change, and decides again when that is applied.
+   * Propose a change, and decide again once it has been applied.
    *
-   * @param description for the log
+   * @param description for the server log
    */
   public record Change(Command command, String description) implements Step {}
 
-  /** It asks who answers at these peer URLs, and decides again with the answers. */
+  /** Find out who responds at these peer URLs, and decide again with the responses. */
   public record Probe(List<String> peerUrls) implements Step {}
 
-  /** The request is fulfilled. */
+  /** The request has been fulfilled. */
   public record Done() implements Step {}
 
-  /** The newcomer's id was removed from the cluster. */
+  /** The joining member's ID has been removed from the cluster. */
   public record Removed() implements Step {}
 
-  /** The newcomer may ask again later. The reason is for the operator. */
+  /**
+   * Reject the request, which the joining member may retry later. The reason is for the operator.
+   */
   public record Refuse(String reason) implements Step {}
 
   /**
-   * The settings of the leader.
+   * The leader's settings.
    *
    * @param auto whether it runs with initial-cluster-state auto or join
    * @param tokenDigest see {@link Newcomer#tokenDigest}
@@ -67,20 +70,20 @@ public final class LeaderDecision {
   /**
    * What the leader knows.
    *
-   * @param members with every change that was committed before the request
+   * @param members the member table, including every change committed before the request
    * @param hasUsers whether authentication is enabled
-   * @param connected the leader, and the members that it is connected with
-   * @param stalled learners that have made no progress for long
+   * @param connected the leader and the members that it is connected to
+   * @param stalled learners that have made no progress for a long time
    */
   public record Facts(
       MemberTable members, boolean hasUsers, Set<Long> connected, Set<Long> stalled) {}
 
   /**
-   * Returns the next step for a newcomer that asks to be added.
+   * Returns the next step for a member that asks to join.
    *
-   * @param certified whether it has shown a peer certificate for the hosts of all its peer URLs
-   * @param probed the answers to a {@link Probe} by peer URL, none for a URL that was silent; null
-   *     before one
+   * @param certified whether it presented a peer certificate for the hosts of all its peer URLs
+   * @param probed the responses to a {@link Probe} by peer URL, omitting unresponsive URLs; null if
+   *     there has been no probe yet
    */
   public static Step join(
       Rules rules,
@@ -105,8 +108,9 @@ public final class LeaderDecision {
     if (conflict != null) {
       return new Refuse(conflict);
     }
-    // After any removal a newcomer needs a snapshot, for which the leader must reach it anyway. So
-    // a stray copy cannot take the address in between, either.
+    // Probe after any removal too, so that a stray copy cannot take over the address between the
+    // removal and the addition. The joining member then needs a Raft snapshot, so the leader must
+    // be able to reach it anyway.
     if (!predecessors.isEmpty() || facts.members.hasRemoved()) {
       List<String> urls = contestedUrls(newcomer, predecessors);
       if (probed == null) {
@@ -141,7 +145,7 @@ public final class LeaderDecision {
     return add(newcomer, learnerCount + 1);
   }
 
-  /** Returns the next step for a newcomer that has caught up, and asks to become a voter. */
+  /** Returns the next step for a joining member that has caught up and asks to become a voter. */
   public static Step promote(Rules rules, Facts facts, long memberId) {
     Member member = facts.members.get(memberId);
     if (member == null) {
@@ -164,7 +168,7 @@ public final class LeaderDecision {
         "promoting " + describe(member) + ": it has caught up");
   }
 
-  /** Returns why the caller gets none of the cluster's data, or null. */
+  /** Returns why the caller is not authorized to receive the cluster's data, or null if it is. */
   private static @Nullable String distrust(
       Rules rules, Facts facts, JoinRequest request, boolean certified) {
     if (request.getClusterId() != rules.clusterId) {
@@ -184,7 +188,7 @@ public final class LeaderDecision {
     return null;
   }
 
-  /** Returns why the newcomer does not fit among the members, or null. */
+  /** Returns how the joining member conflicts with the existing members, or null if it does not. */
   private static @Nullable String conflict(
       Facts facts, Member newcomer, List<Member> predecessors) {
     if (!MemberIds.isAutomatic(newcomer.getID())) {
@@ -207,14 +211,20 @@ public final class LeaderDecision {
     return null;
   }
 
-  /** Returns the peer URLs that the newcomer takes over, or all if it has no predecessor. */
+  /**
+   * Returns the peer URLs that the joining member takes over, or all its URLs if it has no
+   * predecessor.
+   */
   private static List<String> contestedUrls(Member newcomer, List<Member> predecessors) {
     return newcomer.getPeerURLsList().stream()
         .filter(url -> predecessors.stream().allMatch(old -> old.getPeerURLsList().contains(url)))
         .toList();
   }
 
-  /** Whether the newcomer answers at one of the URLs, and no other process at any. */
+  /**
+   * Whether the joining member responds at one of the URLs, and no other process responds at any of
+   * them.
+   */
   private static boolean answersAt(
       List<String> urls, Member newcomer, Map<String, ClusterDescription> probed) {
     List<Long> ids =
@@ -248,7 +258,7 @@ public final class LeaderDecision {
     return !Collections.disjoint(some.getPeerURLsList(), other.getPeerURLsList());
   }
 
-  /** The limit makes the command fail if another learner is added before it. */
+  /** The learner limit makes the command fail if another learner is added first. */
   private static Change add(Member newcomer, int maxLearners) {
     AddMember.Builder add =
         AddMember.newBuilder()
@@ -270,7 +280,7 @@ public final class LeaderDecision {
     return new Change(command.setByMember(true).build(), description);
   }
 
-  /** A member has no name before it has served. */
+  /** Describes a member by name, or by peer URL if it has never served and so has no name yet. */
   static String describe(Member member) {
     String label =
         member.getName().isEmpty()

@@ -11,13 +11,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A member whose log is empty, as it knows itself.
+ * The identity and settings of a member whose log is empty.
  *
- * @param member its id, name and sorted peer URLs
- * @param clusterId the cluster that an earlier start has joined; 0 for none
- * @param founders the sorted peer URLs of initial-cluster, by name
+ * @param member its ID, name and sorted peer URLs
+ * @param clusterId the cluster that it joined in an earlier run, or 0 for none
+ * @param founders the initial members from initial-cluster: their sorted peer URLs, by name
  * @param token initial-cluster-token
- * @param needsInit whether only {@code mooring init} founds its cluster: initial-cluster-state join
+ * @param needsInit whether bootstrapping requires {@code mooring init}, as it does with
+ *     initial-cluster-state join
  */
 public record Newcomer(
     Member member,
@@ -26,34 +27,37 @@ public record Newcomer(
     String token,
     boolean needsInit) {
 
-  /** For auto. With fewer, the loss of one or two disks would look like a first start. */
+  /**
+   * Minimum number of initial members for {@code auto}. With fewer, losing one or two disks would
+   * look like a first startup.
+   */
   public static final int MIN_FOUNDERS = 3;
 
-  /** Copies the founders. */
   public Newcomer {
     founders = Collections.unmodifiableSortedMap(new TreeMap<>(founders));
   }
 
-  /** Returns what stands for a token between members, which never send the token itself. */
+  /** Returns the digest that members exchange in place of the token, which is never sent. */
   public static ByteString tokenDigest(String token) {
     return digest(token);
   }
 
   /**
-   * Returns a digest that is equal for founders with the same settings. It differs between auto and
-   * join, so a founder that waits for {@code mooring init} is no part of a cluster founded without.
+   * Returns a digest that is equal for initial members with the same settings. It differs between
+   * {@code auto} and {@code join}, so a member that is waiting for {@code mooring init} never
+   * becomes part of a cluster that is bootstrapped without it.
    */
   public static ByteString foundingDigest(
       SortedMap<String, List<String>> founders, String token, boolean needsInit) {
     return digest((needsInit ? "join" : "") + founders + token);
   }
 
-  /** Returns the digest that an announcement of a cluster carries to show the sender's token. */
+  /** Returns the digest that a cluster announcement carries to show which token its sender has. */
   static ByteString knownDigest(long clusterId, String token) {
     return digest(Long.toHexString(clusterId) + " " + token);
   }
 
-  /** Whether it belongs to no cluster yet. */
+  /** Whether this member does not belong to a cluster yet. */
   boolean isEmpty() {
     return clusterId == 0;
   }
@@ -62,7 +66,10 @@ public record Newcomer(
     return isEmpty() && founders.containsKey(member.getName());
   }
 
-  /** Whether it is the founder that decides for all. */
+  /**
+   * Whether this is the initial member whose name sorts first, which bootstraps the cluster for all
+   * of them.
+   */
   boolean isFirstFounder() {
     return isEmptyFounder() && founders.firstKey().equals(member.getName());
   }

@@ -14,56 +14,60 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member without data does next, given the answers of the others. A pure function.
+ * Decides the next step for a member with no data, given the other members' responses. A pure
+ * function.
  *
  * <pre>
  *   it finds                              it
- *   its own id in a cluster               takes that place
- *   a cluster with a leader               asks to be added, if it answers at its own peer URLs
- *   all founders, and none of them has    founds the cluster, if it is the first of them by name;
- *   data or has ever met a cluster        with join, only while mooring init asks for it
+ *   its own ID in a cluster               starts as that member
+ *   a cluster with a leader               asks to join, if it responds at its own peer URLs
+ *   all initial members, none of which    bootstraps the cluster, if its name sorts first;
+ *   has data or has ever seen a cluster   with join, only while mooring init requests it
  *   anything else                         waits
  * </pre>
  *
- * <p>Silence never means that there is no cluster (R31). A member's id follows from its data
- * directory, and the cluster's from those of its founders, so an emptied member can never take a
- * place in which it has voted before. One founder decides for all: the others find their ids in its
- * cluster, and cannot begin a different one at the same time.
+ * <p>A lack of responses is never taken to mean that there is no cluster (R31). A member's ID is
+ * derived from its data directory, and the cluster ID from the initial members' IDs, so a member
+ * whose directory was emptied can never resume an identity under which it has voted. One initial
+ * member decides for all. The others find their IDs in its cluster, and cannot bootstrap a
+ * different one concurrently.
  */
 public final class NewcomerDecision {
 
   private NewcomerDecision() {}
 
-  /** The next step of a newcomer. */
+  /** A joining member's next step. */
   public sealed interface Step {}
 
   /**
-   * It starts as a member.
+   * Start as a member of the cluster.
    *
-   * @param members of the cluster, by ascending unsigned id
-   * @param founding whether these are the founders, so that its log begins with their entry. A
-   *     majority of empty logs would elect a leader that writes another first entry
+   * @param members the cluster's members, in ascending order of unsigned ID
+   * @param founding whether these are the initial members, in which case this member's log begins
+   *     with their entry. Otherwise a majority with empty logs could elect a leader that writes a
+   *     different first entry
    */
   public record Place(long clusterId, long memberId, List<Member> members, boolean founding)
       implements Step {}
 
-  /** It asks the leader at a peer URL to add it. */
+  /** Ask the leader at {@code leaderUrl} to add this member. */
   public record Ask(long clusterId, String leaderUrl) implements Step {}
 
-  /** Its id has been used, and it needs a data directory with another one. */
+  /** This member's ID has already been used, so it needs a data directory with a new one. */
   public record Spent() implements Step {}
 
-  /** It asks again later. The reason is for the operator. */
+  /** Retry later. The reason is for the operator. */
   public record Wait(String reason) implements Step {}
 
   /**
-   * What a newcomer knows.
+   * What a joining member knows.
    *
-   * @param answers of the latest round, by peer URL; none for a URL that was silent
-   * @param tlsFaults why some of the silent URLs had no TLS connection
-   * @param known the cluster that it has met or was told of, in this start or an earlier one
-   * @param listenedLongEnough whether the running members of a cluster have had time to call it
-   * @param initRequested whether {@code mooring init} has asked for this round
+   * @param answers the latest round's responses by peer URL, omitting unresponsive URLs
+   * @param tlsFaults the TLS errors of those unresponsive URLs that had one
+   * @param known the cluster that it has seen or been told about, in this run or an earlier one
+   * @param listenedLongEnough whether an existing cluster's running members have had time to call
+   *     it
+   * @param initRequested whether {@code mooring init} was requested for this round
    */
   public record Findings(
       Map<String, ClusterDescription> answers,
@@ -105,12 +109,13 @@ public final class NewcomerDecision {
     }
     for (Member member : newest.getMembersList()) {
       if (member.getID() == self.member().getID()) {
-        // Only members that have served have a name: the directory has lost all but its id.
+        // A member has a name only once it has served, so this directory has lost everything but
+        // its ID.
         if (self.isEmpty() && !member.getName().isEmpty()) {
           return new Spent();
         }
         Place place = place(self, newest, member);
-        // It may have met an older cluster since the first founder asked it.
+        // This member may have seen an older cluster since the first initial member queried it.
         long knownId = findings.known.getClusterId();
         return place.founding && knownId != 0 && knownId != clusterId
             ? differentClusters(knownId, clusterId)
@@ -126,7 +131,8 @@ public final class NewcomerDecision {
       return new Wait(noLeader(newest, answers));
     }
     for (Map.Entry<String, ClusterDescription> other : answers.entrySet()) {
-      // A recovered member keeps the id of its cluster, whose other members may have returned.
+      // A recovered member keeps its cluster ID, and the old cluster's other members may have
+      // returned.
       if (other.getValue().getLeads() && !ids(other.getValue()).equals(ids(leader.getValue()))) {
         return new Wait(
             ("the members at %s and %s are leaders of clusters with different membership; stop the"
@@ -138,7 +144,8 @@ public final class NewcomerDecision {
     if (prepared != null) {
       return place(self, leader.getValue(), prepared);
     }
-    // A stray process with copied settings would have a voter removed while that restarts.
+    // Otherwise a stray process with copied settings could get a voter removed while that voter
+    // restarts.
     for (String url : self.member().getPeerURLsList()) {
       ClusterDescription own = answers.get(url);
       if (own == null || !own.getNewcomer().equals(self.member())) {
@@ -170,7 +177,7 @@ public final class NewcomerDecision {
     return new Place(cluster.getClusterId(), own.getID(), cluster.getMembersList(), founding);
   }
 
-  /** Returns the place that "member add --learner" has made for this member, or null. */
+  /** Returns the learner that {@code member add --learner} created for this member, or null. */
   private static @Nullable Member learnerAddedByHand(Newcomer self, ClusterDescription leader) {
     return leader.getMembersList().stream()
         .filter(member -> self.isEmpty() && member.getIsLearner() && member.getName().isEmpty())
@@ -264,7 +271,10 @@ public final class NewcomerDecision {
     return new Place(clusterIdOf(founders), self.member().getID(), List.copyOf(founders), true);
   }
 
-  /** Returns the id of an empty founder, or 0 if no answer is from it. */
+  /**
+   * Returns the ID of the empty initial member with this name, or 0 if none of the responses is
+   * from it.
+   */
   private static long idOf(String name, List<ClusterDescription> answers) {
     return answers.stream()
         .map(ClusterDescription::getNewcomer)

@@ -14,19 +14,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a learner that has joined by itself ask for its promotion, once it has kept up with the
- * leader for ten election timeouts (R33).
+ * Requests promotion for a learner that joined automatically, once it has kept up with the leader
+ * for ten election timeouts (R33).
  *
- * <p>A linearizable read ends when this member has <em>applied</em> all that the leader had
- * committed. So it keeps up as long as such reads end soon, one after another. The leader's own
- * knowledge would not do: it sees only what the learner has written to its log. Confined to one
- * loop.
+ * <p>A linearizable read completes when this member has <em>applied</em> everything that the leader
+ * had committed. The learner is therefore keeping up as long as successive reads complete quickly.
+ * The leader cannot determine this itself, because it sees only what the learner has written to its
+ * log. Confined to one loop.
  */
 public final class Promotion {
 
   private static final Logger LOG = LoggerFactory.getLogger(Promotion.class);
 
-  // In election timeouts.
+  // Durations in election timeouts.
   private static final int KEEP_UP_TIMEOUTS = 10;
   private static final int MAX_LAG_TIMEOUTS = 3;
 
@@ -46,9 +46,10 @@ public final class Promotion {
   private String obstacle = "";
 
   /**
-   * Prepares the promotion of a learner.
+   * Creates the task for a learner.
    *
-   * @param askLeader sends the request to the member with an id; its future completes on the loop
+   * @param askLeader sends the promotion request to the member with the given ID; its future
+   *     completes on the loop
    */
   public Promotion(
       Loop loop,
@@ -65,9 +66,9 @@ public final class Promotion {
   }
 
   /**
-   * Begins. Any thread; once.
+   * Starts the task. Call once, from any thread.
    *
-   * @return completes when this member votes; fails when its consensus stops
+   * @return a future that completes when this member is a voter, and fails if its consensus stops
    */
   public Future<Void> start() {
     loop.execute(
@@ -76,7 +77,8 @@ public final class Promotion {
               "this member is a learner; it will request promotion once it has caught up with the"
                   + " leader");
           keepsUpSinceNs = loop.nowNs();
-          // It may be far behind, so the time before its first successful read counts as a lag.
+          // The learner may be far behind, so the time before its first successful read counts as
+          // lag.
           caughtUpNs = keepsUpSinceNs - MAX_LAG_TIMEOUTS * electionTimeoutNs;
           read();
         });

@@ -1,22 +1,24 @@
 /**
- * How members without data find their way into a cluster, with {@code initial-cluster-state auto}
- * or {@code join}. Internal.
+ * Lets members with no data bootstrap or join a cluster, with {@code initial-cluster-state auto} or
+ * {@code join}. Start with {@link NewcomerDecision} and {@link LeaderDecision}.
  *
  * <pre>
- *   a newcomer                                        the leader
- *   ClusterSearch, by NewcomerDecision   -- join -->  JoinService, by LeaderDecision
- *   answers at its peer URL             <-- probe --    finds it there, if it replaces a member
+ *   joining member                                    leader
+ *   ClusterSearch, using NewcomerDecision -- join --> JoinService, using LeaderDecision
+ *   responds at its peer URL            <-- probe --    verifies it, if it replaces a member
  *   runs as a learner                                   removes its predecessor, adds it
  *   Promotion, once it keeps up       -- promote -->    makes it a voter
  *
- *   ClusterSearch              <-- "it still exists" --  ClusterAnnouncer, of every member
- *   ClusterSearch              <-- "found it now" -----  mooring init
+ *   ClusterSearch            <-- "the cluster exists" --  ClusterAnnouncer, on every member
+ *   ClusterSearch            <-- "bootstrap now" -------  mooring init
  * </pre>
  *
- * <p>The two decisions are pure functions, and their drivers run on any loop, so the simulator runs
- * all of them. Each step can be repeated, and a new leader needs no memory of earlier ones. Only
- * the ordinary commands of membership are replicated. Nothing here shrinks a cluster, restores one,
- * or removes a voter for its absence alone.
+ * <p>The two decisions are pure functions, and their drivers run on any loop, so the simulator
+ * covers all of them. Every step is safe to retry, and a new leader needs no state from earlier
+ * leaders. Only the ordinary membership commands are replicated. Nothing here shrinks a cluster,
+ * restores one, or removes a voter just because it is down.
+ *
+ * <p>Internal: not a supported API.
  */
 @NullMarked
 package io.mooring.membership;

@@ -9,28 +9,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A prefix whose keys have a share of their own in the expiry guard, such as those of one service.
+ * A key prefix with its own expiry guard threshold, such as the prefix of one service.
  *
- * @param parts the texts before its wildcards, none of them empty; or the whole prefix
- * @param eachDirectory whether a wildcard follows each part. It matches the name of one directory,
- *     and each match has the share by itself
- * @param percent share of the keys that may be lost together, 1 to 99
+ * @param parts the nonempty text before each wildcard, or the whole prefix if it has no wildcard
+ * @param eachDirectory whether a wildcard follows each part. A wildcard matches one directory name,
+ *     and each match is a separate group
+ * @param percent the percentage of a group's keys that may be lost at the same time, from 1 to 99
  */
 public record GuardedPrefix(List<ByteString> parts, boolean eachDirectory, int percent) {
 
   private static final Pattern TEXT =
       Pattern.compile("(?<pattern>[^*]+(?:(?:\\*/[^*]*)*\\*)?)=(?<percent>[1-9][0-9]?)");
 
-  /** Creates a prefix with at most one wildcard, at its end. */
+  /** Creates a prefix with no wildcard, or with a single one at the end. */
   public GuardedPrefix(ByteString prefix, boolean eachDirectory, int percent) {
     this(List.of(prefix), eachDirectory, percent);
   }
 
   /**
-   * Reads {@code /services/pay/=30}, or {@code /services/*=50} for each directory. A prefix that
-   * ends with a wildcard may have further ones, each before a slash.
+   * Parses {@code /services/pay/=30}, or {@code /services/*=50} for one group per directory. A
+   * prefix that ends with a wildcard may contain additional ones, each followed by a slash.
    *
-   * @return null if the text has another form
+   * @return null if the text is malformed
    */
   public static @Nullable GuardedPrefix parse(String text) {
     Matcher found = TEXT.matcher(text);
@@ -44,16 +44,17 @@ public record GuardedPrefix(List<ByteString> parts, boolean eachDirectory, int p
         Integer.parseInt(found.group("percent")));
   }
 
-  /** Returns it in the form that {@link #parse} reads. */
+  /** Formats this prefix in the syntax that {@link #parse} accepts. */
   public String text() {
     String pattern = parts.stream().map(ByteString::toStringUtf8).collect(Collectors.joining("*"));
     return pattern + (eachDirectory ? "*=" : "=") + percent;
   }
 
   /**
-   * Returns the prefix of the keys that are counted together with a key.
+   * Returns the prefix of the group that a key belongs to.
    *
-   * @return null if the key has another prefix, or if directories are guarded and it is in none
+   * @return null if the key does not match, or if each directory is a group and the key is not
+   *     inside one
    */
   public @Nullable ByteString groupOf(ByteString key) {
     if (!eachDirectory) {

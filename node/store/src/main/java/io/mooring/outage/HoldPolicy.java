@@ -4,121 +4,142 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides every <i>hold</i>: for how long a lease, a TTL check, or the probe of an instance or a
- * node outlives its deadline. All methods are pure functions.
+ * Decides how long to defer expiry: how long a lease, a TTL check, or the probe of an instance or
+ * node outlives its deadline. The code calls such a deferral a <i>hold</i>. All methods are pure
+ * functions.
  *
  * <pre>
  *   kind            its group is lost, and this leader   the cluster has had an outage
  *                   has seen it alive
- *   LOCK            no hold                              no hold
- *   LEASE           5 TTLs, at most the longest hold     no hold
- *   RELAYED_LEASE   5 TTLs, at most the longest hold     the grace
- *   PROBE           the longest hold                     the grace, if its group is lost and this
- *                                                        leader has not seen it alive
+ *   LOCK            not deferred                         not deferred
+ *   LEASE           5 TTLs, up to MAX_HOLD_NS            not deferred
+ *   RELAYED_LEASE   5 TTLs, up to MAX_HOLD_NS            grace period
+ *   PROBE           MAX_HOLD_NS                          grace period, if its group is lost and
+ *                                                        this leader has not seen it alive
  * </pre>
  *
- * <p>No leader begins a hold again (L11). The first column needs what only this leader has seen, so
- * it ends with the term. The second counts from the outage, which every member has recorded.
+ * <p>A leader change never restarts a deferral (L11). The first case depends on what only this
+ * leader has seen, so it lapses with the term. The second is measured from the outage, which every
+ * member has recorded.
  *
- * <p>The <i>grace</i> lasts as if there had been a heartbeat when the outage's clients are back:
+ * <p>The <i>grace period</i> treats the moment at which clients are expected back after the outage
+ * as a heartbeat:
  *
  * <pre>
- *   last heartbeat  outage            deadline      clients are back          grace ends
+ *   last heartbeat  outage            deadline      clients are back      grace period is over
  *   ─────┬───────────┬═══════════┬───────┬───────────────┬─────────────────────────┬────►
  *        └──────────── TTL ──────────────┘               └────────── TTL ──────────┘
  * </pre>
  *
- * <p>A {@link Pause} of the leader is no hold. It moves the deadlines themselves, those of locks
- * too, since heartbeats that came in time may be waiting unread.
+ * <p>A leader {@link Pause} is not a deferral. It moves the deadlines themselves, including those
+ * of locks, because heartbeats that arrived in time may be waiting unread.
  */
 public final class HoldPolicy {
 
   /**
-   * The longest hold. It covers the three minutes that Spring's Eureka client waits for a reply.
+   * The longest deferral. It covers the three minutes that Spring's Eureka client waits for a
+   * response.
    */
   public static final long MAX_HOLD_NS = TimeUnit.MINUTES.toNanos(5);
 
-  /** A lease is held with its group for this multiple of its TTL. */
+  /** The expiry of a lease in a lost group is deferred by this many TTLs. */
   static final int HOLD_TTLS = 5;
 
-  /** What has missed its deadline. */
+  /** The kind of thing that has missed its deadline. */
   public enum Kind {
-    /** A lease or a check on which a lock, an election or a session depends. */
+    /** A lease or check that a lock, election or session depends on. */
     LOCK,
-    /** A lease that its client renews through etcd's API, and so at any member. */
+    /**
+     * A lease that its client renews through the etcd API, and can therefore renew through any
+     * member.
+     */
     LEASE,
-    /** A lease that a member renews for each heartbeat in another protocol, as of a TTL check. */
+    /**
+     * A lease that a member renews on each heartbeat received through another API, such as a TTL
+     * check's.
+     */
     RELAYED_LEASE,
-    /** The probe of an instance or a node, to which nothing has come back. */
+    /** A probe of an instance or node that has received no response. */
     PROBE
   }
 
   /** What this leader has seen of a lease or a probe. */
   public enum History {
-    /** No heartbeat or answer: it is from before this term. */
+    /** No heartbeat or response, because it predates this term. */
     INHERITED,
-    /** Its grant, or heartbeats that were few or late. */
+    /** Only its grant, or heartbeats that were too few or too late. */
     IRREGULAR,
-    /** Heartbeats that came in time, or an answer to a probe. */
+    /** Heartbeats that arrived in time, or a response to a probe. */
     REGULAR
   }
 
   /**
-   * A lease or a probe that has missed its deadline.
+   * A lease or probe that has missed its deadline.
    *
-   * @param ttlNs the TTL of a lease, or the interval of a probe
-   * @param seenNs when it was last taken for alive, as by a heartbeat or by the start of a term
+   * @param ttlNs the lease's TTL, or the probe's interval
+   * @param seenNs when it was last considered alive, such as at a heartbeat or at the start of a
+   *     term
    * @param lateNs the time since its deadline
-   * @param groupIsLost whether the {@link Loss} of one of its groups exceeds the share
+   * @param groupIsLost whether the {@link Loss} in one of its groups exceeds the threshold
    */
   public record Overdue(
       Kind kind, History history, long ttlNs, long seenNs, long lateNs, boolean groupIsLost) {}
 
   /**
-   * A time in which the cluster has left clients without answers.
+   * A period during which the cluster left clients without responses.
    *
-   * @param beganNs when this member noticed it
-   * @param lengthNs so far
-   * @param returnNs when its clients are back; it may move while the outage lasts
+   * @param beganNs when this member noticed the outage
+   * @param lengthNs its duration so far
+   * @param returnNs when its clients are expected back, which may move while the outage lasts
    */
   public record Outage(long beganNs, long lengthNs, long returnNs) {
 
-    // The clients of other registries do not return the moment an outage ends. They stay with one
-    // member, wait minutes for its answer, and double their delay after each request that hangs.
-    // So they are back when as much time has passed again as the outage lasted.
+    // Clients of other registries do not return as soon as an outage is over. They stick to one
+    // member, wait minutes for its response, and double their backoff after each request that
+    // hangs. They are therefore expected back only after the outage's duration has passed a second
+    // time.
 
-    /** One member is silent. The limit counts from the beginning: clients can turn to others. */
+    /**
+     * Returns the outage of one unresponsive member. The time limit runs from its start, because
+     * clients can switch to other members.
+     */
     static Outage ofMember(long beganNs, long untilNs) {
       long lengthNs = untilNs - beganNs;
       return new Outage(beganNs, lengthNs, beganNs + Math.min(2 * lengthNs, MAX_HOLD_NS));
     }
 
-    /** There is no leader, or this process is paused. The limit counts from the end. */
+    /**
+     * Returns an outage in which there is no leader or this process is paused. The time limit runs
+     * from its end.
+     */
     static Outage ofCluster(long beganNs, long untilNs) {
       long lengthNs = untilNs - beganNs;
       return new Outage(beganNs, lengthNs, untilNs + Math.min(lengthNs, MAX_HOLD_NS));
     }
 
-    /** All members may have been down until now, for any length of time. */
+    /**
+     * Returns an outage in which all members may have been down until now, for any length of time.
+     */
     static Outage ofUnknownLength(long nowNs) {
       return new Outage(nowNs, 0, nowNs + MAX_HOLD_NS);
     }
   }
 
   /**
-   * The last pause of a leader.
+   * The leader's most recent pause.
    *
-   * @param lengthNs 0 if there was none
-   * @param earlierNs length of the pause before, if the time that it gave was not over. Older
-   *     pauses do not count, so leases end even if the process is paused again and again.
-   * @param resumedNs when it ended
+   * @param lengthNs 0 if there has been no pause
+   * @param earlierNs the length of the previous pause, if this one began within that pause's {@code
+   *     arrivalNs}. Older pauses do not count, so leases expire even if the process is paused
+   *     repeatedly
+   * @param resumedNs when the process resumed
    * @param arrivalNs how long a renewal may take to arrive after that
    */
   public record Pause(long lengthNs, long earlierNs, long resumedNs, long arrivalNs) {
 
     public static final Pause NONE = new Pause(0, 0, 0, 0);
 
-    /** Returns the pause that follows this one, and has ended now. */
+    /** Returns the next pause, which ended at {@code nowNs}. */
     public Pause next(long nextLengthNs, long nowNs, long nextArrivalNs) {
       boolean interrupted = nowNs - nextLengthNs - resumedNs < arrivalNs;
       return new Pause(nextLengthNs, interrupted ? lengthNs : 0, nowNs, nextArrivalNs);
@@ -128,9 +149,9 @@ public final class HoldPolicy {
   private HoldPolicy() {}
 
   /**
-   * Returns for how much longer something is held; 0 if it is not.
+   * Returns how much longer to defer expiry, or 0 not to defer it.
    *
-   * @param outages the {@link Outages#recent recent} ones
+   * @param outages the {@link Outages#recent recent} outages
    */
   public static long holdNs(Overdue overdue, List<Outage> outages, long nowNs) {
     if (overdue.kind == Kind.LOCK) {
@@ -154,7 +175,10 @@ public final class HoldPolicy {
         : HOLD_TTLS * Math.min(overdue.ttlNs, MAX_HOLD_NS / HOLD_TTLS);
   }
 
-  /** The fault that silences the probes of a service may also have cut off the last leader. */
+  /**
+   * Probes qualify too, because the fault that blocks a service's probes may also have partitioned
+   * the previous leader.
+   */
   private static boolean getsGrace(Overdue overdue) {
     return overdue.kind == Kind.PROBE
         ? overdue.groupIsLost && overdue.history == History.INHERITED
@@ -162,9 +186,10 @@ public final class HoldPolicy {
   }
 
   /**
-   * Only an outage that began between the last heartbeat and the deadline counts. A heartbeat after
-   * its beginning shows that the client uses a member that works. An outage after the deadline is
-   * not the cause, so a link that flaps cannot prolong a grace.
+   * Returns the remaining grace period for one outage. Only an outage that began between the last
+   * heartbeat and the deadline counts. A heartbeat after the outage began shows that the client
+   * uses a working member. An outage after the deadline cannot be the cause, so a flapping link
+   * cannot extend a grace period.
    */
   private static long graceNs(Overdue overdue, Outage outage, long nowNs) {
     long afterSeenNs = outage.beganNs - overdue.seenNs;
@@ -176,8 +201,8 @@ public final class HoldPolicy {
   }
 
   /**
-   * Returns the deadline of a lease after a pause. It gets back what the pause took from it, but
-   * only as far as a renewal needs to arrive. A deadline that is further away stays.
+   * Returns a lease's deadline after a pause. The lease gets back the time that it lost, but only
+   * as much as a renewal needs to arrive. A later deadline is unchanged.
    */
   public static long deadlineAfter(Pause pause, long deadlineNs, long ttlNs) {
     if (pause.lengthNs == 0) {

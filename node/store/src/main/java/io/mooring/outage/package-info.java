@@ -1,16 +1,17 @@
 /**
- * The policy for outages: when a lease or a probed instance outlives its deadline, because the
- * fault may be that of the network or of the cluster (G2).
+ * The outage policy: decides when a lease or a probed instance outlives its deadline, because the
+ * fault may lie with the network or the cluster rather than the instance (G2). Start with {@link
+ * HoldPolicy}.
  *
  * <pre>
- *   PauseDetector   for how long a loop could not run
- *   Outages         when clients got no answers: a silent member, no leader, a pause
- *   Loss            whether too many of a group have fallen silent together
- *   HoldPolicy      decides from these facts, and has no state
+ *   PauseDetector   how long a loop was unable to run
+ *   Outages         when clients got no responses: an unresponsive member, no leader, a pause
+ *   Loss            whether too much of a group has become unresponsive at the same time
+ *   HoldPolicy      decides based on these facts; stateless
  * </pre>
  *
- * <p>Nothing here changes the store. The packages {@code lease} and {@code health} keep the
- * deadlines, ask the policy on their own loops, and carry out its decisions.
+ * <p>Nothing here changes the store. The {@code lease} and {@code health} packages track the
+ * deadlines, consult the policy on their own loops, and carry out its decisions.
  *
  * <p>Internal: not a supported API.
  */

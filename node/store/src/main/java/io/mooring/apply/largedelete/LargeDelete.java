@@ -23,34 +23,40 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of the real machine on the delete thread: from a large delete until it has caught up with
- * the preview. It gets its entries in rounds. Confined to the apply thread, except for the rounds.
+ * One run of the real state machine on the delete thread, from a large delete until it has caught
+ * up with the preview. It receives its entries in rounds. The rounds run on the delete thread, and
+ * everything else is confined to the apply thread.
  */
 final class LargeDelete {
 
   /**
-   * The apply thread waits for a round that is at most this large, which is then the last: about
+   * A round of at most this size is the last one, and the apply thread waits for it. That is about
    * 300 small puts, or deletes of 1,000 keys.
    */
   private static final long LAST_ROUND_BYTES = 256 << 10;
 
-  /** Size of the entries after which the delete thread commits. */
+  /** The delete thread commits a batch once its entries reach this size. */
   private static final long COMMIT_BYTES = 256 << 10;
 
-  /** Estimated heap size of an entry without its data. */
+  /** Estimated heap size of an entry, excluding its data. */
   private static final int ENTRY_BYTES = 100;
 
   /** Receives the results, on the apply thread. */
   interface Listener {
 
-    /** The engine has committed a large delete, and no later entry yet. */
+    /** Called when the engine has committed a large delete, before it commits any later entry. */
     void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
-    /** The machine has caught up. It and its engine belong to the apply thread again. */
+    /**
+     * Called when the state machine has caught up. The apply thread owns it and its engine again.
+     */
     void caughtUp(Machine machine, MvccEngine engine);
   }
 
-  /** An entry that the preview has applied; the reply is null unless it is still to be sent. */
+  /**
+   * An entry that the preview has applied. {@code reply} is null unless the response has yet to be
+   * sent.
+   */
   private record Pending(Entry entry, boolean large, @Nullable Reply<Outcome> reply) {}
 
   private final Config config;
@@ -59,11 +65,11 @@ final class LargeDelete {
   private final RangeTombstoneEngine preview;
   private final Listener listener;
 
-  // Both belong to the delete thread, until the listener gets them back.
+  // The delete thread owns both until they are returned to the listener.
   private final Machine machine;
   private final MvccEngine engine;
 
-  /** Entries that the delete thread has not got yet. */
+  /** Entries that have not been handed to the delete thread yet. */
   private final ArrayDeque<Pending> behind = new ArrayDeque<>();
 
   private int deletes;
@@ -76,10 +82,10 @@ final class LargeDelete {
   private boolean lastRound;
 
   /**
-   * Takes over a machine. Nothing runs before {@link #start}.
+   * Takes ownership of a state machine. Nothing runs until {@link #start}.
    *
-   * @param applyThread runs tasks between two batches of the preview
-   * @param preview over the machine's engine, which has no open batch
+   * @param applyThread runs tasks between the preview's batches
+   * @param preview wraps the state machine's engine, which must have no open batch
    */
   LargeDelete(
       Config config,
@@ -101,22 +107,31 @@ final class LargeDelete {
     return preview;
   }
 
-  /** Returns whether the preview may apply a large delete; if not, it waits for the end. */
+  /**
+   * Returns whether the preview may apply another large delete. If not, the delete waits until this
+   * run has finished.
+   */
   boolean acceptsLarge() {
     return Math.max(deletes, preview.tombstoneCount()) < LargeDeleteDriver.MAX_DELETES;
   }
 
-  /** Returns whether the preview may apply another entry; if not, the entry waits for the end. */
+  /**
+   * Returns whether the preview may apply another entry. If not, the entry waits until this run has
+   * finished.
+   */
   boolean acceptsEntries() {
     return !lastRound && previewBytes() < maxPreviewBytes;
   }
 
-  /** Estimates the heap for all entries of the preview, and with it the work to apply them. */
+  /**
+   * Estimates the heap used by all entries that the preview has applied, which also approximates
+   * the work of replaying them.
+   */
   private long previewBytes() {
     return entryBytes + preview.heapBytes();
   }
 
-  /** Adds an entry that the preview has applied and answered. */
+  /** Adds an entry that the preview has applied and responded to. */
   void add(Entry entry) {
     add(new Pending(entry, false, null));
   }
@@ -124,14 +139,14 @@ final class LargeDelete {
   /**
    * Adds a large delete that the preview has applied.
    *
-   * @param reply receives the outcome of the real machine; null if no call waits for it
+   * @param reply receives the real state machine's outcome; null if no caller is waiting for it
    */
   void addLarge(Entry entry, @Nullable Reply<Outcome> reply) {
     add(new Pending(entry, true, reply));
     deletes++;
   }
 
-  /** Starts the work, after the first entry was added. */
+  /** Starts the first round. Call it after adding the first entry. */
   void start() {
     nextRound();
   }
@@ -143,7 +158,7 @@ final class LargeDelete {
     maxPreviewBytes = config.previewMemory().capacityBytes();
   }
 
-  /** Runs work on the delete thread, and then the next round. */
+  /** Runs work on the delete thread, and then starts the next round. */
   private void round(Runnable work) {
     config
         .loop()
@@ -160,8 +175,8 @@ final class LargeDelete {
   }
 
   /**
-   * Starts one large delete, or all entries up to the next one. Such rounds get shorter, since the
-   * delete thread needs to send neither replies nor events.
+   * Starts a round with either one large delete or all entries up to the next one. The rounds get
+   * shorter, because the delete thread sends neither responses nor events.
    */
   private void nextRound() {
     if (behind.isEmpty()) {
@@ -184,7 +199,7 @@ final class LargeDelete {
     round(() -> applyAgain(entries));
   }
 
-  /** Delete thread. */
+  /** Applies and commits a large delete. Runs on the delete thread. */
   private void delete(Entry entry, @Nullable Reply<Outcome> reply) {
     long beganNs = config.loop().nowNs();
     byte[] data = Check.present(CommandEntry.command(entry), "a delete without a command");
@@ -196,12 +211,15 @@ final class LargeDelete {
     machine.commit(batch);
     long tookNs = config.loop().nowNs() - beganNs;
     applyThread.execute(() -> listener.deleted(outcome, reply, engine, tookNs));
-    // The next commit waits until the engine has written the large one. An empty commit does so
-    // now, while no entry waits for this thread.
+    // The next commit blocks until the engine has written the large one. Absorb that wait with an
+    // empty commit now, while no entry is waiting for this thread.
     machine.commit(engine.begin());
   }
 
-  /** Delete thread. The preview has reported outcomes and effects already. */
+  /**
+   * Replays entries whose outcomes and effects the preview has already reported. Runs on the delete
+   * thread.
+   */
   private void applyAgain(List<Entry> entries) {
     for (Iterator<Entry> rest = entries.iterator(); rest.hasNext(); ) {
       WriteBatch batch = engine.begin();

@@ -18,53 +18,57 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The apply thread's side of large deletes. It recognizes them, lets the writer continue with a
- * preview while a {@link LargeDelete} runs, and keeps what must wait for the end of that. Confined
- * to the apply thread.
+ * The apply thread's side of large deletes. It detects them, switches the {@link Writer} to a
+ * preview while a {@link LargeDelete} runs, and queues whatever must wait for that to finish.
+ * Confined to the apply thread.
  */
 public final class LargeDeleteDriver {
 
   /**
-   * Range tombstones, and large deletes, after which the next large delete waits for the end of the
-   * preview. Otherwise a stream of them would leave the real machine further and further behind.
+   * Once a preview has this many range tombstones or large deletes, the next large delete waits for
+   * the preview to finish. Otherwise a stream of them would leave the real state machine ever
+   * further behind.
    */
   public static final int MAX_DELETES = 16;
 
   /**
-   * Which deletes are large, and where they run.
+   * Defines which deletes are large, and where they run.
    *
-   * @param loop a loop whose tasks may block, and that does nothing else
-   * @param minKeys number of keys from which a delete is large, 1 or more
-   * @param previewMemory heap for writes applied while such a delete runs; further ones wait
+   * @param loop a dedicated loop whose tasks may block
+   * @param minKeys the minimum number of keys in a large delete; at least 1
+   * @param previewMemory the heap for writes that are applied during a large delete; additional
+   *     writes wait
    */
   public record Config(Loop loop, int minKeys, MemoryAccount previewMemory) {}
 
-  /** The owner of machine, engine and batch. Called on the apply thread. */
+  /** The owner of the state machine, the engine and the open batch. Called on the apply thread. */
   public interface Writer {
 
-    /** Runs a step as a task of the apply loop; an exception in it stops the member. */
+    /** Runs a step on the apply loop. An exception stops the member. */
     void runGuarded(Runnable step);
 
-    /** Applies a command as the first of a batch, which is open from now on. */
+    /** Makes {@code batch} the open batch, and applies its first command. */
     Outcome execute(WriteBatch batch, Entry entry, Command command, @Nullable Reply<Outcome> reply);
 
-    /** Answers the caller of a command, if there is one, when the open batch is committed. */
+    /** Responds to the command's caller, if there is one, once the open batch is committed. */
     void answer(Command command, Outcome outcome, @Nullable Reply<Outcome> reply);
 
     /**
-     * Commits the open batch, and publishes it.
+     * Commits and publishes the open batch.
      *
-     * @param unlisted keys whose events watchers must read from the engine, or null
+     * @param unlisted the keys whose events watchers must read from the engine, or null
      */
     void commit(@Nullable KeyRange unlisted);
 
-    /** Continues with a preview. */
+    /** Switches to a preview. */
     void previewBegan(Machine preview, MvccEngine engine);
 
-    /** The real engine has committed a large delete, and no later entry yet. */
+    /**
+     * Called when the real engine has committed a large delete, before it commits any later entry.
+     */
     void deleted(Outcome outcome, @Nullable Reply<Outcome> reply, MvccEngine engine, long tookNs);
 
-    /** Continues with the real machine, which has caught up. */
+    /** Switches back to the real state machine, which has caught up. */
     void previewEnded(Machine real, MvccEngine engine);
   }
 
@@ -74,12 +78,15 @@ public final class LargeDeleteDriver {
   private final FatalHandler fatal;
 
   /**
-   * Entries and other steps that wait for the end of {@link #running}, in the order of their
-   * arrival. The raft core limits the entries.
+   * Entries and other steps that are waiting for {@link #running} to finish, in arrival order. The
+   * Raft core limits the entries.
    */
   private final List<Runnable> held = new ArrayList<>();
 
-  /** Reads that wait for the real engine; later entries do not wait for them. */
+  /**
+   * Reads that are waiting for the real engine. Unlike {@link #held}, they do not block later
+   * entries.
+   */
   private final List<Runnable> reads = new ArrayList<>();
 
   private @Nullable LargeDelete running;
@@ -104,27 +111,29 @@ public final class LargeDeleteDriver {
     return config.loop();
   }
 
-  /** Whether the writer works on a preview. */
+  /** Whether the writer is using a preview. */
   public boolean isRunning() {
     return running != null;
   }
 
-  /** Whether another entry may be applied now; otherwise it is for {@link #hold}. */
+  /** Whether another entry may be applied now. If not, pass it to {@link #hold}. */
   public boolean acceptsEntries() {
     return running == null || (held.isEmpty() && running.acceptsEntries());
   }
 
-  /** Whether that entry may be a large delete. */
+  /** Whether the next entry may be a large delete. */
   public boolean acceptsLarge() {
     return running == null || running.acceptsLarge();
   }
 
-  /** Returns what makes a command a large delete; nothing for all other commands. */
+  /**
+   * Returns the targets that make a command a large delete, or an empty list for any other command.
+   */
   public List<DeleteTarget> targetsOf(Command command, Machine machine, WriteBatch open) {
     return machine.largeDeletes(command, open, config.minKeys());
   }
 
-  /** Reports an entry without targets, which the writer has applied. */
+  /** Reports that the writer has applied an entry that is not a large delete. */
   public void applied(Entry entry) {
     if (running != null) {
       running.add(entry);
@@ -132,11 +141,11 @@ public final class LargeDeleteDriver {
   }
 
   /**
-   * Applies a large delete to the preview, as a batch of its own, and passes it on to the real
-   * machine. The first one begins the preview.
+   * Applies a large delete to the preview in a separate batch, and passes it on to the real state
+   * machine. Starts a preview if none is running.
    *
-   * @param machine the writer's machine
-   * @param engine the writer's engine, which has no open batch
+   * @param machine the writer's state machine
+   * @param engine the writer's engine, which must have no open batch
    */
   public void apply(
       Entry entry,
@@ -150,12 +159,13 @@ public final class LargeDeleteDriver {
     RangeTombstoneEngine.Batch hiding = delete.preview().begin(targets);
     Outcome outcome = writer.execute(hiding, entry, command, reply);
     KeyRange unlisted = hiding.hiddenChanges();
-    // Only the real machine finds out which keys a range had. The end of a lease does not tell.
+    // Only the real state machine finds out which keys a range contained. A lease revocation or
+    // expiry doesn't report its keys, so the preview can respond to it.
     boolean answersNow = unlisted == null || targets.get(0).isLease();
     writer.answer(command, outcome, answersNow ? reply : null);
     writer.commit(unlisted);
     if (unlisted == null) {
-      delete.add(entry); // it was refused, or has taken another branch
+      delete.add(entry); // the command was rejected, or its transaction took the other branch
     } else {
       delete.addLarge(entry, answersNow ? null : reply);
     }
@@ -164,12 +174,15 @@ public final class LargeDeleteDriver {
     }
   }
 
-  /** Runs a step when the running delete has ended. Later entries wait for it. */
+  /** Defers a step until the running delete has finished. Later entries wait behind it. */
   public void hold(Runnable step) {
     held.add(step);
   }
 
-  /** Runs a read when the running delete has ended, before the steps of {@link #hold}. */
+  /**
+   * Defers a read until the running delete has finished. It runs before the steps passed to {@link
+   * #hold}.
+   */
   public void holdRead(Runnable read) {
     reads.add(read);
   }
@@ -204,7 +217,7 @@ public final class LargeDeleteDriver {
       writer.previewEnded(real, engine);
       reads.forEach(Runnable::run);
       reads.clear();
-      // A step may begin the next large delete, and then hold itself again.
+      // Copy the list, because a step may start the next large delete and be deferred again.
       List<Runnable> steps = List.copyOf(held);
       held.clear();
       steps.forEach(writer::runGuarded);

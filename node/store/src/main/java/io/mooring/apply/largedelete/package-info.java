@@ -1,24 +1,25 @@
 /**
- * Large deletes: a delete of very many keys is one revision and one engine commit, which take
- * seconds, and later entries must not wait for it.
+ * Applies large deletes in the background. Deleting a very large number of keys is one revision and
+ * one engine commit, which takes seconds, and later entries must not wait for it.
  *
- * <p>For that time there are two machines. The apply thread goes on with a <em>preview</em>: a copy
- * of the machine over a {@link io.mooring.machine.mvcc.RangeTombstoneEngine}, which shows the keys
- * as deleted at once. The real machine and its engine move to the delete thread. There the machine
- * applies the delete, and then each entry that the preview has applied meanwhile, further large
- * deletes included, until it has caught up.
+ * <p>During that time there are two state machines. The apply thread continues with a
+ * <em>preview</em>: a copy of the state machine on top of a {@link
+ * io.mooring.machine.mvcc.RangeTombstoneEngine}, which immediately shows the keys as deleted. The
+ * real state machine and its engine move to the delete thread. There it applies the delete,
+ * followed by every entry that the preview has applied in the meantime, including other large
+ * deletes, until it has caught up.
  *
  * <pre>
  *   apply thread    machine ─┬─ preview: delete, 9, 10, 11, 12, 13 ──────────────┬─ machine: 14 …
  *   delete thread            └─ machine: delete ............... 9, 10, 11 │ 12, 13 ┘
  * </pre>
  *
- * <p>Machines are deterministic, so clients cannot tell which one has answered, and members need
- * not agree on which deletes are large. Only the real machine stores anything or keeps the state
- * hash.
+ * <p>The state machine is deterministic, so clients cannot tell which of the two responded, and
+ * members need not agree on which deletes are large. Only the real state machine stores anything or
+ * maintains the state hash.
  *
- * <p>{@link io.mooring.apply.largedelete.LargeDeleteDriver} is the upper line of the drawing, and
- * {@code LargeDelete} the lower one.
+ * <p>Start with {@link io.mooring.apply.largedelete.LargeDeleteDriver}, which is the upper line of
+ * the diagram. {@code LargeDelete} is the lower one.
  *
  * <p>Internal: not a supported API.
  */
