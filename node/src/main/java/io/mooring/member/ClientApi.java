@@ -1,5 +1,6 @@
 package io.mooring.member;
 
+import com.google.protobuf.StringValue;
 import io.mooring.admission.StoreCapacity;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.audit.Auditor;
@@ -54,6 +55,7 @@ import io.mooring.net.http.ClientHandlers;
 import io.mooring.net.http.HttpRouter;
 import io.mooring.net.http.PrometheusPage;
 import io.mooring.net.http.StatusPages;
+import io.mooring.peer.PeerMethod;
 import io.mooring.raft.RaftDriver;
 import io.mooring.read.Readers;
 import io.mooring.registry.api.CatalogueRoutes;
@@ -312,8 +314,11 @@ final class ClientApi {
   }
 
   /** Responds to a question of another member's console. On the peer loop. */
-  Future<String> inquire(String question, long deadlineNs) {
-    return clusterParts().inquiries().respond(opened.loops.peer(), question, deadlineNs);
+  Future<StringValue> inquire(StringValue question, PeerMethod.Call call) {
+    return clusterParts()
+        .inquiries()
+        .respond(opened.loops.peer(), question.getValue(), call.deadlineNs())
+        .map(StringValue::of);
   }
 
   /** Any loop. Of two that make the parts at the same time, both get those of the first. */

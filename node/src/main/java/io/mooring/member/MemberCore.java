@@ -6,6 +6,7 @@ import io.mooring.eventloop.Futures;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.peers.ClusterNetwork;
+import io.mooring.member.peers.PeerMethods;
 import io.mooring.metrics.ApplyMetrics;
 import io.mooring.metrics.LeaseMetrics;
 import io.mooring.metrics.MemoryMetrics;
@@ -16,6 +17,7 @@ import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
 import io.mooring.peer.DirectoryGuard;
+import io.mooring.peer.PeerNetwork;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.replica.Replica;
@@ -66,7 +68,13 @@ public final class MemberCore implements RaftVerticle.Parts {
     replica.start(bootstrap.founding() == null ? List.of() : bootstrap.members());
     opened.storage.forgetEngine();
     opened.storage.verification().handOver(replica.scrubber());
-    network.leaderRequests().openForDamage(replica.comparison(), replica.repairs());
+    PeerNetwork peers = network.peers();
+    peers.serve(
+        PeerMethods.COMPARE,
+        (request, call) -> Future.succeededFuture(replica.comparison().answer(request)));
+    peers.serve(
+        PeerMethods.REPAIR,
+        (request, call) -> replica.repairs().answer(request, call.deadlineNs()));
     registerMetrics(opened.metrics);
   }
 

@@ -24,6 +24,7 @@ import io.mooring.lease.LeaseVerticle;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.ListenAddresses;
+import io.mooring.member.peers.PeerMethods;
 import io.mooring.metrics.AuditMetrics;
 import io.mooring.metrics.DnsMetrics;
 import io.mooring.metrics.LoginMetrics;
@@ -223,7 +224,7 @@ final class MemberStart {
     core.network()
         .leaderRequests()
         .open(core.raft(), background.ofReplica.leases(), api.clusterService(), api.joinService());
-    core.network().leaderRequests().openInquiries(api::inquire);
+    core.network().peers().serve(PeerMethods.INQUIRE, api::inquire);
   }
 
   private boolean anyMemberServes() {
@@ -344,12 +345,13 @@ final class MemberStart {
    * Waits for the first answers, or their timeout: the next member may stop once this one is ready.
    */
   private void sharePasswords(PasswordLogins passwords) {
-    core.network().leaderRequests().openPasswords(passwords);
+    core.network().servePasswords(passwords);
     PasswordSync sync =
         new PasswordSync(
             passwords,
             () -> core.raft().view().auth(),
             this::connectedMembers,
+            core.network()::passwordsVersion,
             core.network()::passwords);
     Future<Void> fetched =
         Future.future(done -> loops.peer().execute(() -> sync.run().onComplete(done)));

@@ -14,7 +14,7 @@ import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
-import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.StreamRequest;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.testing.Covers;
@@ -104,9 +104,14 @@ class PeerPortFuzzTest {
                 .setBatch(PeerBatch.newBuilder().addMessages(append).addMessages(snapshot))
                 .build(),
             PeerFrame.newBuilder()
-                .setRenewalRequest(
-                    RenewalRequest.newBuilder()
-                        .setLeases(LeaderAsk.RenewLeases.newBuilder().addIds(1).addIds(-1)))
+                .setRequest(
+                    StreamRequest.newBuilder()
+                        .setPayload(
+                            LeaderAsk.RenewLeases.newBuilder()
+                                .addIds(1)
+                                .addIds(-1)
+                                .build()
+                                .toByteString()))
                 .build()),
         List.of(
             TransferFrame.newBuilder()

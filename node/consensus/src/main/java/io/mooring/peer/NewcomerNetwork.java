@@ -19,7 +19,6 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
-import io.vertx.grpc.common.ServiceMethod;
 import io.vertx.grpc.server.GrpcServer;
 import java.net.URI;
 import java.util.List;
@@ -78,17 +77,17 @@ public final class NewcomerNetwork {
 
   /** Asks a member for a description of its cluster, which is not checked. */
   public Future<ClusterDescription> describe(String url, DescribeCluster request, long timeoutNs) {
-    return call(url, PeerGrpc.describeClient(), request, timeoutNs);
+    return call(url, PeerMethod.DESCRIBE, request, timeoutNs);
   }
 
   /** Asks a leader to add this member. */
   public Future<JoinAnswer> join(String url, JoinRequest request, long timeoutNs) {
-    return call(url, PeerGrpc.joinClient(), request, timeoutNs);
+    return call(url, PeerMethod.JOIN, request, timeoutNs);
   }
 
   /** Tells the first founder to found the cluster. */
   public Future<InitAnswer> init(String url, InitRequest request, long timeoutNs) {
-    return call(url, PeerGrpc.initClient(), request, timeoutNs);
+    return call(url, PeerMethod.INIT, request, timeoutNs);
   }
 
   /**
@@ -97,22 +96,11 @@ public final class NewcomerNetwork {
    */
   public Handler<HttpServerRequest> endpoint(Requests requests) {
     GrpcServer server = PeerGrpc.newServer(loop.context().owner(), MAX_MESSAGE_BYTES);
-    server.callHandler(
-        PeerGrpc.describeServer(),
-        request ->
-            request
-                .last()
-                .compose(requests::describe)
-                .onComplete(answer -> PeerEndpoint.respond(request, answer)));
-    server.callHandler(
-        PeerGrpc.initServer(),
-        request -> {
-          boolean certified = hasCertificate(request.connection().sslSession());
-          request
-              .last()
-              .compose(init -> requests.init(init, certified))
-              .onComplete(answer -> PeerEndpoint.respond(request, answer));
-        });
+    PeerGrpc.serve(server, PeerMethod.DESCRIBE, (request, call) -> requests.describe(request));
+    PeerGrpc.serve(
+        server,
+        PeerMethod.INIT,
+        (request, call) -> requests.init(request, hasCertificate(call.connection().sslSession())));
     return request -> {
       if (PeerEndpoint.isUpgrade(request)) {
         PeerEndpoint.takeOver(request, it -> FrameChannel.takeOver(it, loop, MAX_MESSAGE_BYTES))
@@ -128,8 +116,8 @@ public final class NewcomerNetwork {
     client.close();
   }
 
-  private <Q extends MessageLite, A> Future<A> call(
-      String text, ServiceMethod<A, Q> method, Q message, long timeoutNs) {
+  private <Q extends MessageLite, A extends MessageLite> Future<A> call(
+      String text, PeerMethod<Q, A> method, Q message, long timeoutNs) {
     List<URI> urls = PeerAddresses.reachable(List.of(text));
     if (urls.isEmpty()) {
       return Future.failedFuture(new PeerUnavailableException("not a peer URL"));
@@ -144,7 +132,7 @@ public final class NewcomerNetwork {
               client.closeIfSilent(url);
             });
     client
-        .request(url, method)
+        .request(url, PeerGrpc.client(method))
         .compose(
             request -> {
               Future<A> last = request.send(message).compose(GrpcClientResponse::last);

@@ -1,24 +1,23 @@
 package io.mooring.peer;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.StreamRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The sending end of a stream of Raft messages, whichever member has opened its connection: the
- * greeting, then messages, lease renewals and pings. {@link PeerReceiver} is the other end.
- * Confined to the raft loop.
+ * greeting, then messages, requests and pings. {@link PeerReceiver} is the other end. Confined to
+ * the raft loop.
  */
 final class OutgoingStream implements FrameChannel.Listener {
 
@@ -66,19 +65,19 @@ final class OutgoingStream implements FrameChannel.Listener {
   private final FrameChannel channel;
   private final PeerMeter meter;
   private final LivenessTimer liveness;
-  private final PendingRenewals renewals;
+  private final PendingRequests requests;
   private final Promise<OutgoingStream> welcomed = Promise.promise();
 
   private @Nullable Owner owner;
   private String version = "";
-  private boolean acceptsRenewals;
+  private boolean acceptsRequests;
   private boolean shownPortsOpen;
   private boolean closed;
 
   /** The size of all frames written so far, which is the stream's current offset. */
   private long writtenBytes;
 
-  /** The offset up to which a pong or a renewal response has confirmed delivery. */
+  /** The offset up to which a pong or a response has confirmed delivery. */
   private long deliveredBytes;
 
   // The value of the latest ping, and the offset at which it was written.
@@ -97,7 +96,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     this.channel = channel;
     this.meter = network.meter(memberId);
     this.liveness = new LivenessTimer(config.linkTimeoutNs(), config.pingIntervalNs());
-    this.renewals = new PendingRenewals(loop);
+    this.requests = new PendingRequests(loop);
   }
 
   /**
@@ -153,18 +152,18 @@ final class OutgoingStream implements FrameChannel.Listener {
   }
 
   /**
-   * Sends lease renewals, unless the other member is too old for that or the stream is full.
+   * Sends a request, unless the stream is full.
    *
-   * @param answer is completed if this returns true
+   * @param response is completed if this returns true
    */
-  boolean tryRenew(LeaderAsk.RenewLeases leases, long timeoutNs, Promise<LeaderAnswer> answer) {
-    if (!acceptsRenewals || channel.isFull() || renewals.isFull()) {
+  boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
+    if (!acceptsRequests || channel.isFull() || requests.isFull()) {
       return false;
     }
     long id = writtenBytes; // unique, and its response confirms delivery up to this offset
-    renewals.add(id, timeoutNs, answer);
-    RenewalRequest.Builder request = RenewalRequest.newBuilder().setId(id).setLeases(leases);
-    write(PeerFrame.newBuilder().setRenewalRequest(request).build());
+    requests.add(id, timeoutNs, response);
+    StreamRequest.Builder request = StreamRequest.newBuilder().setId(id).setPayload(payload);
+    write(PeerFrame.newBuilder().setRequest(request).build());
     return true;
   }
 
@@ -180,14 +179,14 @@ final class OutgoingStream implements FrameChannel.Listener {
   void close() {
     closed = true;
     channel.close();
-    renewals.failAll();
+    requests.failAll();
   }
 
   /** Closes the stream after the messages that are on their way have had time to arrive. */
   void retire() {
     closed = true;
     channel.closeAfter(config.connectTimeoutNs());
-    renewals.failAll();
+    requests.failAll();
   }
 
   @Override
@@ -202,11 +201,11 @@ final class OutgoingStream implements FrameChannel.Listener {
         }
       }
       case RECEIVING -> liveness.reset();
-      case RENEWAL_RESPONSE -> {
-        deliveredBytes = Math.max(deliveredBytes, frame.getRenewalResponse().getId());
-        renewals.complete(frame.getRenewalResponse());
+      case RESPONSE -> {
+        deliveredBytes = Math.max(deliveredBytes, frame.getResponse().getId());
+        requests.complete(frame.getResponse());
       }
-      case GREETING, BATCH, PING, RENEWAL_REQUEST, BODY_NOT_SET -> unreadable();
+      case GREETING, BATCH, PING, REQUEST, BODY_NOT_SET -> unreadable();
     }
   }
 
@@ -237,7 +236,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private void welcome(PeerWelcome welcome) {
     if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
       version = welcome.getVersion();
-      acceptsRenewals = welcome.getAcceptsRenewals();
+      acceptsRequests = welcome.getAcceptsRequests();
       welcomed.tryComplete(this);
       return;
     }
@@ -283,14 +282,13 @@ final class OutgoingStream implements FrameChannel.Listener {
     pingNs = loop.nowNs();
     pingOffset = writtenBytes;
     PeerFrame.Builder frame = PeerFrame.newBuilder().setPing(pingNs);
-    frame.setPasswordsVersion(network.requests().passwordsVersion());
     shownPortsOpen = network.clientPortsOpen();
     frame.setClientPortsClosed(!shownPortsOpen);
     if (!shown.equals(network.directories())) {
       shown = network.directories();
       frame.setDirectories(shown);
     }
-    MemberCapacity capacity = network.events().capacity();
-    write((capacity == null ? frame : frame.setCapacity(capacity)).build());
+    network.events().addToPing(frame);
+    write(frame.build());
   }
 }

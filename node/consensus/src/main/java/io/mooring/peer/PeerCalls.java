@@ -1,18 +1,13 @@
 package io.mooring.peer;
 
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.StringValue;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.grpc.client.GrpcClientRequest;
 import io.vertx.grpc.client.GrpcClientResponse;
-import io.vertx.grpc.client.InvalidStatusException;
-import io.vertx.grpc.common.GrpcStatus;
-import io.vertx.grpc.common.ServiceMethod;
 import java.net.URI;
 import java.util.Base64;
 import java.util.HashMap;
@@ -33,7 +28,6 @@ final class PeerCalls {
   private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Loop loop;
-  private final PeerIdentity self;
   private final PeerClient client;
 
   /** For members of which a URL has failed: index of the URL to try first. */
@@ -41,9 +35,8 @@ final class PeerCalls {
 
   private int callCount;
 
-  PeerCalls(Loop loop, PeerIdentity self, PeerClient client) {
+  PeerCalls(Loop loop, PeerClient client) {
     this.loop = loop;
-    this.self = self;
     this.client = client;
   }
 
@@ -54,39 +47,12 @@ final class PeerCalls {
    * @param urls peer URLs of the member; they are tried in turn until one accepts the connection
    * @return fails when the member cannot be reached or does not respond in time
    */
-  Future<LeaderAnswer> ask(long memberId, List<URI> urls, LeaderAsk ask, long timeoutNs) {
-    LeaderAsk greeted = ask.toBuilder().setGreeting(self.greeting(memberId)).build();
-    return call(memberId, urls, PeerGrpc.askClient(), greeted, null, timeoutNs);
-  }
-
-  /** Sends a message that contains its greeting, as {@link #ask} sends a request. */
-  <Q extends MessageLite, A> Future<A> request(
-      long memberId, List<URI> urls, ServiceMethod<A, Q> method, Q message, long timeoutNs) {
-    return call(memberId, urls, method, message, null, timeoutNs);
-  }
-
-  /** Sends a question of the console to a member, as {@link #ask} sends a request. */
-  Future<String> inquire(long memberId, List<URI> urls, String question, long timeoutNs) {
-    String greeting = Base64.getEncoder().encodeToString(self.greeting(memberId).toByteArray());
-    return call(
-            memberId, urls, PeerGrpc.inquireClient(), StringValue.of(question), greeting, timeoutNs)
-        .map(StringValue::getValue)
-        .recover(
-            cause ->
-                Future.failedFuture(
-                    cause instanceof InvalidStatusException invalid
-                            && invalid.actualStatus() == GrpcStatus.UNIMPLEMENTED
-                        ? new UnsupportedOperationException(
-                            "the member does not support this request")
-                        : cause));
-  }
-
-  private <Q extends MessageLite, A> Future<A> call(
+  <Q extends MessageLite, A extends MessageLite> Future<A> call(
       long memberId,
       List<URI> urls,
-      ServiceMethod<A, Q> method,
-      Q message,
-      @Nullable String greeting,
+      PeerMethod<Q, A> method,
+      PeerGreeting greeting,
+      Q request,
       long timeoutNs) {
     if (callCount == MAX_CALLS) {
       return Future.failedFuture(
@@ -94,8 +60,12 @@ final class PeerCalls {
     }
     callCount++;
     Promise<A> answer = loop.promise();
+    PeerMethod.GreetingField<Q> field = method.greetingField();
+    Q message = field == null ? request : field.set().apply(request, greeting);
+    String metadata =
+        field == null ? Base64.getEncoder().encodeToString(greeting.toByteArray()) : null;
     Call<Q, A> call =
-        new Call<>(memberId, urls, method, message, greeting, loop.nowNs() + timeoutNs, answer);
+        new Call<>(memberId, urls, method, message, metadata, loop.nowNs() + timeoutNs, answer);
     Loop.Timer timeout = loop.timer(timeoutNs, () -> timedOut(call));
     Future<A> ended =
         answer
@@ -119,10 +89,10 @@ final class PeerCalls {
    *
    * @param greeting in base64, for the metadata; null if the message contains it
    */
-  private record Call<Q extends MessageLite, A>(
+  private record Call<Q extends MessageLite, A extends MessageLite>(
       long memberId,
       List<URI> urls,
-      ServiceMethod<A, Q> method,
+      PeerMethod<Q, A> method,
       Q message,
       @Nullable String greeting,
       long deadlineNs,
@@ -136,11 +106,12 @@ final class PeerCalls {
    * Tries the member's URLs in turn, beginning with the one that worked last. Only connecting is
    * tried again: a request that was sent may have taken effect.
    */
-  private <Q extends MessageLite, A> void connect(Call<Q, A> call, int urlsLeft) {
+  private <Q extends MessageLite, A extends MessageLite> void connect(
+      Call<Q, A> call, int urlsLeft) {
     int first = firstUrls.getOrDefault(call.memberId, 0);
     URI url = call.urls.get(first % call.urls.size());
     client
-        .request(url, call.method)
+        .request(url, PeerGrpc.client(call.method))
         .onSuccess(request -> send(call, request))
         .onFailure(
             cause -> {
@@ -155,14 +126,14 @@ final class PeerCalls {
             });
   }
 
-  @SuppressWarnings("unchecked") // the default instance of a message has the message's class
-  private <Q extends MessageLite, A> void send(Call<Q, A> call, GrpcClientRequest<Q, A> request) {
+  private <Q extends MessageLite, A extends MessageLite> void send(
+      Call<Q, A> call, GrpcClientRequest<Q, A> request) {
     // Rounded up: 0 would mean no deadline.
     long leftMs = (call.deadlineNs - loop.nowNs()) / NANOS_PER_MILLI + 1;
     if (call.isOver() || leftMs <= 0) {
       // Canceling a call that has sent nothing would never free its stream, of which a connection
       // has 100. The member refuses an empty request, and does nothing else.
-      request.send((Q) call.message.getDefaultInstanceForType());
+      request.send(call.method.request());
       return;
     }
     if (call.greeting != null) {

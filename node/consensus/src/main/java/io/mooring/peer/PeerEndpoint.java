@@ -1,30 +1,17 @@
 package io.mooring.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.StringValue;
-import io.mooring.api.internalpb.CompareAnswer;
-import io.mooring.api.internalpb.CompareRequest;
-import io.mooring.api.internalpb.JoinAnswer;
-import io.mooring.api.internalpb.JoinRequest;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PasswordsAnswer;
-import io.mooring.api.internalpb.PasswordsRequest;
+import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.RepairAnswer;
-import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.Check;
-import io.mooring.base.MemberUrl;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
-import io.mooring.net.dial.Connector;
 import io.mooring.net.vertx.NettyChannel;
 import io.mooring.net.vertx.VertxAdapters;
-import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.mooring.peer.PeerMethod.Access;
 import io.netty.channel.Channel;
-import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
@@ -32,16 +19,14 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.common.GrpcHeaderNames;
-import io.vertx.grpc.common.GrpcStatus;
 import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerRequest;
-import java.net.URI;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,33 +40,33 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
 
   private final PeerNetwork network;
   private final Loop loop;
-  private final PeerRequestHandler requests;
   private final GrpcServer server;
 
-  PeerEndpoint(PeerNetwork network, PeerRequestHandler requests) {
+  /** The handler of each declared method, by name. Any thread may replace one. */
+  private final Map<String, PeerMethod.Handler<?, ?>> handlers = new ConcurrentHashMap<>();
+
+  PeerEndpoint(PeerNetwork network, List<PeerMethod<?, ?>> methods) {
     this.network = network;
     this.loop = network.peerLoop();
-    this.requests = requests;
     this.server = network.newServer();
-    server.callHandler(
-        PeerGrpc.describeServer(),
-        request ->
-            request
-                .last()
-                .onSuccess(
-                    asked -> PeerGrpc.respond(() -> request.response().end(requests.describe()))));
-    server.callHandler(PeerGrpc.joinServer(), this::join);
-    server.callHandler(PeerGrpc.askServer(), this::ask);
-    server.callHandler(PeerGrpc.inquireServer(), this::inquire);
-    server.callHandler(PeerGrpc.compareServer(), this::compare);
-    server.callHandler(PeerGrpc.repairServer(), this::repair);
-    server.callHandler(PeerGrpc.passwordsServer(), this::passwords);
+    methods.forEach(this::declare);
+  }
+
+  private <Q extends MessageLite, A extends MessageLite> void declare(PeerMethod<Q, A> method) {
+    handlers.put(method.name(), (request, call) -> Future.failedFuture("this member is starting"));
+    PeerGrpc.serve(server, method, (request, call) -> dispatch(method, request, call));
+  }
+
+  /** See {@link PeerNetwork#serve}. */
+  void serve(PeerMethod<?, ?> method, PeerMethod.Handler<?, ?> handler) {
+    Check.that(handlers.replace(method.name(), handler) != null, "an undeclared peer method");
   }
 
   /** See {@link PeerNetwork#receiveSnapshots}. */
   void receiveSnapshots(SnapshotSink sink) {
     server.callHandler(
-        PeerGrpc.transferServer(), request -> new SnapshotReceiver(network, request, sink).start());
+        PeerGrpc.server(PeerGrpc.TRANSFER),
+        request -> new SnapshotReceiver(network, request, sink).start());
   }
 
   /** Returns whether a request to a peer URL is for this endpoint. */
@@ -143,94 +128,38 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
         .onFailure(cause -> channel.close());
   }
 
-  private void join(GrpcServerRequest<JoinRequest, JoinAnswer> request) {
-    long deadlineNs = deadlineNs(request);
-    SSLSession session = request.connection().sslSession();
-    request
-        .last()
-        .compose(join -> join(join, session, deadlineNs))
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  private Future<JoinAnswer> join(JoinRequest join, @Nullable SSLSession session, long deadlineNs) {
-    List<URI> urls = PeerAddresses.reachable(join.getMember().getPeerURLsList());
-    if (urls.isEmpty() || urls.size() < join.getMember().getPeerURLsCount()) {
-      return Future.succeededFuture(
-          JoinAnswer.newBuilder().setObstacle("no member can connect to these peer URLs").build());
+  /** Passes a call to its handler if the caller has the access that the method requires. */
+  private <Q extends MessageLite, A extends MessageLite> Future<A> dispatch(
+      PeerMethod<Q, A> method, Q request, GrpcServerRequest<Q, A> call) {
+    if (method.access() != Access.ANYONE) {
+      PeerMethod.GreetingField<Q> field = method.greetingField();
+      PeerGreeting greeting =
+          field == null
+              ? greetingIn(call.headers().get(PeerGrpc.GREETING))
+              : field.get().apply(request);
+      if (method.access() == Access.MUTUAL_TLS && !isAuthenticated(greeting.getFrom(), call)) {
+        return Future.failedFuture("only for members, over mutual TLS");
+      }
+      PeerWelcome welcome = network.check(greeting);
+      if (welcome.getRefusal() != Refusal.NONE) {
+        Function<PeerWelcome, A> rejection = method.rejection();
+        return rejection == null
+            ? Future.failedFuture(welcome.getText())
+            : Future.succeededFuture(rejection.apply(welcome));
+      }
     }
-    boolean certified =
-        session != null
-            && urls.stream()
-                .allMatch(url -> MemberUrl.isSecure(url) && Connector.isCertifiedFor(session, url));
-    return requests.join(join, certified, deadlineNs);
+    @SuppressWarnings("unchecked") // PeerNetwork.serve requires the method's types
+    PeerMethod.Handler<Q, A> handler =
+        (PeerMethod.Handler<Q, A>) Check.present(handlers.get(method.name()), "no handler");
+    return handler.handle(
+        request, new PeerMethod.Call(deadlineNs(call), call.connection().sslSession()));
   }
 
-  private void ask(GrpcServerRequest<LeaderAsk, LeaderAnswer> request) {
-    long deadlineNs = deadlineNs(request);
-    request
-        .last()
-        .compose(ask -> admit(ask.getGreeting(), () -> requests.answer(ask, deadlineNs)))
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  private void inquire(GrpcServerRequest<StringValue, StringValue> request) {
-    long deadlineNs = deadlineNs(request);
-    PeerGreeting greeting = greetingIn(request.headers().get(PeerGrpc.GREETING));
-    request
-        .last()
-        .compose(
-            question -> admit(greeting, () -> requests.inquire(question.getValue(), deadlineNs)))
-        .map(StringValue::of)
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  private void compare(GrpcServerRequest<CompareRequest, CompareAnswer> request) {
-    request
-        .last()
-        .compose(asked -> admit(asked.getGreeting(), () -> requests.compare(asked)))
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  private void repair(GrpcServerRequest<RepairRequest, RepairAnswer> request) {
-    long deadlineNs = deadlineNs(request);
-    request
-        .last()
-        .compose(asked -> repair(asked, deadlineNs))
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  /** A damaged member has no link on which it could learn why it is refused. */
-  private Future<RepairAnswer> repair(RepairRequest asked, long deadlineNs) {
-    PeerWelcome welcome = network.check(asked.getGreeting());
-    if (welcome.getRefusal() == Refusal.NONE) {
-      return requests.repair(asked, deadlineNs);
-    }
-    return Future.succeededFuture(
-        RepairAnswer.newBuilder()
-            .setObstacle(welcome.getText())
-            .setRemoved(welcome.getRefusal() == Refusal.REMOVED)
-            .build());
-  }
-
-  private void passwords(GrpcServerRequest<PasswordsRequest, PasswordsAnswer> request) {
-    // A member with certificates may have a plain listener, too.
-    boolean mutualTls = request.connection().isSsl() && network.self().tls().isMutual();
-    request
-        .last()
-        .compose(
-            asked ->
-                mutualTls && network.addresses().urls().containsKey(asked.getGreeting().getFrom())
-                    ? admit(asked.getGreeting(), () -> requests.passwords(asked))
-                    : Future.failedFuture("only for members, over mutual TLS"))
-        .onComplete(answer -> respond(request, answer));
-  }
-
-  /** Answers a request if its greeting is accepted. */
-  private <A> Future<A> admit(PeerGreeting greeting, Supplier<Future<A>> answer) {
-    PeerWelcome welcome = network.check(greeting);
-    return welcome.getRefusal() == Refusal.NONE
-        ? answer.get()
-        : Future.failedFuture(new PeerUnavailableException(welcome.getText()));
+  /** A member with certificates may also have a plaintext listener. */
+  private boolean isAuthenticated(long memberId, GrpcServerRequest<?, ?> call) {
+    return call.connection().isSsl()
+        && network.self().tls().isMutual()
+        && network.addresses().urls().containsKey(memberId);
   }
 
   /** A greeting that is absent or malformed counts as an empty one, which is refused. */
@@ -245,13 +174,5 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   private long deadlineNs(GrpcServerRequest<?, ?> request) {
     long timeoutNs = TimeUnit.MILLISECONDS.toNanos(request.timeout());
     return loop.nowNs() + (timeoutNs == 0 ? TimeoutPolicy.DEFAULT_REQUEST_TIMEOUT_NS : timeoutNs);
-  }
-
-  static <A> void respond(GrpcServerRequest<?, A> request, AsyncResult<A> answer) {
-    PeerGrpc.respond(
-        () ->
-            answer.succeeded()
-                ? request.response().end(answer.result())
-                : request.response().status(GrpcStatus.UNAVAILABLE).end());
   }
 }

@@ -1,9 +1,9 @@
 package io.mooring.peer;
 
 import io.mooring.api.internalpb.MemberCapacity;
+import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.raft.core.Message;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Receives the events of the network, for Raft. Called on the raft loop; never blocks. */
 public interface PeerEvents {
@@ -38,10 +38,8 @@ public interface PeerEvents {
   /** Returns the voters according to this member. */
   List<Long> voters();
 
-  /** Returns what this member reports with its pings; null for nothing. */
-  default @Nullable MemberCapacity capacity() {
-    return null;
-  }
+  /** Adds this member's own reports to a ping, see {@link PeerNetwork#lastPing}. */
+  default void addToPing(PeerFrame.Builder ping) {}
 
   /** Takes what another member has reported with a ping. */
   default void reported(long memberId, MemberCapacity capacity) {}

@@ -1,7 +1,6 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import com.google.protobuf.ByteString;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.peer.PeerDialer.Target;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
@@ -9,6 +8,7 @@ import io.mooring.raft.core.Message;
 import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,14 +117,14 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
   }
 
   /**
-   * Sends renewals on the stream, or returns false if the caller should use another connection. A
+   * Sends a request on the stream, or returns false if the caller should use another connection. A
    * reverse stream is used even when it is congested, because this member cannot connect.
    */
-  boolean tryRenew(LeaderAsk.RenewLeases leases, long timeoutNs, Promise<LeaderAnswer> answer) {
+  boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
     boolean isReverse = offer == null;
     return stream != null
         && (isReverse || !stream.isCongested())
-        && stream.tryRenew(leases, timeoutNs, answer);
+        && stream.tryRequest(payload, timeoutNs, response);
   }
 
   /** See {@link OutgoingStream#pingIfChanged}. */

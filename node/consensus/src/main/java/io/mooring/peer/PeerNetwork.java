@@ -1,24 +1,20 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.CompareAnswer;
-import io.mooring.api.internalpb.CompareRequest;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PasswordsAnswer;
-import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.RepairAnswer;
-import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Mailbox;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
+import io.mooring.peer.PeerMethod.Access;
 import io.mooring.raft.core.Message;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
@@ -30,10 +26,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +45,13 @@ import org.jspecify.annotations.Nullable;
  * of the cluster, and its current leader may not be one of them.
  */
 public final class PeerNetwork {
+
+  /** Handles the requests that arrive on Raft streams. Never blocks. */
+  @FunctionalInterface
+  public interface StreamHandler {
+    /** Runs and completes on {@code loop}. A failure fails the caller's request. */
+    Future<ByteString> handle(Loop loop, long memberId, ByteString request);
+  }
 
   /** The term of a snapshot for a repair. No Raft accepts it, so its sender need not lead. */
   static final long REPAIR_TERM = 0;
@@ -69,7 +72,6 @@ public final class PeerNetwork {
   private final Random random;
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
-  private final PeerRequestHandler requests;
   private final PeerEndpoint endpoint;
   private final PeerSessions sessions;
 
@@ -90,6 +92,8 @@ public final class PeerNetwork {
 
   private volatile PeerAddresses addresses = PeerAddresses.EMPTY;
   private volatile LongPredicate isCut = memberId -> false;
+  private volatile StreamHandler streamHandler =
+      (on, memberId, request) -> Future.failedFuture("this member is starting");
   private volatile boolean closed;
   private volatile boolean repairing;
   private volatile boolean clientPortsOpen;
@@ -99,7 +103,8 @@ public final class PeerNetwork {
    *
    * @param raftLoop carries the messages of Raft
    * @param peerLoop runs the listeners, answers requests, and carries snapshots
-   * @param requests answers the requests of other members
+   * @param methods the methods that this member will {@link #serve}. Until then, their calls fail
+   *     with {@code UNAVAILABLE}, and calls of other methods always fail with {@code UNIMPLEMENTED}
    */
   public PeerNetwork(
       VertxLoop raftLoop,
@@ -108,8 +113,8 @@ public final class PeerNetwork {
       DirectoryGuard directories,
       PeerConfig config,
       PeerEvents events,
-      PeerRequestHandler requests) {
-    this(raftLoop, peerLoop, self, directories, config, events, requests, HostResolver.SYSTEM);
+      List<PeerMethod<?, ?>> methods) {
+    this(raftLoop, peerLoop, self, directories, config, events, methods, HostResolver.SYSTEM);
   }
 
   PeerNetwork(
@@ -119,7 +124,7 @@ public final class PeerNetwork {
       DirectoryGuard directories,
       PeerConfig config,
       PeerEvents events,
-      PeerRequestHandler requests,
+      List<PeerMethod<?, ?>> methods,
       HostResolver resolver) {
     this.resolver = resolver;
     this.loop = raftLoop;
@@ -133,8 +138,7 @@ public final class PeerNetwork {
     this.warnings = new PeerWarnings(loop);
     this.sessions = new PeerSessions(this);
     this.snapshots = new SnapshotSender(this);
-    this.requests = requests;
-    this.endpoint = new PeerEndpoint(this, requests);
+    this.endpoint = new PeerEndpoint(this, methods);
   }
 
   /** The handler of other members' streams, for listeners on the peer loop. */
@@ -223,110 +227,75 @@ public final class PeerNetwork {
     return Collections.unmodifiableMap(meters);
   }
 
-  /**
-   * Sends a member a request that only the leader can answer. Any thread.
-   *
-   * @param caller event loop that sends the request, and on which the future completes
-   * @param ask the request, without its greeting
-   * @return fails when the member is unknown, refuses this one, or does not respond in time
-   */
-  public Future<LeaderAnswer> ask(Loop caller, long memberId, LeaderAsk ask, long timeoutNs) {
-    return call(caller, memberId, (own, urls) -> own.ask(memberId, urls, ask, timeoutNs));
+  /** Sets the handler of a method that was passed to the constructor. Any thread. */
+  public <Q extends MessageLite, A extends MessageLite> void serve(
+      PeerMethod<Q, A> method, PeerMethod.Handler<Q, A> handler) {
+    endpoint.serve(method, handler);
   }
 
   /**
-   * Asks the leader to renew leases, with the same results as {@link #ask}. Any thread.
+   * Calls a method of another member, once. Any thread.
    *
-   * <p>The request travels on the Raft stream, which takes far less CPU time than a gRPC call. It
-   * falls back to gRPC if that stream is down or congested, or if the leader is an older version.
+   * @param caller the event loop that sends the request, and on which the future completes
+   * @param request without a greeting
+   * @return fails if the member is unknown, rejects this one, or does not respond in time
    */
-  public Future<LeaderAnswer> renew(
-      Loop caller, long memberId, LeaderAsk.RenewLeases leases, long timeoutNs) {
-    Promise<LeaderAnswer> answer = caller.promise();
+  public <Q extends MessageLite, A extends MessageLite> Future<A> call(
+      Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
+    Promise<A> response = caller.promise();
+    caller.execute(
+        () -> callHere(caller, memberId, method, request, timeoutNs).onComplete(response));
+    return response.future();
+  }
+
+  private <Q extends MessageLite, A extends MessageLite> Future<A> callHere(
+      Loop caller, long memberId, PeerMethod<Q, A> method, Q request, long timeoutNs) {
+    List<URI> urls = callUrls(memberId);
+    if (urls == null || closed) {
+      return Future.failedFuture(
+          new PeerUnavailableException("no address for member " + name(memberId)));
+    }
+    if (method.access() == Access.MUTUAL_TLS) {
+      urls = urls.stream().filter(MemberUrl::isSecure).toList();
+      if (urls.isEmpty() || !self.tls().isMutual()) {
+        return Future.failedFuture(new PeerUnavailableException("no mutual TLS"));
+      }
+    }
+    PeerGreeting greeting =
+        method.access() == Access.MEMBER ? self.greeting(memberId) : streamGreeting(memberId);
+    return calls
+        .computeIfAbsent(caller, own -> new PeerCalls(own, newClient(new PeerWarnings(own))))
+        .call(memberId, urls, method, greeting, request, timeoutNs);
+  }
+
+  /** Sets the handler of {@link #callOnStream}. Any thread. */
+  public void serveOnStream(StreamHandler handler) {
+    streamHandler = handler;
+  }
+
+  /**
+   * Sends a request on the Raft stream, which takes far less CPU time than {@link #call}. Any
+   * thread.
+   *
+   * @return completes on {@code caller}; empty if nothing was sent because the stream is down or
+   *     congested
+   */
+  public Future<Optional<ByteString>> callOnStream(
+      Loop caller, long memberId, ByteString request, long timeoutNs) {
+    Promise<Optional<ByteString>> response = caller.promise();
     loop.execute(
         () -> {
           PeerLink link = links.get(memberId);
-          if (link == null || !link.tryRenew(leases, timeoutNs, answer)) {
-            LeaderAsk ask = LeaderAsk.newBuilder().setRenewLeases(leases).build();
-            ask(caller, memberId, ask, timeoutNs).onComplete(answer);
+          if (link == null || !link.tryRequest(request, timeoutNs, response)) {
+            response.complete(Optional.empty());
           }
         });
-    return answer.future();
+    return response.future();
   }
 
-  /**
-   * Sends a member a question of the console, for {@link PeerRequestHandler#inquire}. Any thread.
-   *
-   * @return fails as {@link #ask} does, or with an {@link UnsupportedOperationException} if the
-   *     member's version takes no such questions
-   */
-  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
-    return call(caller, memberId, (own, urls) -> own.inquire(memberId, urls, question, timeoutNs));
-  }
-
-  /** Asks a member for its hash. Any thread; fails as {@link #ask} does. */
-  public Future<CompareAnswer> compare(
-      Loop caller, long memberId, CompareRequest request, long timeoutNs) {
-    CompareRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
-    return call(
-        caller,
-        memberId,
-        (own, urls) -> own.request(memberId, urls, PeerGrpc.compareClient(), greeted, timeoutNs));
-  }
-
-  /** Asks a member for help with a repair. Any thread; fails as {@link #ask} does. */
-  public Future<RepairAnswer> repair(
-      Loop caller, long memberId, RepairRequest request, long timeoutNs) {
-    RepairRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
-    return call(
-        caller,
-        memberId,
-        (own, urls) -> own.request(memberId, urls, PeerGrpc.repairClient(), greeted, timeoutNs));
-  }
-
-  /**
-   * Asks a member for the passwords that it has verified, unless its pings show that the caller has
-   * them all. Any thread.
-   *
-   * @return fails as {@link #ask} does, and without mutual TLS: whoever could forge the answer
-   *     could choose the password of any user
-   */
-  public Future<PasswordsAnswer> passwords(
-      Loop caller, long memberId, PasswordsRequest request, long timeoutNs) {
-    long known = request.getKnownVersion();
-    if (known != 0 && known == sessions.passwordsVersion(memberId)) {
-      return Future.succeededFuture(PasswordsAnswer.newBuilder().setVersion(known).build());
-    }
-    PasswordsRequest greeted = request.toBuilder().setGreeting(streamGreeting(memberId)).build();
-    return call(
-        caller,
-        memberId,
-        (own, urls) -> {
-          List<URI> secure = urls.stream().filter(MemberUrl::isSecure).toList();
-          return self.tls().isMutual() && !secure.isEmpty()
-              ? own.request(memberId, secure, PeerGrpc.passwordsClient(), greeted, timeoutNs)
-              : Future.failedFuture(new PeerUnavailableException("no mutual TLS"));
-        });
-  }
-
-  private <T> Future<T> call(
-      Loop caller, long memberId, BiFunction<PeerCalls, List<URI>, Future<T>> send) {
-    Promise<T> answer = caller.promise();
-    caller.execute(
-        () -> {
-          List<URI> urls = callUrls(memberId);
-          Future<T> asked =
-              urls == null || closed
-                  ? Future.failedFuture(
-                      new PeerUnavailableException("no address for member " + name(memberId)))
-                  : send.apply(calls.computeIfAbsent(caller, this::newCalls), urls);
-          asked.onComplete(answer);
-        });
-    return answer.future();
-  }
-
-  private PeerCalls newCalls(Loop caller) {
-    return new PeerCalls(caller, self, newClient(new PeerWarnings(caller)));
+  /** Returns a member's latest ping, or null if it has no stream to this member. Any thread. */
+  public @Nullable PeerFrame lastPing(long memberId) {
+    return sessions.lastPing(memberId);
   }
 
   /**
@@ -356,7 +325,8 @@ public final class PeerNetwork {
 
   /** Returns whether another member is connected and has its client ports open. Any thread. */
   public boolean servesClients(long memberId) {
-    return connectedForNs(memberId) >= 0 && sessions.servesClients(memberId);
+    PeerFrame ping = lastPing(memberId);
+    return connectedForNs(memberId) >= 0 && ping != null && !ping.getClientPortsClosed();
   }
 
   /** Closes every link. Any thread. */
@@ -464,8 +434,8 @@ public final class PeerNetwork {
     return sessions;
   }
 
-  PeerRequestHandler requests() {
-    return requests;
+  StreamHandler streamHandler() {
+    return streamHandler;
   }
 
   PeerEvents events() {

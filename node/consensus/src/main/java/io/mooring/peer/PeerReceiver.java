@@ -6,8 +6,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.RenewalRequest;
-import io.mooring.api.internalpb.RenewalResponse;
+import io.mooring.api.internalpb.StreamRequest;
+import io.mooring.api.internalpb.StreamResponse;
 import io.mooring.raft.core.Message;
 import java.net.URI;
 import java.util.ArrayList;
@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the Raft messages and lease renewals of one other member. The first frame must be a
- * greeting that {@link PeerSessions} accepts. Messages for another member, or from a member other
- * than the one that greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
+ * Receives the Raft messages and requests of one other member. The first frame must be a greeting
+ * that {@link PeerSessions} accepts. Messages for another member, or from a member other than the
+ * one that greeted, are dropped before Raft sees them (R17). Confined to the raft loop.
  */
 final class PeerReceiver implements FrameChannel.Listener {
 
@@ -48,11 +48,8 @@ final class PeerReceiver implements FrameChannel.Listener {
   /** Any thread reads it. */
   private volatile boolean seemsDead;
 
-  /** From the latest ping. Any thread reads it. */
-  private volatile long passwordsVersion;
-
-  /** From the latest ping; the first follows the greeting immediately. Any thread reads it. */
-  private volatile boolean servesClients;
+  /** The first ping follows the welcome immediately. Any thread reads it. */
+  private volatile @Nullable PeerFrame lastPing;
 
   /** Whether a ping has arrived in the current interval. */
   private boolean pinged;
@@ -86,9 +83,8 @@ final class PeerReceiver implements FrameChannel.Listener {
       case GREETING -> greeting(frame.getGreeting());
       case BATCH -> batch(frame.getBatch());
       case PING -> ping(frame);
-      case RENEWAL_REQUEST -> renew(frame.getRenewalRequest());
-      case WELCOME, PONG, RECEIVING, RENEWAL_RESPONSE ->
-          malformed("a response in place of a request");
+      case REQUEST -> request(frame.getRequest());
+      case WELCOME, PONG, RECEIVING, RESPONSE -> malformed("a response in place of a request");
       case BODY_NOT_SET -> malformed("an empty frame");
     }
   }
@@ -147,14 +143,9 @@ final class PeerReceiver implements FrameChannel.Listener {
     return seemsDead;
   }
 
-  /** See {@link PeerRequestHandler#passwordsVersion}. Any thread. */
-  long passwordsVersion() {
-    return passwordsVersion;
-  }
-
-  /** Returns whether the sender's client ports are open. Any thread. */
-  boolean servesClients() {
-    return servesClients;
+  /** Any thread. */
+  @Nullable PeerFrame lastPing() {
+    return lastPing;
   }
 
   /** The peer URLs in the greeting of the sender. */
@@ -191,14 +182,13 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRenewals(true)));
+    respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 
   private void ping(PeerFrame frame) {
     pinged = true;
-    passwordsVersion = frame.getPasswordsVersion();
-    servesClients = !frame.getClientPortsClosed();
+    lastPing = frame;
     if (frame.hasDirectories() && greeted) {
       PeerWelcome refusal = network.meet(memberId, frame.getDirectories());
       if (refusal != null) {
@@ -225,21 +215,21 @@ final class PeerReceiver implements FrameChannel.Listener {
     return true;
   }
 
-  private void renew(RenewalRequest request) {
+  private void request(StreamRequest request) {
     if (!admitSender()) {
       return;
     }
-    RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
+    StreamResponse.Builder response = StreamResponse.newBuilder().setId(request.getId());
     network
-        .requests()
-        .renew(network.raftLoop(), memberId, request.getLeases())
+        .streamHandler()
+        .handle(network.raftLoop(), memberId, request.getPayload())
         .onComplete(
             answer -> {
               if (answer.succeeded()) {
-                response.setAnswer(answer.result());
+                response.setPayload(answer.result());
               }
               if (!ended) {
-                respond(PeerFrame.newBuilder().setRenewalResponse(response));
+                respond(PeerFrame.newBuilder().setResponse(response));
               }
             });
   }

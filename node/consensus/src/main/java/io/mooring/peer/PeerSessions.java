@@ -1,5 +1,6 @@
 package io.mooring.peer;
 
+import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
@@ -145,16 +146,10 @@ final class PeerSessions {
     return session != null && session.isAlive() ? session.sinceNs : 0;
   }
 
-  /** Returns the version of a member's password cache in its latest ping, or 0. Any thread. */
-  long passwordsVersion(long memberId) {
+  /** See {@link PeerNetwork#lastPing}. */
+  @Nullable PeerFrame lastPing(long memberId) {
     Session session = sessions.get(memberId);
-    return session == null ? 0 : session.newest().passwordsVersion();
-  }
-
-  /** Returns whether a member's client ports were open at its latest ping. Any thread. */
-  boolean servesClients(long memberId) {
-    Session session = sessions.get(memberId);
-    return session != null && session.newest().servesClients();
+    return session == null ? null : session.newest().lastPing();
   }
 
   /** Returns whether a process is the one that sends as a member. */

@@ -336,7 +336,7 @@ final class SnapshotSender {
       private Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connect(
           List<URI> urls, int urlIndex) {
         Future<GrpcClientRequest<TransferFrame, TransferAnswer>> connecting =
-            client.request(urls.get(urlIndex), PeerGrpc.transferClient());
+            client.request(urls.get(urlIndex), PeerGrpc.client(PeerGrpc.TRANSFER));
         return urlIndex + 1 < urls.size()
             ? connecting.recover(cause -> connect(urls, urlIndex + 1))
             : connecting;

@@ -1,9 +1,10 @@
 /**
  * The network between members: one stream of Raft messages to every other member, the listener for
- * their streams, requests to the leader, and the transfer of whole snapshots.
+ * their streams, calls, and the transfer of whole snapshots.
  *
- * <p>For Raft's messages and lease renewals it is enough that one of two members can connect, see
- * {@code PeerLink}. Any other request or a snapshot needs a connection from its sender.
+ * <p>For Raft's messages and requests on their stream it is enough that one of two members can
+ * connect, see {@code PeerLink}. Any other request or a snapshot needs a connection from its
+ * sender.
  *
  * <p>The streams of Raft messages run on the event loop of Raft, see {@code FrameChannel}. They
  * enter and leave Raft through bounded mailboxes; a message that finds a mailbox full is dropped,

@@ -13,7 +13,7 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.StreamRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
@@ -128,11 +128,11 @@ class BadPeersTest {
   }
 
   @Test
-  void renewalsBeforeTheHandshakeAreRejected() throws IOException {
-    PeerFrame renewal =
-        PeerFrame.newBuilder().setRenewalRequest(RenewalRequest.getDefaultInstance()).build();
-    assertThat(refusalOf(renewal).getRefusal()).isEqualTo(Refusal.MALFORMED);
-    assertThat(cluster.answers.renewals).isEmpty();
+  void requestsBeforeTheHandshakeAreRejected() throws IOException {
+    PeerFrame request =
+        PeerFrame.newBuilder().setRequest(StreamRequest.getDefaultInstance()).build();
+    assertThat(refusalOf(request).getRefusal()).isEqualTo(Refusal.MALFORMED);
+    assertThat(cluster.answers.onStream).isEmpty();
   }
 
   private void assertTwoStillWorks() {
@@ -223,7 +223,7 @@ class BadPeersTest {
     PeerClient client = one.network.newClient(new PeerWarnings(one.loop));
     Future<LeaderAnswer> answer =
         client
-            .request(two.url(), PeerGrpc.askClient())
+            .request(two.url(), PeerGrpc.client(PeerCluster.ASK))
             .compose(request -> request.send(ask))
             .compose(GrpcClientResponse::last);
     await().until(answer::isComplete);

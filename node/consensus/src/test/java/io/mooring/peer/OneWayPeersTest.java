@@ -88,7 +88,7 @@ class OneWayPeersTest {
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
     assertThat(
-            PeerCluster.await(two.network.ask(two.loop, 1, ask, 20_000_000_000L))
+            PeerCluster.await(two.network.call(two.loop, 1, PeerCluster.ASK, ask, 20_000_000_000L))
                 .getRest()
                 .getRemainingNs())
         .isEqualTo(77);

@@ -1,18 +1,18 @@
 package io.mooring.peer;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PasswordsAnswer;
-import io.mooring.api.internalpb.PasswordsRequest;
-import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.dial.HostResolver;
 import io.mooring.net.dial.TestHosts;
 import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
 import io.mooring.net.vertx.VertxContext;
+import io.mooring.peer.PeerMethod.Access;
 import io.mooring.raft.core.Message;
 import io.mooring.simulated.ConfigBuilder;
 import io.vertx.core.Future;
@@ -33,7 +33,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +62,26 @@ public final class PeerCluster implements AutoCloseable {
           .with(PeerConfig::linkTimeoutNs, 60_000 * MILLISECOND)
           .with(PeerConfig::snapshotStallTimeoutNs, 60_000 * MILLISECOND)
           .build();
+
+  /** A method with its greeting in the request. */
+  static final PeerMethod<LeaderAsk, LeaderAnswer> ASK =
+      PeerMethod.of(
+              "Ask",
+              Access.MEMBER,
+              LeaderAsk.getDefaultInstance(),
+              LeaderAnswer.getDefaultInstance())
+          .withGreetingField(
+              LeaderAsk::getGreeting, (q, g) -> q.toBuilder().setGreeting(g).build());
+
+  static final PeerMethod<StringValue, StringValue> ECHO = textMethod("Echo", Access.MEMBER);
+  static final PeerMethod<StringValue, StringValue> SECRET =
+      textMethod("Secret", Access.MUTUAL_TLS);
+
+  /** Declared, but without a handler. */
+  static final PeerMethod<StringValue, StringValue> LATE = textMethod("Late", Access.MEMBER);
+
+  private static final List<PeerMethod<?, ?>> METHODS =
+      List.of(PeerMethod.DESCRIBE, ASK, ECHO, SECRET, LATE);
 
   public final Vertx vertx = Vertx.vertx(VertxLoop.options().setEventLoopPoolSize(8));
   final Answers answers = new Answers();
@@ -119,7 +138,8 @@ public final class PeerCluster implements AutoCloseable {
               tls);
       DirectoryGuard directories =
           new DirectoryGuard(id, DirectoryIds.newBuilder().setOwn(process).build(), this);
-      network = new PeerNetwork(loop, peerLoop, self, directories, config, this, answers, resolver);
+      network = new PeerNetwork(loop, peerLoop, self, directories, config, this, METHODS, resolver);
+      answers.register(network);
     }
 
     @Override
@@ -226,51 +246,39 @@ public final class PeerCluster implements AutoCloseable {
   }
 
   /** Answers a request for the rest of a lease with the lease's id. */
-  static final class Answers implements PeerRequestHandler {
+  static final class Answers {
     volatile long deadlineNs;
-    volatile long passwordsVersion = 1;
-    final AtomicInteger passwordRequests = new AtomicInteger();
 
-    /** The renewals that have arrived on a Raft stream. The test completes them. */
-    final BlockingQueue<Promise<LeaderAnswer>> renewals = new LinkedBlockingQueue<>();
+    /** The requests that have arrived on a Raft stream. The test completes them. */
+    final BlockingQueue<Promise<ByteString>> onStream = new LinkedBlockingQueue<>();
 
-    @Override
-    public Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
-      Promise<LeaderAnswer> answer = caller.promise();
-      renewals.add(answer);
-      return answer.future();
+    void register(PeerNetwork network) {
+      ClusterDescription description =
+          ClusterDescription.newBuilder().setClusterId(CLUSTER).build();
+      network.serve(PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(description));
+      network.serve(ASK, this::answer);
+      network.serve(ECHO, (request, call) -> Future.succeededFuture(request));
+      network.serve(SECRET, (request, call) -> Future.succeededFuture(request));
+      network.serveOnStream(
+          (loop, memberId, request) -> {
+            Promise<ByteString> response = loop.promise();
+            onStream.add(response);
+            return response.future();
+          });
     }
 
-    @Override
-    public long passwordsVersion() {
-      return passwordsVersion;
-    }
-
-    @Override
-    public ClusterDescription describe() {
-      return ClusterDescription.newBuilder().setClusterId(CLUSTER).build();
-    }
-
-    @Override
-    public Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs) {
-      this.deadlineNs = deadlineNs;
+    private Future<LeaderAnswer> answer(LeaderAsk ask, PeerMethod.Call call) {
+      deadlineNs = call.deadlineNs();
       return Future.succeededFuture(
           LeaderAnswer.newBuilder()
               .setRest(LeaderAnswer.Rest.newBuilder().setRemainingNs(ask.getRestOfLease().getId()))
               .build());
     }
+  }
 
-    @Override
-    public Future<String> inquire(String question, long deadlineNs) {
-      return Future.succeededFuture("about " + question);
-    }
-
-    @Override
-    public Future<PasswordsAnswer> passwords(PasswordsRequest request) {
-      passwordRequests.incrementAndGet();
-      return Future.succeededFuture(
-          PasswordsAnswer.newBuilder().setVersion(passwordsVersion).build());
-    }
+  static PeerMethod<StringValue, StringValue> textMethod(String name, Access access) {
+    return PeerMethod.of(
+        name, access, StringValue.getDefaultInstance(), StringValue.getDefaultInstance());
   }
 
   Peer member(long id) {

@@ -178,7 +178,8 @@ class PeerNamesTest {
   }
 
   private static Future<LeaderAnswer> ask(Peer one, long timeoutNs) {
-    return one.network.ask(one.loop, 2, LeaderAsk.getDefaultInstance(), timeoutNs);
+    return one.network.call(
+        one.loop, 2, PeerCluster.ASK, LeaderAsk.getDefaultInstance(), timeoutNs);
   }
 
   private static URI list(Peer one, String schemeAndHost, URI listener) {

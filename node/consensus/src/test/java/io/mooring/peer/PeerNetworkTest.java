@@ -1,8 +1,10 @@
 package io.mooring.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -136,7 +139,8 @@ class PeerNetworkTest {
     one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, two.url())), NONE));
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
-    LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, 20 * SECOND_NS));
+    LeaderAnswer answer =
+        PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 20 * SECOND_NS));
     assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
   }
 
@@ -152,7 +156,8 @@ class PeerNetworkTest {
     one.loop.execute(over::join);
     two.loop.execute(over::join);
     try {
-      LeaderAnswer answer = PeerCluster.await(one.network.ask(client, 2, ask, 10 * SECOND_NS));
+      LeaderAnswer answer =
+          PeerCluster.await(one.network.call(client, 2, PeerCluster.ASK, ask, 10 * SECOND_NS));
       assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
     } finally {
       over.complete(true);
@@ -191,15 +196,51 @@ class PeerNetworkTest {
     cluster.connect(one, two, stranger);
     LeaderAsk ask =
         LeaderAsk.newBuilder().setRestOfLease(LeaderAsk.RestOfLease.newBuilder().setId(77)).build();
-    LeaderAnswer answer = PeerCluster.await(one.network.ask(one.loop, 2, ask, 10 * SECOND_NS));
+    LeaderAnswer answer =
+        PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 10 * SECOND_NS));
     assertThat(answer.getRest().getRemainingNs()).isEqualTo(77);
-    assertThat(failed(stranger.network.ask(stranger.loop, 2, ask, SECOND_NS))).isTrue();
-    assertThat(failed(one.network.ask(one.loop, 9, ask, SECOND_NS))).isTrue();
-    assertThat(PeerCluster.await(one.network.inquire(one.loop, 2, "é", 10 * SECOND_NS)))
-        .isEqualTo("about é");
-    assertThat(failed(stranger.network.inquire(stranger.loop, 2, "é", SECOND_NS))).isTrue();
+    assertThat(failed(stranger.network.call(stranger.loop, 2, PeerCluster.ASK, ask, SECOND_NS)))
+        .isTrue();
+    StringValue text = StringValue.of("é");
+    assertThat(failed(one.network.call(one.loop, 9, PeerCluster.ASK, ask, SECOND_NS))).isTrue();
+    assertThat(
+            PeerCluster.await(
+                one.network.call(one.loop, 2, PeerCluster.ECHO, text, 10 * SECOND_NS)))
+        .isEqualTo(text);
+    assertThat(failed(stranger.network.call(stranger.loop, 2, PeerCluster.ECHO, text, SECOND_NS)))
+        .isTrue();
     two.stopListening();
-    assertThat(failed(one.network.ask(one.loop, 2, ask, SECOND_NS))).isTrue();
+    assertThat(failed(one.network.call(one.loop, 2, PeerCluster.ASK, ask, SECOND_NS))).isTrue();
+  }
+
+  @Test
+  void aDeclaredMethodIsUnavailableUntilItIsServed() {
+    Peer one = cluster.member(1);
+    Peer two = cluster.member(2);
+    cluster.connect(one, two);
+    StringValue text = StringValue.of("text");
+    Supplier<StringValue> call =
+        () ->
+            PeerCluster.await(
+                one.network.call(one.loop, 2, PeerCluster.LATE, text, 20 * SECOND_NS));
+    assertThatThrownBy(call::get).hasMessageContaining("UNAVAILABLE");
+
+    two.network.serve(PeerCluster.LATE, (request, context) -> Future.succeededFuture(request));
+    assertThat(call.get()).isEqualTo(text);
+  }
+
+  /** A connection has 100 streams for all methods. */
+  @Test
+  void callsOfAnUndeclaredMethodAreUnimplementedAndUseUpNoStreams() {
+    Peer one = cluster.member(1);
+    cluster.connect(one, cluster.member(2));
+    PeerMethod<StringValue, StringValue> unknown =
+        PeerCluster.textMethod("Unknown", PeerMethod.Access.MEMBER);
+    for (int i = 0; i < 120; i++) {
+      Future<StringValue> call =
+          one.network.call(one.loop, 2, unknown, unknown.request(), 20 * SECOND_NS);
+      assertThatThrownBy(() -> PeerCluster.await(call)).hasMessageContaining("UNIMPLEMENTED");
+    }
   }
 
   @Test
@@ -211,13 +252,16 @@ class PeerNetworkTest {
       for (int i = 0; i < 3; i++) {
         LeaderAsk ask = LeaderAsk.getDefaultInstance();
         long beganNs = one.loop.nowNs();
-        PeerCluster.await(one.network.ask(one.loop, 2, ask, 20 * SECOND_NS));
+        PeerCluster.await(one.network.call(one.loop, 2, PeerCluster.ASK, ask, 20 * SECOND_NS));
         // The deadline of the request applies, not the receiver's default of seven seconds.
         assertThat(cluster.answers.deadlineNs - beganNs).isBetween(15 * SECOND_NS, 40 * SECOND_NS);
       }
     }
     one.network.update(new PeerAddresses(Map.of(2L, List.of(NOWHERE, NOWHERE)), Set.of()));
-    assertThat(failed(one.network.ask(one.loop, 2, LeaderAsk.getDefaultInstance(), SECOND_NS)))
+    assertThat(
+            failed(
+                one.network.call(
+                    one.loop, 2, PeerCluster.ASK, LeaderAsk.getDefaultInstance(), SECOND_NS)))
         .isTrue();
   }
 

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,8 +66,16 @@ class PasswordLoginsTest {
       pool.run(users.loop, NO_DEADLINE, "any", unblocked, unblocked::join);
     }
 
+    /** The version that the other member has reported to this one. */
+    long reportedVersion;
+
     PasswordSync syncOver(PasswordSync.Network network) {
-      return new PasswordSync(logins, () -> users.view().auth(), () -> List.of(1L), network);
+      return new PasswordSync(
+          logins,
+          () -> users.view().auth(),
+          () -> List.of(1L),
+          memberId -> reportedVersion,
+          network);
     }
   }
 
@@ -97,6 +106,27 @@ class PasswordLoginsTest {
       member.unblocked.complete(true);
       member.users.close();
     }
+  }
+
+  @Test
+  void aMemberIsNotPolledWhileItReportsTheFetchedVersion() {
+    AtomicInteger calls = new AtomicInteger();
+    PasswordSync counted =
+        b.syncOver(
+            (memberId, request, timeoutNs) -> {
+              calls.incrementAndGet();
+              return Future.succeededFuture(a.logins.page(request));
+            });
+    b.reportedVersion = a.logins.version();
+    await(counted.run());
+    await(counted.run());
+    assertThat(calls).hasValue(1);
+
+    await(a.logIn("bob", "secret"));
+    b.reportedVersion = a.logins.version();
+    await(counted.run());
+    await(b.logIn("bob", "secret"));
+    assertThat(b.hasher.checks()).isZero();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.mooring.member.peers;
 
+import com.google.protobuf.StringValue;
 import io.mooring.admission.ClusterCapacity;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.CompareAnswer;
@@ -8,6 +9,7 @@ import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.MemberCapacity;
 import io.mooring.api.internalpb.PasswordsAnswer;
 import io.mooring.api.internalpb.PasswordsRequest;
+import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
@@ -36,6 +38,7 @@ import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.raft.core.Message;
 import io.mooring.replica.Peers;
+import io.mooring.service.call.PasswordLogins;
 import io.mooring.service.leader.LeaderClient;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpServerRequest;
@@ -48,6 +51,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +112,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   private boolean served;
 
   private volatile @Nullable InternalListeners listeners;
+  private volatile LongSupplier passwordsVersion = () -> 0;
 
   /** Builds the network; it connects and binds nothing before {@link #start}. */
   public ClusterNetwork(Self self, VertxLoop raftLoop, VertxLoop peerLoop) {
@@ -125,7 +130,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
             self.directories(),
             peerConfig(config),
             this,
-            leaderRequests);
+            PeerMethods.ALL);
+    leaderRequests.register(network);
   }
 
   @Override
@@ -222,8 +228,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   }
 
   @Override
-  public MemberCapacity capacity() {
-    return self.capacity().own();
+  public void addToPing(PeerFrame.Builder ping) {
+    ping.setCapacity(self.capacity().own()).setPasswordsVersion(passwordsVersion.getAsLong());
   }
 
   // From other members to Raft.
@@ -299,21 +305,40 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     return snapshotRecipients.contains(memberId);
   }
 
-  /** See {@link PeerNetwork#inquire}. */
-  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
-    return network.inquire(caller, memberId, question, timeoutNs);
+  /** Returns the transport, on which to serve and call the {@link PeerMethods}. */
+  public PeerNetwork peers() {
+    return network;
   }
 
-  /** See {@link PeerNetwork#compare}; on the peer loop. */
+  /** Sends a query for {@code Inquiries}. Any thread. */
+  public Future<String> inquire(Loop caller, long memberId, String question, long timeoutNs) {
+    return network
+        .call(caller, memberId, PeerMethods.INQUIRE, StringValue.of(question), timeoutNs)
+        .map(StringValue::getValue);
+  }
+
   @Override
   public Future<CompareAnswer> compare(long memberId, CompareRequest request, long timeoutNs) {
-    return network.compare(peerLoop, memberId, request, timeoutNs);
+    return network.call(peerLoop, memberId, PeerMethods.COMPARE, request, timeoutNs);
   }
 
-  /** See {@link PeerNetwork#passwords}; on the peer loop. */
+  /** Serves the password cache, and reports its version with each ping. Any thread. */
+  public void servePasswords(PasswordLogins cache) {
+    network.serve(
+        PeerMethods.PASSWORDS, (request, call) -> Future.succeededFuture(cache.page(request)));
+    passwordsVersion = cache::version;
+  }
+
+  /** Fetches a page of a member's password cache. Completes on the peer loop. */
   public Future<PasswordsAnswer> passwords(
       long memberId, PasswordsRequest request, long timeoutNs) {
-    return network.passwords(peerLoop, memberId, request, timeoutNs);
+    return network.call(peerLoop, memberId, PeerMethods.PASSWORDS, request, timeoutNs);
+  }
+
+  /** Returns the version of a member's password cache in its latest ping, or 0. Any thread. */
+  public long passwordsVersion(long memberId) {
+    PeerFrame ping = network.lastPing(memberId);
+    return ping == null ? 0 : ping.getPasswordsVersion();
   }
 
   /** See {@link PeerNetwork#sendForRepair}. */

@@ -1,47 +1,46 @@
 package io.mooring.member.peers;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.internalpb.CompareAnswer;
-import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.JoinAnswer;
 import io.mooring.api.internalpb.JoinRequest;
 import io.mooring.api.internalpb.LeaderAnswer;
 import io.mooring.api.internalpb.LeaderAsk;
-import io.mooring.api.internalpb.PasswordsAnswer;
-import io.mooring.api.internalpb.PasswordsRequest;
-import io.mooring.api.internalpb.RepairAnswer;
-import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.base.MemberInfo;
-import io.mooring.damage.RepairService;
-import io.mooring.damage.StateComparison;
+import io.mooring.base.MemberUrl;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
 import io.mooring.membership.JoinService;
-import io.mooring.peer.PeerRequestHandler;
+import io.mooring.net.dial.Connector;
+import io.mooring.peer.PeerAddresses;
+import io.mooring.peer.PeerMethod;
+import io.mooring.peer.PeerNetwork;
 import io.mooring.raft.Consensus;
 import io.mooring.service.ClusterService;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.Credentials;
 import io.mooring.service.call.Origin;
-import io.mooring.service.call.PasswordLogins;
 import io.vertx.core.Future;
+import java.net.URI;
 import java.util.Arrays;
-import java.util.function.BiFunction;
+import java.util.List;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Responds to requests of other members. A description of the cluster is available from the start;
  * requests to the leader (renew leases, add a newcomer, promote a learner) are refused until this
- * member serves and leads. Runs on the peer loop, except for {@link #renew}.
+ * member serves and leads. Runs on the peer loop, except for {@link #renewOnStream}.
  */
-public final class LeaderRequestHandler implements PeerRequestHandler {
+public final class LeaderRequestHandler {
 
   private final Loop loop;
   private final MemberInfo member;
@@ -49,14 +48,6 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
 
   /** Null until this member serves. */
   private volatile @Nullable Services services;
-
-  /** Null until this member serves. Takes a question and its deadline. */
-  private volatile @Nullable BiFunction<String, Long, Future<String>> inquiries;
-
-  // Null until Raft has started. They need no leader.
-  private volatile @Nullable StateComparison comparison;
-  private volatile @Nullable RepairService repairs;
-  private volatile @Nullable PasswordLogins logins;
 
   private record Services(
       Consensus consensus, LeaseExpiry leases, ClusterService cluster, JoinService newcomers) {}
@@ -73,62 +64,15 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
     services = new Services(consensus, leases, cluster, newcomers);
   }
 
-  /** Accepts the questions of other members' consoles from now on. Any thread. */
-  public void openInquiries(BiFunction<String, Long, Future<String>> answers) {
-    inquiries = answers;
+  /** Registers the handlers of this class. */
+  void register(PeerNetwork peers) {
+    peers.serve(PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe()));
+    peers.serve(PeerMethod.JOIN, this::join);
+    peers.serve(PeerMethods.ASK, this::answer);
+    peers.serveOnStream(this::renewOnStream);
   }
 
-  /** Accepts comparisons, and the requests of damaged members, from now on. Any thread. */
-  public void openForDamage(StateComparison states, RepairService service) {
-    comparison = states;
-    repairs = service;
-  }
-
-  /** Shares the verified passwords from now on. Any thread. */
-  public void openPasswords(PasswordLogins passwords) {
-    logins = passwords;
-  }
-
-  @Override
-  public Future<PasswordsAnswer> passwords(PasswordsRequest request) {
-    PasswordLogins passwords = logins;
-    return passwords == null
-        ? Future.failedFuture("this member is starting")
-        : Future.succeededFuture(passwords.page(request));
-  }
-
-  @Override
-  public long passwordsVersion() {
-    PasswordLogins passwords = logins;
-    return passwords == null ? 0 : passwords.version();
-  }
-
-  @Override
-  public Future<CompareAnswer> compare(CompareRequest request) {
-    StateComparison states = comparison;
-    return states == null
-        ? Future.failedFuture("this member is starting")
-        : Future.succeededFuture(states.answer(request));
-  }
-
-  @Override
-  public Future<RepairAnswer> repair(RepairRequest request, long deadlineNs) {
-    RepairService service = repairs;
-    return service == null
-        ? Future.failedFuture("this member is starting")
-        : service.answer(request, deadlineNs);
-  }
-
-  @Override
-  public Future<String> inquire(String question, long deadlineNs) {
-    BiFunction<String, Long, Future<String>> answers = inquiries;
-    return answers == null
-        ? Future.failedFuture("this member is not ready yet")
-        : answers.apply(question, deadlineNs);
-  }
-
-  @Override
-  public ClusterDescription describe() {
+  private ClusterDescription describe() {
     View current = view.get();
     return ClusterDescription.newBuilder()
         .setClusterId(member.clusterId())
@@ -138,13 +82,25 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
         .build();
   }
 
-  @Override
-  public Future<JoinAnswer> join(JoinRequest request, boolean certified, long deadlineNs) {
+  private Future<JoinAnswer> join(JoinRequest request, PeerMethod.Call call) {
+    List<URI> urls = PeerAddresses.reachable(request.getMember().getPeerURLsList());
+    if (urls.isEmpty() || urls.size() < request.getMember().getPeerURLsCount()) {
+      return obstacle("no member can connect to these peer URLs");
+    }
     Services leader = asLeader();
-    return leader == null
-        ? Future.succeededFuture(
-            JoinAnswer.newBuilder().setObstacle(EtcdError.NOT_LEADER.text()).build())
-        : leader.newcomers.join(request, certified, deadlineNs);
+    if (leader == null) {
+      return obstacle(EtcdError.NOT_LEADER.text());
+    }
+    SSLSession tls = call.tls();
+    boolean certified =
+        tls != null
+            && urls.stream()
+                .allMatch(url -> MemberUrl.isSecure(url) && Connector.isCertifiedFor(tls, url));
+    return leader.newcomers.join(request, certified, call.deadlineNs());
+  }
+
+  private static Future<JoinAnswer> obstacle(String text) {
+    return Future.succeededFuture(JoinAnswer.newBuilder().setObstacle(text).build());
   }
 
   /** Returns the services while this member serves and leads, and otherwise null. */
@@ -154,17 +110,24 @@ public final class LeaderRequestHandler implements PeerRequestHandler {
     return leads ? present : null;
   }
 
-  @Override
-  public Future<LeaderAnswer> answer(LeaderAsk request, long deadlineNs) {
+  private Future<LeaderAnswer> answer(LeaderAsk request, PeerMethod.Call call) {
     Services present = asLeader();
     if (present == null) {
       return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));
     }
-    return answer(present, request, deadlineNs).recover(LeaderRequestHandler::refuse);
+    return answer(present, request, call.deadlineNs()).recover(LeaderRequestHandler::refuse);
   }
 
-  @Override
-  public Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
+  private Future<ByteString> renewOnStream(Loop caller, long memberId, ByteString request) {
+    try {
+      return renew(caller, memberId, LeaderAsk.RenewLeases.parseFrom(request))
+          .map(LeaderAnswer::toByteString);
+    } catch (InvalidProtocolBufferException malformed) {
+      return Future.failedFuture(malformed);
+    }
+  }
+
+  private Future<LeaderAnswer> renew(Loop caller, long memberId, LeaderAsk.RenewLeases leases) {
     Services leader = asLeader();
     if (leader == null) {
       return Future.succeededFuture(refusal(EtcdError.NOT_LEADER));

@@ -1,5 +1,6 @@
 package io.mooring.member.peers;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
@@ -36,7 +37,7 @@ final class RemoteLeaderClient implements LeaderClient {
     for (long id : ids) {
       renew.addIds(id);
     }
-    return unwrap(network.renew(loop, leaderId, renew.build(), timeoutNs), LeaderAnswer::getRenewed)
+    return unwrap(forward(loop, leaderId, renew.build(), timeoutNs), LeaderAnswer::getRenewed)
         .compose(
             renewed -> {
               if (renewed.getTtlSecondsCount() != ids.length) {
@@ -45,6 +46,25 @@ final class RemoteLeaderClient implements LeaderClient {
               long[] ttls = new long[ids.length];
               Arrays.setAll(ttls, renewed::getTtlSeconds);
               return Future.succeededFuture(ttls);
+            });
+  }
+
+  /** Sends renewals on the Raft stream, or by gRPC if that stream is down or congested. */
+  private Future<LeaderAnswer> forward(
+      Loop loop, long leaderId, LeaderAsk.RenewLeases leases, long timeoutNs) {
+    return network
+        .callOnStream(loop, leaderId, leases.toByteString(), timeoutNs)
+        .compose(
+            response -> {
+              if (response.isEmpty()) {
+                LeaderAsk ask = LeaderAsk.newBuilder().setRenewLeases(leases).build();
+                return network.call(loop, leaderId, PeerMethods.ASK, ask, timeoutNs);
+              }
+              try {
+                return Future.succeededFuture(LeaderAnswer.parseFrom(response.get()));
+              } catch (InvalidProtocolBufferException malformed) {
+                return Future.failedFuture(malformed);
+              }
             });
   }
 
@@ -82,7 +102,7 @@ final class RemoteLeaderClient implements LeaderClient {
 
   private <T> Future<T> send(
       Loop loop, long leaderId, LeaderAsk message, long timeoutNs, Function<LeaderAnswer, T> part) {
-    return unwrap(network.ask(loop, leaderId, message, timeoutNs), part);
+    return unwrap(network.call(loop, leaderId, PeerMethods.ASK, message, timeoutNs), part);
   }
 
   private static <T> Future<T> unwrap(Future<LeaderAnswer> sent, Function<LeaderAnswer, T> part) {

@@ -4,8 +4,6 @@ import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.DirectoryIds;
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
 import io.mooring.api.internalpb.RepairAnswer;
 import io.mooring.api.internalpb.RepairRequest;
 import io.mooring.config.NodeConfig;
@@ -20,7 +18,6 @@ import io.mooring.peer.PeerAddresses;
 import io.mooring.peer.PeerEvents;
 import io.mooring.peer.PeerIdentity;
 import io.mooring.peer.PeerNetwork;
-import io.mooring.peer.PeerRequestHandler;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
@@ -71,7 +68,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
             new DirectoryGuard(identity.memberId(), directories, none),
             ClusterNetwork.peerConfig(config),
             none,
-            none);
+            List.of());
     network.restrictToRepair();
   }
 
@@ -111,7 +108,7 @@ public final class RepairNetwork implements RepairSearch.Calls {
 
   @Override
   public Future<RepairAnswer> ask(long memberId, RepairRequest request, long timeoutNs) {
-    return network.repair(loop, memberId, request, timeoutNs);
+    return network.call(loop, memberId, PeerMethods.REPAIR, request, timeoutNs);
   }
 
   /** Closes the connections of its calls. Any thread. */
@@ -120,9 +117,8 @@ public final class RepairNetwork implements RepairSearch.Calls {
     return network.close();
   }
 
-  /** A network that is restricted to a repair has none of these events and requests. */
-  private static final class WithoutRaft
-      implements PeerEvents, PeerRequestHandler, DirectoryGuard.Listener {
+  /** A network that is restricted to a repair has none of these events. */
+  private static final class WithoutRaft implements PeerEvents, DirectoryGuard.Listener {
     @Override
     public boolean received(List<Message> messages, long bytes) {
       return false;
@@ -153,15 +149,5 @@ public final class RepairNetwork implements RepairSearch.Calls {
 
     @Override
     public void otherHistory(List<Long> voterIds) {}
-
-    @Override
-    public ClusterDescription describe() {
-      return ClusterDescription.getDefaultInstance();
-    }
-
-    @Override
-    public Future<LeaderAnswer> answer(LeaderAsk ask, long deadlineNs) {
-      return Future.failedFuture("this member is corrupted");
-    }
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
@@ -18,8 +19,8 @@ import java.util.function.Supplier;
  * have verified. When a member stops, all its clients log in at the others at once. To hash the
  * passwords of some hundred users then would take longer than their leases last.
  *
- * <p>No login waits for this. If a member does not answer, because it runs an older release or
- * lacks mutual TLS, its passwords are hashed here once more. Confined to one loop.
+ * <p>No login waits for this. If a member does not answer, for example because it lacks mutual TLS,
+ * its passwords are hashed here once more. Confined to one loop.
  */
 public final class PasswordSync {
 
@@ -38,6 +39,7 @@ public final class PasswordSync {
   private final PasswordLogins logins;
   private final Supplier<AuthTable> users;
   private final Supplier<List<Long>> peers;
+  private final LongUnaryOperator reportedVersions;
   private final Network network;
 
   /** The members whose answer is awaited. */
@@ -52,15 +54,19 @@ public final class PasswordSync {
    * Creates the task of a member.
    *
    * @param peers the ids of the other members that are connected
+   * @param reportedVersions the cache version that a member has last reported, or 0. A member is
+   *     not polled while that version has been fetched
    */
   public PasswordSync(
       PasswordLogins logins,
       Supplier<AuthTable> users,
       Supplier<List<Long>> peers,
+      LongUnaryOperator reportedVersions,
       Network network) {
     this.logins = logins;
     this.users = users;
     this.peers = peers;
+    this.reportedVersions = reportedVersions;
     this.network = network;
   }
 
@@ -82,11 +88,12 @@ public final class PasswordSync {
   }
 
   private Future<Long> fetch(long memberId) {
-    if (!fetching.add(memberId)) {
+    long known = versions.getOrDefault(memberId, 0L);
+    boolean upToDate = known != 0 && known == reportedVersions.applyAsLong(memberId);
+    if (upToDate || !fetching.add(memberId)) {
       return Future.succeededFuture();
     }
     long revisionAtStart = authRevision;
-    long known = versions.getOrDefault(memberId, 0L);
     return fetchPages(memberId, PasswordsRequest.newBuilder().setKnownVersion(known).build())
         .onComplete(
             version -> {

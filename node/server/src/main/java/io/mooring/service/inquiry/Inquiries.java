@@ -41,8 +41,7 @@ public final class Inquiries {
     /**
      * Sends a question once.
      *
-     * @return completes on the loop; fails with an {@link UnsupportedOperationException} if the
-     *     member's release takes no questions
+     * @return completes on the loop
      */
     Future<String> inquire(Loop loop, long memberId, String question, long timeoutNs);
   }
@@ -102,11 +101,7 @@ public final class Inquiries {
     return network
         .inquire(loop, member, question.encode(), Math.max(1, context.deadlineNs() - loop.nowNs()))
         .map(JsonObject::new)
-        .recover(
-            cause ->
-                Future.failedFuture(
-                    (cause instanceof UnsupportedOperationException ? OLDER_RELEASE : NO_ANSWER)
-                        .exception()))
+        .recover(cause -> Future.failedFuture(NO_ANSWER.exception()))
         .map(Inquiries::answerIn);
   }
 

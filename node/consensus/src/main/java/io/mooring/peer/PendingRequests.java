@@ -1,25 +1,26 @@
 package io.mooring.peer;
 
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.RenewalResponse;
+import com.google.protobuf.ByteString;
+import io.mooring.api.internalpb.StreamResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Promise;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
-/** The renewal requests on one stream that await a response. Confined to the raft loop. */
-final class PendingRenewals {
+/** The requests on one stream that await a response. Confined to the raft loop. */
+final class PendingRequests {
 
   private static final int MAX_REQUESTS = 4_096;
 
-  private record Request(Promise<LeaderAnswer> answer, Loop.Timer timeout) {}
+  private record Request(Promise<Optional<ByteString>> answer, Loop.Timer timeout) {}
 
   private final Loop loop;
   private final Map<Long, Request> requests = new HashMap<>();
 
-  PendingRenewals(Loop loop) {
+  PendingRequests(Loop loop) {
     this.loop = loop;
   }
 
@@ -28,21 +29,21 @@ final class PendingRenewals {
   }
 
   /** Adds a request that fails after a timeout. */
-  void add(long id, long timeoutNs, Promise<LeaderAnswer> answer) {
+  void add(long id, long timeoutNs, Promise<Optional<ByteString>> answer) {
     requests.put(
         id, new Request(answer, loop.timer(timeoutNs, () -> fail(id, "request timed out"))));
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */
-  void complete(RenewalResponse response) {
-    if (!response.hasAnswer()) {
-      fail(response.getId(), "the member could not renew the leases");
+  void complete(StreamResponse response) {
+    if (!response.hasPayload()) {
+      fail(response.getId(), "the member could not handle the request");
       return;
     }
     Request request = requests.remove(response.getId());
     if (request != null) {
       request.timeout.cancel();
-      request.answer.complete(response.getAnswer());
+      request.answer.complete(Optional.of(response.getPayload()));
     }
   }
 

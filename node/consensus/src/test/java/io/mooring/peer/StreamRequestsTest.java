@@ -5,8 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.api.internalpb.LeaderAnswer;
-import io.mooring.api.internalpb.LeaderAsk;
+import com.google.protobuf.ByteString;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.Message;
@@ -16,6 +15,7 @@ import io.vertx.core.Promise;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
@@ -23,9 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Followers forward lease renewals on their Raft stream, and fall back to gRPC. */
+/** Requests travel on the Raft stream unless it is down or congested. */
 @Tag("gate")
-class StreamRenewalsTest {
+class StreamRequestsTest {
 
   private static final long PATIENCE_NS = SECONDS.toNanos(600);
 
@@ -41,56 +41,56 @@ class StreamRenewalsTest {
   @Test
   void responsesMayArriveInAnyOrder() throws InterruptedException {
     connect();
-    Future<LeaderAnswer> first = renew(PATIENCE_NS);
-    Promise<LeaderAnswer> firstAtLeader = nextAtLeader();
-    Future<LeaderAnswer> second = renew(PATIENCE_NS);
+    Future<Optional<ByteString>> first = call(PATIENCE_NS);
+    Promise<ByteString> firstAtLeader = nextAtLeader();
+    Future<Optional<ByteString>> second = call(PATIENCE_NS);
 
-    nextAtLeader().complete(renewed(20));
-    assertThat(await(second)).isEqualTo(renewed(20));
+    nextAtLeader().complete(text("second"));
+    assertThat(await(second)).contains(text("second"));
     assertThat(first.isComplete()).isFalse();
-    firstAtLeader.complete(renewed(10));
-    assertThat(await(first)).isEqualTo(renewed(10));
+    firstAtLeader.complete(text("first"));
+    assertThat(await(first)).contains(text("first"));
   }
 
   @Test
   void aLateResponseIsIgnored() throws InterruptedException {
     connect();
-    assertThatThrownBy(() -> await(renew(1))).hasMessageContaining("request timed out");
-    Promise<LeaderAnswer> late = nextAtLeader();
-    Future<LeaderAnswer> retried = renew(PATIENCE_NS);
+    assertThatThrownBy(() -> await(call(1))).hasMessageContaining("request timed out");
+    Promise<ByteString> late = nextAtLeader();
+    Future<Optional<ByteString>> retried = call(PATIENCE_NS);
 
-    late.complete(renewed(10));
-    nextAtLeader().complete(renewed(20));
-    assertThat(await(retried)).isEqualTo(renewed(20));
+    late.complete(text("first"));
+    nextAtLeader().complete(text("second"));
+    assertThat(await(retried)).contains(text("second"));
   }
 
   @Test
   void aFailureAtTheLeaderFailsTheRequest() throws InterruptedException {
     connect();
-    Future<LeaderAnswer> renewal = renew(PATIENCE_NS);
+    Future<Optional<ByteString>> request = call(PATIENCE_NS);
     nextAtLeader().fail("no luck");
-    assertThatThrownBy(() -> await(renewal)).hasMessageContaining("could not renew");
+    assertThatThrownBy(() -> await(request)).hasMessageContaining("could not handle");
   }
 
   @Test
   void aBrokenStreamFailsItsRequestsBeforeTheirTimeout() throws InterruptedException {
     connect();
-    Future<LeaderAnswer> renewal = renew(PATIENCE_NS);
+    Future<Optional<ByteString>> request = call(PATIENCE_NS);
     nextAtLeader();
     leader.close();
-    assertThatThrownBy(() -> await(renewal)).hasMessageContaining("connection was closed");
+    assertThatThrownBy(() -> await(request)).hasMessageContaining("connection was closed");
   }
 
   @Test
-  void aRemovedMemberCannotRenew() {
+  void aRemovedMemberCannotSendRequests() {
     connect();
     leader.network.update(new PeerAddresses(Map.of(), Set.of(follower.id)));
-    assertThatThrownBy(() -> await(renew(PATIENCE_NS))).isInstanceOf(AssertionError.class);
-    assertThat(cluster.answers.renewals).isEmpty();
+    assertThatThrownBy(() -> await(call(PATIENCE_NS))).isInstanceOf(AssertionError.class);
+    assertThat(cluster.answers.onStream).isEmpty();
   }
 
   @Test
-  void aFollowerThatCannotConnectRenewsOverTheLeadersConnection() throws InterruptedException {
+  void aFollowerThatCannotConnectSendsOverTheLeadersConnection() throws InterruptedException {
     URI nowhere = URI.create("http://127.0.0.1:1");
     Peer hidden = cluster.member(3, nowhere);
     PeerAddresses table =
@@ -101,33 +101,33 @@ class StreamRenewalsTest {
     follower.deliver(new Message.Appended(follower.id, hidden.id, 1, 1), hidden);
 
     follower.send(largeProposal(hidden));
-    Future<LeaderAnswer> renewal = renew(hidden, PATIENCE_NS);
-    nextAtLeader().complete(renewed(10));
-    assertThat(await(renewal)).isEqualTo(renewed(10));
+    Future<Optional<ByteString>> request = call(hidden, PATIENCE_NS);
+    nextAtLeader().complete(text("first"));
+    assertThat(await(request)).contains(text("first"));
   }
 
   @Test
-  void withoutAStreamRenewalsUseGrpc() {
+  void withoutAStreamNothingIsSent() {
     follower.network.restrictToRepair(); // it then has no streams
     cluster.connect(follower, leader);
-    assertThat(await(renew(PATIENCE_NS)).hasRest()).as("the stub's gRPC response").isTrue();
-    assertThat(cluster.answers.renewals).isEmpty();
+    assertThat(await(call(PATIENCE_NS))).isEmpty();
+    assertThat(cluster.answers.onStream).isEmpty();
   }
 
   @Test
-  void renewalsUseGrpcWhileLargeWritesMayBeAheadOfThem() {
+  void nothingIsSentWhileLargeWritesMayBeAhead() {
     connect();
     CompletableFuture<Void> resume = new CompletableFuture<>();
     leader.loop.execute(resume::join);
     try {
       follower.send(largeProposal(leader));
-      assertThat(await(renew(PATIENCE_NS)).hasRest()).as("the stub's gRPC response").isTrue();
+      assertThat(await(call(PATIENCE_NS))).isEmpty();
     } finally {
       resume.complete(null);
     }
 
-    Awaitility.await("a renewal on the stream, after the leader has received the write")
-        .until(() -> renew(PATIENCE_NS) != null && !cluster.answers.renewals.isEmpty());
+    Awaitility.await("a request on the stream, after the leader has received the write")
+        .until(() -> call(PATIENCE_NS) != null && !cluster.answers.onStream.isEmpty());
   }
 
   private Message largeProposal(Peer to) {
@@ -140,24 +140,21 @@ class StreamRenewalsTest {
     follower.deliver(new Message.Appended(follower.id, leader.id, 1, 1), leader);
   }
 
-  private Future<LeaderAnswer> renew(long timeoutNs) {
-    return renew(leader, timeoutNs);
+  private Future<Optional<ByteString>> call(long timeoutNs) {
+    return call(leader, timeoutNs);
   }
 
-  private Future<LeaderAnswer> renew(Peer at, long timeoutNs) {
-    LeaderAsk.RenewLeases leases = LeaderAsk.RenewLeases.newBuilder().addIds(7).build();
-    return follower.network.renew(follower.peerLoop, at.id, leases, timeoutNs);
+  private Future<Optional<ByteString>> call(Peer at, long timeoutNs) {
+    return follower.network.callOnStream(follower.peerLoop, at.id, text("request"), timeoutNs);
   }
 
-  private Promise<LeaderAnswer> nextAtLeader() throws InterruptedException {
-    Promise<LeaderAnswer> renewal = cluster.answers.renewals.poll(60, SECONDS);
-    assertThat(renewal).isNotNull();
-    return renewal;
+  private Promise<ByteString> nextAtLeader() throws InterruptedException {
+    Promise<ByteString> request = cluster.answers.onStream.poll(60, SECONDS);
+    assertThat(request).isNotNull();
+    return request;
   }
 
-  private static LeaderAnswer renewed(long ttlSeconds) {
-    return LeaderAnswer.newBuilder()
-        .setRenewed(LeaderAnswer.Renewed.newBuilder().addTtlSeconds(ttlSeconds))
-        .build();
+  private static ByteString text(String text) {
+    return ByteString.copyFromUtf8(text);
   }
 }

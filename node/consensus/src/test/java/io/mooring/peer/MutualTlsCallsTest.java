@@ -4,15 +4,14 @@ import static io.mooring.peer.PeerCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.api.internalpb.PasswordsAnswer;
-import io.mooring.api.internalpb.PasswordsRequest;
+import com.google.protobuf.StringValue;
+import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.net.tls.Tls;
 import io.mooring.net.tls.TlsConfig;
 import io.mooring.peer.PeerCluster.Peer;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpServerOptions;
 import io.vertx.grpc.client.InvalidStatusException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -22,17 +21,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verified passwords travel only over mutual TLS, and each end checks that by itself. */
+/** Both ends of a call check that it uses mutual TLS if its method requires that. */
 @Tag("gate")
-class PeerPasswordsTest {
+class MutualTlsCallsTest {
 
   private static final String HOST = "127.0.0.1";
+  private static final StringValue TEXT = StringValue.of("secret");
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(50);
 
   @TempDir Path directory;
@@ -51,8 +50,8 @@ class PeerPasswordsTest {
     assertNotAnswered(a, b, b.url());
 
     cluster.connect(a, b);
-    assertThat(ask(a, b).getVersion()).isOne();
-    assertThat(askUnchecked(a, b, b.url()).getVersion()).isOne();
+    assertThat(ask(a, b)).isEqualTo(TEXT);
+    assertThat(askUnchecked(a, b, b.url())).isEqualTo(TEXT);
 
     HttpServer plain =
         on(
@@ -64,25 +63,6 @@ class PeerPasswordsTest {
                     .requestHandler(b.network.endpoint())
                     .listen(0, HOST));
     assertNotAnswered(a, b, URI.create("http://" + HOST + ":" + plain.actualPort()));
-  }
-
-  @Test
-  void aMemberIsNotPolledWhileItsPingsShowTheKnownVersion() {
-    PeerCertificates ca = new PeerCertificates(directory);
-    Peer a = cluster.member(1, ca.verifying(HOST), null);
-    Peer b = cluster.member(2, ca.verifying(HOST), null);
-    cluster.connect(a, b);
-    Awaitility.await().until(() -> a.network.sessions().passwordsVersion(b.id) == 1);
-    PasswordsRequest known = PasswordsRequest.newBuilder().setKnownVersion(1).build();
-    Supplier<Long> poll =
-        () -> await(a.network.passwords(a.peerLoop, b.id, known, TIMEOUT_NS)).getVersion();
-
-    assertThat(poll.get()).isOne();
-    assertThat(cluster.answers.passwordRequests).hasValue(0);
-
-    cluster.answers.passwordsVersion = 2;
-    Awaitility.await().until(() -> poll.get() == 2);
-    assertThat(cluster.answers.passwordRequests).hasValue(1);
   }
 
   @Test
@@ -105,43 +85,25 @@ class PeerPasswordsTest {
     assertNotAnswered(a, b, b.url());
   }
 
-  /** It is asked each second, on a connection that has 100 streams for all kinds of calls. */
-  @Test
-  void aReleaseWithoutTheMethodUsesUpNoStreams() {
-    Tls tls = new PeerCertificates(directory).verifying(HOST);
-    Peer a = cluster.member(1, tls, null);
-    Peer b = cluster.member(2, tls, null);
-    HttpServer older = cluster.vertx.createHttpServer(tls.secure(new HttpServerOptions()));
-    on(b, () -> older.requestHandler(b.network.newServer()).listen(0, HOST));
-    URI url = URI.create("https://" + HOST + ":" + older.actualPort());
-    a.network.update(new PeerAddresses(Map.of(b.id, List.of(url)), Set.of()));
-    for (int i = 0; i < 120; i++) {
-      assertThatThrownBy(() -> ask(a, b)).hasMessageContaining("UNIMPLEMENTED");
-    }
-  }
-
   private static void assertNotAnswered(Peer from, Peer to, URI url) {
     assertThatThrownBy(() -> askUnchecked(from, to, url))
         .hasRootCauseInstanceOf(InvalidStatusException.class);
   }
 
-  private static PasswordsAnswer ask(Peer from, Peer to) {
-    PasswordsRequest request = PasswordsRequest.getDefaultInstance();
-    return await(from.network.passwords(from.peerLoop, to.id, request, TIMEOUT_NS));
+  private static StringValue ask(Peer from, Peer to) {
+    return await(from.network.call(from.peerLoop, to.id, PeerCluster.SECRET, TEXT, TIMEOUT_NS));
   }
 
   /** Asks without the caller's own check of the link. */
-  private static PasswordsAnswer askUnchecked(Peer from, Peer to, URI url) {
-    PeerIdentity self = from.network.self();
-    PasswordsRequest request =
-        PasswordsRequest.newBuilder().setGreeting(self.greeting(to.id)).build();
+  private static StringValue askUnchecked(Peer from, Peer to, URI url) {
+    PeerGreeting greeting = from.network.self().greeting(to.id);
     PeerClient client = from.network.newClient(new PeerWarnings(from.peerLoop));
-    PeerCalls calls = new PeerCalls(from.peerLoop, self, client);
+    PeerCalls calls = new PeerCalls(from.peerLoop, client);
     return on(
         from,
         () ->
             calls
-                .request(to.id, List.of(url), PeerGrpc.passwordsClient(), request, TIMEOUT_NS)
+                .call(to.id, List.of(url), PeerCluster.SECRET, greeting, TEXT, TIMEOUT_NS)
                 .onComplete(done -> calls.close()));
   }
 
