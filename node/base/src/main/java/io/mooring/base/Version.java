@@ -17,6 +17,9 @@ public final class Version {
   /** The release of Mooring. */
   public static final String MOORING = load();
 
+  /** The previous release, which is the oldest that can share a cluster with this one. */
+  public static final String OLDEST_PEER = "0.2.0 build 2009057b";
+
   private Version() {}
 
   private static String load() {

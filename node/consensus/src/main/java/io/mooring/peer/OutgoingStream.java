@@ -34,7 +34,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     void broken(Throwable cause);
   }
 
-  /** The other member has answered with a refusal, which has been logged. */
+  /** One of the two members has rejected the other. The reason has been logged. */
   static final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -70,7 +70,6 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private @Nullable Owner owner;
   private String version = "";
-  private boolean acceptsRequests;
   private boolean shownPortsOpen;
   private boolean closed;
 
@@ -157,7 +156,7 @@ final class OutgoingStream implements FrameChannel.Listener {
    * @param response is completed if this returns true
    */
   boolean tryRequest(ByteString payload, long timeoutNs, Promise<Optional<ByteString>> response) {
-    if (!acceptsRequests || channel.isFull() || requests.isFull()) {
+    if (channel.isFull() || requests.isFull()) {
       return false;
     }
     long id = writtenBytes; // unique, and its response confirms delivery up to this offset
@@ -235,9 +234,12 @@ final class OutgoingStream implements FrameChannel.Listener {
   /** An open stream is refused, too, when this member has been removed or replaced. */
   private void welcome(PeerWelcome welcome) {
     if (welcome.getRefusal() == PeerWelcome.Refusal.NONE) {
-      version = welcome.getVersion();
-      acceptsRequests = welcome.getAcceptsRequests();
-      welcomed.tryComplete(this);
+      if (ReleaseCheck.isTooOld(welcome)) {
+        rejectAsTooOld();
+      } else {
+        version = welcome.getVersion();
+        welcomed.tryComplete(this);
+      }
       return;
     }
     network
@@ -251,6 +253,14 @@ final class OutgoingStream implements FrameChannel.Listener {
     } else if (welcome.getRefusal() == PeerWelcome.Refusal.OTHER_DIRECTORY) {
       network.meet(memberId, welcome.getDirectories());
     }
+  }
+
+  private void rejectAsTooOld() {
+    String reason = ReleaseCheck.TOO_OLD.getText();
+    network
+        .warnings()
+        .warn("rejected member %s %s: %s".formatted(network.name(memberId), route, reason));
+    closed(new RefusedException(ReleaseCheck.TOO_OLD));
   }
 
   private void welcomeTimedOut() {

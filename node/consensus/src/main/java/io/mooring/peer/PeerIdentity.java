@@ -32,8 +32,10 @@ public record PeerIdentity(
   /** Oldest version of the peer protocol that this program supports. */
   static final int OLDEST_PROTOCOL = 1;
 
-  /** Newest version of the peer protocol that this program supports. */
-  static final int NEWEST_PROTOCOL = 1;
+  /**
+   * Newest version of the peer protocol. Version 2 differs only in skipping {@link ReleaseCheck}.
+   */
+  static final int NEWEST_PROTOCOL = 2;
 
   /** Copies the URLs. */
   public PeerIdentity {

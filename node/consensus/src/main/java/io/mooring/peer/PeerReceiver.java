@@ -182,6 +182,9 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
+    if (answer.getProtocol() == ReleaseCheck.AMBIGUOUS_PROTOCOL) {
+      channel.write(ReleaseCheck.REFUSAL_IF_TOO_OLD);
+    }
     respond(PeerFrame.newBuilder().setWelcome(answer.toBuilder().setAcceptsRequests(true)));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }

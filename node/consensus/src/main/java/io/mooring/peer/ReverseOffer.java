@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   this member                        the other member
- *   GET /mooring/raft/reverse   ---->  101, or 404 from a version without reverse streams
+ *   GET /mooring/raft/reverse   ---->  101
  *   greeting                    ---->  {@link ReverseAcceptor}
  *   {@link PeerReceiver}        <----  greeting, messages and pings of its {@link OutgoingStream}
  * </pre>
@@ -34,7 +34,6 @@ final class ReverseOffer {
 
   private @Nullable PeerReceiver receiver;
   private boolean connecting;
-  private boolean unsupported;
   private String obstacle = "see its server log for the reason";
 
   ReverseOffer(PeerNetwork network, long memberId, PeerClient client, Target target) {
@@ -55,7 +54,7 @@ final class ReverseOffer {
     List<URI> ownUrls = network.ownUrls();
     if (!MemberUrl.isSecure(target.url()) && ownUrls.stream().allMatch(MemberUrl::isSecure)) {
       obstacle = "this member requires TLS, but " + target.url() + " does not use it";
-    } else if (!unsupported && !connecting && (receiver == null || receiver.seemsDead())) {
+    } else if (!connecting && (receiver == null || receiver.seemsDead())) {
       connect();
     }
     if (silence.tick()) {
@@ -75,13 +74,7 @@ final class ReverseOffer {
         .onComplete(done -> connecting = false)
         .onSuccess(this::offer)
         .onFailure(
-            cause -> {
-              unsupported = cause instanceof PeerClient.NotUpgradedException;
-              obstacle =
-                  unsupported
-                      ? "its version does not support reverse connections"
-                      : "the reverse connection failed: " + ConnectFailure.reason(cause);
-            });
+            cause -> obstacle = "the reverse connection failed: " + ConnectFailure.reason(cause));
   }
 
   private void offer(FrameChannel channel) {

@@ -196,7 +196,7 @@ class BadPeersTest {
     assertThat(newer.getText())
         .isEqualTo(
             "member 3 (9.9.9) supports peer protocol versions 5 to 6, but this member (test)"
-                + " supports 1 to 1");
+                + " supports 1 to 2");
     PeerWelcome older = refusalOf(frame(greeting().setOldestProtocol(0).setNewestProtocol(0)));
     assertThat(older.getRefusal()).isEqualTo(Refusal.NO_COMMON_PROTOCOL);
     assertTwoStillWorks();

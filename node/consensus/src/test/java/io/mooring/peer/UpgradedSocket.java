@@ -23,13 +23,20 @@ public final class UpgradedSocket {
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(60_000);
     socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
+    assertThat(readHead(socket))
+        .startsWith("HTTP/1.1 101 ")
+        .containsIgnoringCase("upgrade: mooring-raft");
+    return socket;
+  }
+
+  /** Reads the head of an HTTP request or response. */
+  static String readHead(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     StringBuilder head = new StringBuilder();
     while (!head.toString().endsWith("\r\n\r\n")) {
       head.append((char) in.readUnsignedByte());
     }
-    assertThat(head).startsWith("HTTP/1.1 101 ").containsIgnoringCase("upgrade: mooring-raft");
-    return socket;
+    return head.toString();
   }
 
   /** Puts the length in front of a frame. */

@@ -1,0 +1,55 @@
+package io.mooring.peer;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import io.mooring.api.internalpb.PeerFrame;
+import io.mooring.api.internalpb.PeerWelcome;
+import io.mooring.api.internalpb.PeerWelcome.Refusal;
+import io.mooring.base.Version;
+
+/**
+ * Rejects members that are older than {@link Version#OLDEST_PEER}, before any Raft message travels
+ * in either direction.
+ *
+ * <p>That release and all earlier ones greet with protocol version 1, and several have the same
+ * version string. It differs from them in one respect: it supports requests on the Raft stream.
+ */
+final class ReleaseCheck {
+
+  /** The protocol version of both supported and unsupported releases. */
+  static final int AMBIGUOUS_PROTOCOL = 1;
+
+  /** Both members log this text. */
+  static final PeerWelcome TOO_OLD =
+      PeerIdentity.refusal(
+          Refusal.NO_COMMON_PROTOCOL,
+          "the releases are too far apart for a rolling upgrade; first upgrade all members to Mooring "
+              + Version.OLDEST_PEER
+              + " (see docs/operate/upgrades.md)");
+
+  /**
+   * The first frame for a sender of {@link #AMBIGUOUS_PROTOCOL}. It contains two bodies, a refusal
+   * and then an empty response, and protobuf keeps the last one that the reader knows. A supported
+   * release therefore reads a response to no request, which it ignores. An older one reads the
+   * refusal, logs its text and closes the stream.
+   */
+  static final PeerFrame REFUSAL_IF_TOO_OLD =
+      PeerFrame.newBuilder()
+          .setWelcome(TOO_OLD)
+          .setUnknownFields( // serialized after the known fields
+              UnknownFieldSet.newBuilder()
+                  .addField(
+                      PeerFrame.RESPONSE_FIELD_NUMBER,
+                      UnknownFieldSet.Field.newBuilder()
+                          .addLengthDelimited(ByteString.EMPTY)
+                          .build())
+                  .build())
+          .build();
+
+  private ReleaseCheck() {}
+
+  /** Returns whether the member that has accepted this one's greeting is too old. */
+  static boolean isTooOld(PeerWelcome welcome) {
+    return !welcome.getAcceptsRequests();
+  }
+}
