@@ -78,16 +78,6 @@ public interface MvccEngine extends AutoCloseable {
   }
 
   /**
-   * Returns the number of write batch reads that probably waited for the disk.
-   *
-   * @deprecated members do not call this method; override {@link #isCold} instead
-   */
-  @Deprecated
-  default long coldReads() {
-    return 0;
-  }
-
-  /**
    * Returns the revision below which the engine may copy values, which determines what a delete
    * costs on a nearly full disk. A member assumes that replacing or deleting a version first copies
    * its value if the version is below both this revision and the compact revision. May be called on

@@ -472,17 +472,6 @@ public final class OrderedEngine implements MvccEngine {
     return coldDetector.isCold();
   }
 
-  /**
-   * Returns 0.
-   *
-   * @deprecated see {@link #isCold}
-   */
-  @Deprecated
-  @Override
-  public long coldReads() {
-    return MvccEngine.super.coldReads();
-  }
-
   @Override
   public long reclaimedRevision() {
     return writer.reclaimedRevision();
