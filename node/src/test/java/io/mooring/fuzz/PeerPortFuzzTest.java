@@ -14,7 +14,7 @@ import io.mooring.api.internalpb.PeerBatch;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
-import io.mooring.api.internalpb.StreamRequest;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.TransferFrame;
 import io.mooring.api.internalpb.TransferHeader;
 import io.mooring.api.testing.Covers;
@@ -105,7 +105,7 @@ class PeerPortFuzzTest {
                 .build(),
             PeerFrame.newBuilder()
                 .setRequest(
-                    StreamRequest.newBuilder()
+                    RenewalRequest.newBuilder()
                         .setPayload(
                             LeaderAsk.RenewLeases.newBuilder()
                                 .addIds(1)

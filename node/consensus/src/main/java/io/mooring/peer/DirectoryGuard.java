@@ -24,8 +24,8 @@ import java.util.Set;
  *   otherwise                                                refuses the other, and goes on
  * </pre>
  *
- * <p>A member of an older version shows no ids, and disagrees with no one. The guard has no thread,
- * file or clock. Confined to the raft loop, except where a method says otherwise.
+ * <p>The guard has no thread, file or clock. Confined to the raft loop, except where a method says
+ * otherwise.
  */
 public final class DirectoryGuard {
 

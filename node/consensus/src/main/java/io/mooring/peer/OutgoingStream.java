@@ -5,7 +5,7 @@ import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerWelcome;
-import io.mooring.api.internalpb.StreamRequest;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
@@ -161,7 +161,7 @@ final class OutgoingStream implements FrameChannel.Listener {
     }
     long id = writtenBytes; // unique, and its response confirms delivery up to this offset
     requests.add(id, timeoutNs, response);
-    StreamRequest.Builder request = StreamRequest.newBuilder().setId(id).setPayload(payload);
+    RenewalRequest.Builder request = RenewalRequest.newBuilder().setId(id).setPayload(payload);
     write(PeerFrame.newBuilder().setRequest(request).build());
     return true;
   }

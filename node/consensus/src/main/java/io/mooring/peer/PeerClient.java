@@ -31,7 +31,7 @@ final class PeerClient {
   private static final int IDLE_SECONDS = 60;
 
   /** A server has answered the request for an upgrade with another status. */
-  static final class NotUpgradedException extends Exception {
+  private static final class NotUpgradedException extends Exception {
 
     private static final long serialVersionUID = 1;
 

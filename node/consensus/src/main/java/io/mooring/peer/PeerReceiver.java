@@ -6,8 +6,8 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.StreamRequest;
-import io.mooring.api.internalpb.StreamResponse;
+import io.mooring.api.internalpb.RenewalRequest;
+import io.mooring.api.internalpb.RenewalResponse;
 import io.mooring.raft.core.Message;
 import java.net.URI;
 import java.util.ArrayList;
@@ -218,11 +218,11 @@ final class PeerReceiver implements FrameChannel.Listener {
     return true;
   }
 
-  private void request(StreamRequest request) {
+  private void request(RenewalRequest request) {
     if (!admitSender()) {
       return;
     }
-    StreamResponse.Builder response = StreamResponse.newBuilder().setId(request.getId());
+    RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
     network
         .streamHandler()
         .handle(network.raftLoop(), memberId, request.getPayload())

@@ -1,7 +1,7 @@
 package io.mooring.peer;
 
 import com.google.protobuf.ByteString;
-import io.mooring.api.internalpb.StreamResponse;
+import io.mooring.api.internalpb.RenewalResponse;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Promise;
@@ -35,7 +35,7 @@ final class PendingRequests {
   }
 
   /** Completes a request. A response that arrives after the timeout is ignored. */
-  void complete(StreamResponse response) {
+  void complete(RenewalResponse response) {
     if (!response.hasPayload()) {
       fail(response.getId(), "the member could not handle the request");
       return;

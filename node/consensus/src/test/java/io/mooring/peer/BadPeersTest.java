@@ -13,7 +13,7 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.PeerWelcome;
 import io.mooring.api.internalpb.PeerWelcome.Refusal;
-import io.mooring.api.internalpb.StreamRequest;
+import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.peer.PeerCluster.Peer;
@@ -130,7 +130,7 @@ class BadPeersTest {
   @Test
   void requestsBeforeTheHandshakeAreRejected() throws IOException {
     PeerFrame request =
-        PeerFrame.newBuilder().setRequest(StreamRequest.getDefaultInstance()).build();
+        PeerFrame.newBuilder().setRequest(RenewalRequest.getDefaultInstance()).build();
     assertThat(refusalOf(request).getRefusal()).isEqualTo(Refusal.MALFORMED);
     assertThat(cluster.answers.onStream).isEmpty();
   }

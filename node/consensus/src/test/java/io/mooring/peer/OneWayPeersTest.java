@@ -82,7 +82,7 @@ class OneWayPeersTest {
   void aMovedMemberIsReachedAtTheUrlOfItsGreeting() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    two.knowsReverseStreams = false;
+    two.acceptsReverseStreams = false;
     list(NOWHERE, two, one);
     assertMessagesTravel(one, two);
     LeaderAsk ask =
@@ -99,10 +99,10 @@ class OneWayPeersTest {
     useQuickTimeouts();
     Peer one = cluster.member(1, NOWHERE);
     Peer two = cluster.member(2);
-    two.knowsReverseStreams = false;
+    two.acceptsReverseStreams = false;
     list(NOWHERE, two, one);
     awaitWarning(
-        "member 2 cannot reach this member at [" + NOWHERE + "]: its version does not support");
+        "member 2 cannot reach this member at [" + NOWHERE + "]: the reverse connection failed");
     assertThat(one.network.connectedForNs(2)).isNegative();
     assertThat(one.network.meters().get(2L).isActive()).isFalse();
     one.deliver(new Message.TimeoutNow(1, 2, 3), two);

@@ -115,8 +115,8 @@ public final class PeerCluster implements AutoCloseable {
     public PeerNetwork network;
     final long process = ++processes;
 
-    /** False makes the listener behave like that of a version without reverse streams. */
-    volatile boolean knowsReverseStreams = true;
+    /** False makes the listener reject reverse streams, as a proxy might. */
+    volatile boolean acceptsReverseStreams = true;
 
     private final Tls tls;
     private HttpServer server;
@@ -182,7 +182,7 @@ public final class PeerCluster implements AutoCloseable {
     }
 
     private void handle(HttpServerRequest request) {
-      if (knowsReverseStreams || !request.path().equals(FrameChannel.REVERSE_PATH)) {
+      if (acceptsReverseStreams || !request.path().equals(FrameChannel.REVERSE_PATH)) {
         network.endpoint().handle(request);
       } else {
         request.response().setStatusCode(404).end();

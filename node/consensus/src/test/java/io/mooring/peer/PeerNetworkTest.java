@@ -302,7 +302,7 @@ class PeerNetworkTest {
   void aLinkReconnectsToAMemberThatComesBack() {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
-    one.knowsReverseStreams = false;
+    one.acceptsReverseStreams = false;
     cluster.connect(one, two);
     connected(one, two);
     two.stopListening();
@@ -445,7 +445,7 @@ class PeerNetworkTest {
     Peer one = cluster.member(1);
     Peer two = cluster.member(2);
     // A reverse stream would keep the member reachable without its listener.
-    one.knowsReverseStreams = false;
+    one.acceptsReverseStreams = false;
     cluster.connect(one, two);
     connected(one, two);
     two.stopListening();
