@@ -23,7 +23,7 @@ class DecodersTest {
   /** Returns all that the only instance has, on one line. */
   private static String decoded(String key, String value) {
     CatalogueView view = keys().put(key, value).view();
-    assertThat(view.skipped().isEmpty()).as("skipped: %s", view.skipped().first()).isTrue();
+    assertThat(view.skipped().isEmpty()).as(() -> "skipped: " + view.skipped().valueAt(0)).isTrue();
     Service service = view.services().valueAt(0);
     Instance one = service.instances().valueAt(0);
     return String.join(
