@@ -85,7 +85,8 @@ class StreamRequestsTest {
   void aRemovedMemberCannotSendRequests() {
     connect();
     leader.network.update(new PeerAddresses(Map.of(), Set.of(follower.id)));
-    assertThatThrownBy(() -> await(call(PATIENCE_NS))).isInstanceOf(AssertionError.class);
+    // The request fails, or is not sent if a retried message has already ended the stream.
+    assertThat(await(call(PATIENCE_NS).otherwise(Optional.empty()))).isEmpty();
     assertThat(cluster.answers.onStream).isEmpty();
   }
 
