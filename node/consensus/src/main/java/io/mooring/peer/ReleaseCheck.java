@@ -23,7 +23,8 @@ final class ReleaseCheck {
   static final PeerWelcome TOO_OLD =
       PeerIdentity.refusal(
           Refusal.NO_COMMON_PROTOCOL,
-          "the releases are too far apart for a rolling upgrade; first upgrade all members to Mooring "
+          "the releases are too far apart for a rolling upgrade; first upgrade all members to"
+              + " Mooring "
               + Version.OLDEST_PEER
               + " (see docs/operate/upgrades.md)");
 
