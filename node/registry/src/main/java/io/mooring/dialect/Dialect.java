@@ -13,21 +13,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 
-/** The protocol of another registry, found by {@link ServiceLoader}. */
+/** A compatibility API for another registry's clients, discovered with {@link ServiceLoader}. */
 public interface Dialect extends ControlKeys.Undrainer {
 
-  /** Returns the same word as its {@link Flags}. */
+  /** Returns the API's name, which must match the name of its {@link Flags}. */
   String name();
 
-  /** Returns how it stores sessions and nodes; empty if it has neither. */
+  /** Describes how the API stores sessions and nodes, or returns empty if it has neither. */
   default Optional<Dependents.Format> format() {
     return Optional.empty();
   }
 
-  /** Creates what the loops of one member share. It opens nothing that must be closed. */
+  /**
+   * Creates the state that a member's event loops share. Must not open anything that needs closing.
+   */
   ApiFactory open(Settings settings);
 
-  /** What a member's flags say about the protocol, and the memory that it may use. */
+  /** The member's flag values for this API, and the memory that the API may use. */
   final class Settings {
     private final DialectSettings flags;
     private final HttpMemory memory;
@@ -37,33 +39,33 @@ public interface Dialect extends ControlKeys.Undrainer {
       this.memory = memory;
     }
 
-    /** Returns the namespace of requests that name none. */
+    /** Returns the namespace for requests that do not specify one. */
     public Namespace namespace() {
       return Namespace.of(flags.namespace());
     }
 
-    /** Returns the value of an option that its {@link Flags} declare. */
+    /** Returns the value of an option declared in the API's {@link Flags}. */
     public String option(String name) {
       return flags.option(name);
     }
 
-    /** Returns the member's memory, for {@link Encodings}. */
+    /** Returns the member's HTTP memory budget, for use with {@link Encodings}. */
     public HttpMemory memory() {
       return memory;
     }
   }
 
-  /** The protocol in one member. Any thread. */
+  /** Creates the per-loop instances of the API in one member. Thread-safe. */
   @FunctionalInterface
   interface ApiFactory {
-    /** Creates the API of a client loop, on that loop. */
+    /** Creates the API for a client event loop. Called on that loop. */
     WebApi create(RegistryAccess registry, DialectLoop loop);
   }
 
   /**
-   * Returns the protocol with a name.
+   * Returns the API with the given name.
    *
-   * @throws StartException if its module has flags, but no protocol
+   * @throws StartException if the API's flags are on the class path but its implementation is not
    */
   static Dialect named(String name) {
     for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {
@@ -75,14 +77,14 @@ public interface Dialect extends ControlKeys.Undrainer {
         "listen-" + name + ": the module for this API is not on the class path");
   }
 
-  /** Returns the {@link #format} of each protocol, also of those that do not listen. */
+  /** Returns the {@link #format} of every installed API, including those without a listener. */
   static List<Dependents.Format> formats() {
     return ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader()).stream()
         .flatMap(provider -> provider.get().format().stream())
         .toList();
   }
 
-  /** Returns each protocol by its name, also those that do not listen. */
+  /** Returns every installed API by name, including those without a listener. */
   static Map<String, ControlKeys.Undrainer> undrainers() {
     Map<String, ControlKeys.Undrainer> all = new HashMap<>();
     for (Dialect dialect : ServiceLoader.load(Dialect.class, Dialect.class.getClassLoader())) {

@@ -18,22 +18,22 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A client loop as a dialect sees it: time, other threads, wake-ups, leadership and the network.
- * Confined to that loop, on which all tasks run and all futures complete.
+ * A compatibility API's view of a client event loop: time, offloading, change notifications, leader
+ * tasks and networking. Confined to that loop, on which all tasks run and all futures complete.
  */
 public final class DialectLoop {
 
   /** A scheduled task. */
   @FunctionalInterface
   public interface Timer {
-    /** Cancels the task, unless it has started. */
+    /** Cancels the task, unless it has already started. */
     void cancel();
   }
 
   /**
-   * What the loops of one dialect share.
+   * State shared by all event loops of one API.
    *
-   * @param name that of the dialect, and of its duties
+   * @param name the name of the API, which also identifies its leader tasks
    */
   public record Shared(
       String name,
@@ -54,39 +54,42 @@ public final class DialectLoop {
     this.shared = shared;
   }
 
-  /** Returns true for one loop of the member, which does the work that no request causes. */
+  /** Returns true for exactly one of the member's loops, which runs the background work. */
   public boolean isFirst() {
     return first;
   }
 
   // Time and threads.
 
-  /** Returns the time of a monotonic clock; only differences are meaningful. */
+  /** Returns monotonic time; only differences are meaningful. */
   public long nowNs() {
     return loop.nowNs();
   }
 
-  /** Runs a task after the current one. Any thread. */
+  /** Queues a task to run on this loop after the current one. May be called from any thread. */
   public void execute(Runnable task) {
     loop.execute(task);
   }
 
-  /** Runs a task after a delay of 0 or more. */
+  /** Runs a task after a delay, which may be 0. */
   public Timer timer(long delayNs, Runnable task) {
     return loop.timer(delayNs, task)::cancel;
   }
 
-  /** Does work that may take long on a reader thread; fails if too much waits for those. */
+  /** Runs potentially slow work on a reader thread. Fails if the readers' queue is full. */
   public <T> Future<T> offLoop(Supplier<T> work) {
     return shared.readers.submit(loop, work, EtcdError.TOO_MANY_REQUESTS);
   }
 
-  /** Returns a result of another thread on this loop. */
+  /** Returns a future that completes on this loop with a result from another thread. */
   public <T> Future<T> onLoop(CompletionStage<T> result) {
     return Future.fromCompletionStage(result, loop.context());
   }
 
-  /** Runs a task when the member begins to stop, to answer the requests that wait. */
+  /**
+   * Registers a task to run when the member starts shutting down, for example to respond to waiting
+   * requests.
+   */
   public void onStop(Runnable task) {
     onStop.add(task);
   }
@@ -96,60 +99,68 @@ public final class DialectLoop {
     onStop.clear();
   }
 
-  // The catalogue and leadership.
+  // The catalog and leadership.
 
-  /** Returns a new cursor over the catalogue. No permission is checked for what it delivers. */
+  /**
+   * Returns a new cursor over the catalog. The changes that it delivers are not filtered by
+   * permission.
+   */
   public CatalogueCursor cursor() {
     return new CatalogueCursor(shared.catalogue);
   }
 
-  /** Lets a cursor wake this loop; see {@link CatalogueCursor#onChange}. */
+  /**
+   * Runs a task on this loop when the cursor has new changes; see {@link CatalogueCursor#onChange}.
+   */
   public void onChange(CatalogueCursor cursor, long gatherNs, Runnable task) {
     cursor.onChange(loop, gatherNs, task);
   }
 
-  /** Creates subscriptions that wake this loop. No permission is checked for them. */
+  /** Creates subscriptions that notify on this loop. They do not check permissions. */
   public Subscriptions subscriptions(long gatherNs, Subscriptions.Subjects subjects) {
     return new Subscriptions(shared.catalogue, loop, gatherNs, subjects);
   }
 
-  /** Counts a further read of a query that waits. */
+  /** Counts a reread by a blocking query. */
   public void countReread() {
     shared.meter.countReread(shared.name);
   }
 
   /**
-   * Runs a duty while this member is responsible for the dialect, until the member stops. That is
-   * the leader, unless the leader has no duty of the dialect; see {@link Duties}. Call it while the
-   * API of the {@linkplain #isFirst first} loop is created.
+   * Runs a background task whenever this member is responsible for the API's tasks, until the
+   * member stops. The leader is responsible unless it does not offer those tasks; see {@link
+   * Duties}. Call this while creating the API for the {@linkplain #isFirst first} loop.
    */
   public LeaderTask whileLeading(long periodNs, LeaderTask.Duty duty) {
     shared.duties.offer(shared.name);
     LeaderTask task =
         new LeaderTask(loop, () -> shared.duties.termOf(shared.name), () -> periodNs, duty);
     onStop(task::close);
-    loop.execute(task::wake); // later, so that the caller can finish its construction
+    loop.execute(task::wake); // deferred so that the caller can finish constructing itself
     return task;
   }
 
   // Other servers.
 
-  /** Returns the addresses of a host. Vert.x would look a name up on the event loop. */
+  /**
+   * Resolves a host name. Use this instead of Vert.x's resolution, which would run on the event
+   * loop.
+   */
   public Future<List<InetAddress>> resolve(String host) {
     return shared.resolver.resolve(loop.context(), host);
   }
 
-  /** Counts a write of another registry's server that was refused. */
+  /** Counts a rejected write from another registry's server. */
   public void countPeerRefusal() {
     shared.meter.countPeerRefusal(shared.name);
   }
 
-  /** Returns the name of an IP address; see {@link HostResolver#nameOf}. */
+  /** Returns the host name of an IP address; see {@link HostResolver#nameOf}. */
   public Future<String> hostName(String address) {
     return shared.resolver.nameOf(loop.context(), address);
   }
 
-  /** Creates a client that is closed when the member stops. */
+  /** Creates an HTTP client that is closed when the member stops. */
   public HttpClient newHttpClient() {
     HttpClient client = loop.context().owner().createHttpClient();
     onStop(client::close);

@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
-/** Counts by protocol the reads of waiting queries, and refused writes of peers. Any thread. */
+/** Per-API counters of blocking query rereads and rejected peer writes. Thread-safe. */
 public final class DialectMeter {
 
   private final Map<String, LongAdder> peerRefusals = new ConcurrentHashMap<>();
@@ -15,7 +15,7 @@ public final class DialectMeter {
     peerRefusals.computeIfAbsent(dialect, any -> new LongAdder()).increment();
   }
 
-  /** Passes on each protocol with its count. */
+  /** Reports each API's name with its number of rejected peer writes. */
   public void forEachPeerRefusal(BiConsumer<String, Long> visitor) {
     peerRefusals.forEach((dialect, count) -> visitor.accept(dialect, count.sum()));
   }
@@ -24,7 +24,7 @@ public final class DialectMeter {
     rereads.computeIfAbsent(dialect, any -> new LongAdder()).increment();
   }
 
-  /** Passes on each protocol with its count. */
+  /** Reports each API's name with its number of rereads. */
   public void forEachReread(BiConsumer<String, Long> visitor) {
     rereads.forEach((dialect, count) -> visitor.accept(dialect, count.sum()));
   }

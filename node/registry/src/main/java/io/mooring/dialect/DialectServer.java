@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves one dialect on one client loop, and logs refused writes. */
+/** Serves one compatibility API on one client event loop, and logs rejected writes. */
 public final class DialectServer implements Handler<RoutingContext> {
 
   private static final Logger LOG = LoggerFactory.getLogger(DialectServer.class);
@@ -34,12 +34,12 @@ public final class DialectServer implements Handler<RoutingContext> {
     pipeline.handle(routing);
   }
 
-  /** Answers the requests that wait, and ends all other work: the member stops. */
+  /** Responds to waiting requests and stops all other work. Called when the member shuts down. */
   public void drain() {
     loop.stop();
   }
 
-  /** Some clients say nothing about a refused registration, so the member does. */
+  /** Logs rejected writes, because some clients do not report a rejected registration. */
   private void replied(HttpServerRequest request, int status, @Nullable WireError error) {
     if (error != null
         && status < 500

@@ -9,16 +9,21 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the newest encoding of each part of a list, so that a change costs only the encoding of its
- * service. An entry is used only for the version that it was made from, so it delays nothing.
+ * Caches the latest encoding of each part of a list, so that a change requires re-encoding only the
+ * affected service. An entry is used only for the version that it was built from, so it is never
+ * stale.
  *
- * <p>Entries live in the cache of the member's {@link HttpMemory}, and count with their keys and
- * versions. These are texts, numbers, or records and lists of them: they are compared with {@code
- * equals}, and their size is estimated from {@code toString}. Any thread.
+ * <p>Entries live in the cache of the member's {@link HttpMemory}, and their keys and versions
+ * count toward their size. Keys and versions must be strings, numbers, or records and lists of
+ * those, because they are compared with {@code equals} and their size is estimated from {@code
+ * toString}. Thread-safe.
  */
 public final class Encodings<V> {
 
-  /** A character of a text takes up to two bytes, and a boxed number about four for each digit. */
+  /**
+   * Estimated heap per character of {@code toString}. A string takes up to two bytes per character,
+   * and a boxed number about four per digit.
+   */
   private static final int BYTES_PER_CHAR = 4;
 
   private record Key(Encodings<?> owner, Object key) {}
@@ -33,16 +38,19 @@ public final class Encodings<V> {
   private final ToLongFunction<V> sizeBytes;
 
   /**
-   * Creates an empty table.
+   * Creates an empty cache.
    *
-   * @param sizeBytes returns the heap that an encoding holds
+   * @param sizeBytes returns the heap size of an encoding
    */
   public Encodings(HttpMemory budget, ToLongFunction<V> sizeBytes) {
     this.cache = budget.cache();
     this.sizeBytes = sizeBytes;
   }
 
-  /** Returns an encoding, and makes it on this thread if need be. Not for an event loop. */
+  /**
+   * Returns the cached encoding, or computes it on the calling thread, which must not be an event
+   * loop.
+   */
   public V get(Object key, Object version, Supplier<V> encode) {
     CompletableFuture<V> cached = find(key, version);
     if (cached != null && cached.isDone()) {
@@ -54,12 +62,18 @@ public final class Encodings<V> {
     return made;
   }
 
-  /** Returns an encoding on a loop. It is made elsewhere, once for all who ask meanwhile. */
-  @SuppressWarnings({"unchecked", "ReferenceEquality"}) // see find; entries are equal by identity
+  /**
+   * Returns the encoding on an event loop. On a miss, it is computed once on a reader thread and
+   * shared by all concurrent callers.
+   */
+  @SuppressWarnings({
+    "unchecked",
+    "ReferenceEquality"
+  }) // see find; entries are compared by identity
   public Future<V> get(DialectLoop loop, Object key, Object version, Supplier<V> encode) {
     CompletableFuture<V> value = find(key, version);
     if (value == null) {
-      // After a change all loops miss at the same moment, and only one of them may encode.
+      // After a change, all loops miss at the same time, but only one of them should encode.
       Key owned = new Key(this, key);
       Entry<V> own = new Entry<>(version, new CompletableFuture<>());
       long keyBytes = sizeOf(key, version);
@@ -81,7 +95,7 @@ public final class Encodings<V> {
         : loop.onLoop(value);
   }
 
-  @SuppressWarnings("unchecked") // only this object puts entries under keys that name it
+  @SuppressWarnings("unchecked") // only this instance stores entries under keys that it owns
   private @Nullable CompletableFuture<V> find(Object key, Object version) {
     Entry<V> entry = (Entry<V>) cache.get(new Key(this, key));
     return entry != null && entry.serves(version) ? entry.value : null;

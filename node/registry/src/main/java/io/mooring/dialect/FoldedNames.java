@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of a namespace by their names in lower case, for protocols in which case does not
- * count. The table of the newest view is kept. Any thread.
+ * Groups a namespace's services by lowercase name, for APIs with case-insensitive names. Caches the
+ * table for the most recently used view. Thread-safe.
  */
 public final class FoldedNames {
 
@@ -35,8 +35,11 @@ public final class FoldedNames {
     return name.toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the services of a view; more than one have a name if they differ only in case. */
-  @SuppressWarnings("ReferenceEquality") // a view is far too large to compare
+  /**
+   * Returns the namespace's services by lowercase name. Services whose names differ only in case
+   * share an entry.
+   */
+  @SuppressWarnings("ReferenceEquality") // a view is far too large to compare by value
   public SortedMap<String, List<Service>> in(CatalogueView view, Namespace namespace) {
     Table table = newest;
     if (table == null || table.view != view || !table.namespace.equals(namespace)) {
@@ -50,12 +53,15 @@ public final class FoldedNames {
     return table.services;
   }
 
-  /** Returns the services with a name in any case. */
+  /** Returns the services with the given name, ignoring case. */
   public List<Service> named(CatalogueView view, Namespace namespace, String name) {
     return view.servicesInAnyCase(new ServiceName(namespace, name));
   }
 
-  /** Returns the revision at which a service with a name in any case last vanished; or 0. */
+  /**
+   * Returns the revision at which a service with the given name, ignoring case, last disappeared
+   * from the catalog, or 0 if none is recorded.
+   */
   @SuppressWarnings("ReferenceEquality") // trees are immutable
   public long lastDeparture(CatalogueView view, Namespace namespace, String name) {
     Vanished known = vanished;

@@ -22,10 +22,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * What one dialect does to instances, under the rule of {@link Ownership}. Each call checks the
- * requester's permission. A write or a heartbeat completes when this member's catalogue has it, and
- * all that was acknowledged before it. So the next read on this member shows them. Confined to a
- * client loop.
+ * The instance operations of one compatibility API, subject to {@link Ownership}. Every call checks
+ * the requester's permission. A write or heartbeat completes only once this member's catalog
+ * reflects it and everything acknowledged before it, so the next read on this member sees them.
+ * Confined to a client event loop.
  */
 public final class InstanceAccess {
 
@@ -53,10 +53,11 @@ public final class InstanceAccess {
   }
 
   /**
-   * Returns the name under which to find or register an instance, for a protocol in which the case
-   * of a service's name does not count. Its clients see one service in all spellings, and so the
-   * other doors must see one, too: a new instance joins the spelling that a dialect uses already.
-   * An instance keeps its key, and so does one whose requester may write no other.
+   * Returns the name under which to find or register an instance, for an API with case-insensitive
+   * service names. That API's clients treat all spellings as one service, so the other APIs must
+   * also see only one: a new instance adopts the spelling that a compatibility API already uses. An
+   * existing instance keeps its key. If the requester may not write the other spelling, the given
+   * name is returned unchanged.
    */
   public Future<InstanceName> resolve(Requester requester, InstanceName name) {
     InstanceName respelled = respell(catalogue.view(), name);
@@ -95,12 +96,15 @@ public final class InstanceAccess {
     return false;
   }
 
-  /** Fails unless the requester may write an instance, whether or not it exists. */
+  /** Fails unless the requester may write the instance, whether or not it exists. */
   public Future<?> requireWrite(Requester requester, InstanceName name) {
     return registrar.requireWrite(requester, name);
   }
 
-  /** Fails unless the requester may write an instance, and the member may run these checks. */
+  /**
+   * Fails unless the requester may write the instance and the member is allowed to run these
+   * checks.
+   */
   public Future<?> admit(Requester requester, InstanceName name, List<HealthCheck> checks) {
     return requireWrite(requester, name).compose(allowed -> policy.admit(loop.context(), checks));
   }
@@ -108,7 +112,8 @@ public final class InstanceAccess {
   /**
    * Adds or replaces an instance.
    *
-   * @param checks those that the registration brings, unless they are {@linkplain #admit admitted}
+   * @param checks the checks in this registration that have not been {@linkplain #admit admitted}
+   *     yet
    */
   public Future<Void> register(
       Requester requester,
@@ -121,7 +126,7 @@ public final class InstanceAccess {
   }
 
   /**
-   * Changes or removes an instance of this dialect.
+   * Modifies or removes an instance that was registered through this API.
    *
    * @return false if there is no such instance
    */
@@ -132,7 +137,7 @@ public final class InstanceAccess {
         .compose(this::published);
   }
 
-  /** Removes an instance of any protocol, and returns false if there is none. */
+  /** Removes an instance registered through any API. Returns false if it does not exist. */
   public Future<Boolean> deregister(Requester requester, InstanceName name) {
     return requireLeader()
         .compose(led -> registrar.deregister(requester, name, door))
@@ -140,8 +145,8 @@ public final class InstanceAccess {
   }
 
   /**
-   * Ends the drains of an instance, through whichever doors they were made; see {@link
-   * ControlKeys}. An operator's drain also needs the permission for the control key.
+   * Removes an instance's drains, whichever APIs they were made through; see {@link ControlKeys}.
+   * Removing an operator's drain also requires permission for the override key.
    */
   public Future<ControlKeys.Undrain> undrain(Requester requester, InstanceName name) {
     return requireLeader()
@@ -150,18 +155,20 @@ public final class InstanceAccess {
         .compose(this::published);
   }
 
-  /** Serves a heartbeat; see {@link InstanceRegistrar#renew}. */
+  /** Handles a heartbeat; see {@link InstanceRegistrar#renew}. */
   public Future<Optional<Instance>> renew(
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
     return requireLeader().compose(led -> registrar.renew(requester, name, leaseOf));
   }
 
-  /** Renews a lease that the caller has just read, and returns false if it has expired. */
+  /** Renews a lease whose ID the caller has just read. Returns false if it has expired. */
   public Future<Boolean> renewLease(Requester requester, long leaseId) {
     return requireLeader().compose(led -> registrar.renewLease(requester, leaseId));
   }
 
-  /** Renews a lease from a local read; see {@link InstanceRegistrar#renewAndCatchUp}. */
+  /**
+   * Renews a lease whose ID came from a local read; see {@link InstanceRegistrar#renewAndCatchUp}.
+   */
   public Future<Boolean> renewAndCatchUp(Requester requester, long leaseId) {
     return requireLeader().compose(led -> registrar.renewAndCatchUp(requester, leaseId));
   }
@@ -179,7 +186,10 @@ public final class InstanceAccess {
         .compose(this::published);
   }
 
-  /** A request waits for an election, but not for a majority that is lost. */
+  /**
+   * Fails fast if the member has been leaderless for longer than an election takes. Requests wait
+   * out an election, but not a loss of quorum.
+   */
   private Future<Void> requireLeader() {
     return rejectsWrites.getAsBoolean()
         ? Future.failedFuture(EtcdError.NO_LEADER.exception())

@@ -24,25 +24,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of all protocols by their nodes, and the revisions at which nodes, namespaces and
- * the nodes of a service have last changed. With it, a query costs in proportion to its own result,
- * and keeps its index while other parts of the catalogue change.
+ * Indexes the instances of all APIs by node, and tracks the revision of the last change to each
+ * node, each namespace, and each service's nodes. This makes a query's cost proportional to its own
+ * result, and keeps its Consul index stable while other parts of the catalog change.
  *
- * <p>It looks at each instance once, and then only at changes. It checks no permission. For one
- * thread at a time.
+ * <p>It scans every instance once, and then processes only changes. It does not check permissions.
+ * Not thread-safe.
  */
 public final class NodeIndex {
 
-  /** A node with its name, its key and its tree, apart from their characters. */
+  /** Estimated heap per node for its name, key and tree, excluding their characters. */
   private static final int NODE_BYTES = 256;
 
-  /** The slots of an instance in the tree of its node; the key is that of the catalogue. */
+  /** Estimated heap per instance in its node's tree. The key itself is shared with the catalog. */
   private static final int INSTANCE_BYTES = 24;
 
-  /** How a protocol names nodes. Any thread. */
+  /** How an API derives the node name from an instance or a node record. Thread-safe. */
   public record Naming(Function<Instance, String> ofInstance, Function<Instance, String> ofRecord) {
 
-    /** Returns the nodes that a change concerns: two if an instance has moved. */
+    /** Returns the nodes that a change affects, which are two if an instance has moved. */
     public Set<NodeName> nodesOf(Change change) {
       Function<Instance, String> name = change.service().ofNodes() ? ofRecord : ofInstance;
       Set<NodeName> nodes = new HashSet<>(2);
@@ -57,22 +57,24 @@ public final class NodeIndex {
     }
   }
 
-  /** Names a node, whether or not it is stored. */
+  /** Identifies a node, whether or not it has a record. */
   public record NodeName(Namespace namespace, String name) {
     private byte[] key() {
       return (namespace.name() + "/" + name).getBytes(UTF_8);
     }
   }
 
-  /** A node with at least one instance; it has the services of those by their keys. */
+  /**
+   * A node with at least one instance. {@code instances} maps each instance's key to its service.
+   */
   private record Node(NodeName name, PersistentTree<ServiceName> instances, long revision) {}
 
   /**
-   * When parts of the catalogue have last changed. A revision may be later than the true one, but
-   * not later than that of its view. Immutable.
+   * The revisions at which parts of the catalog last changed. A revision may be later than the
+   * actual change, but is never later than the view's revision. Immutable.
    *
-   * @param otherRevision stands for the namespaces and nodes that have no instance
-   * @param nodesRevision stands for the services that {@code nodesOfServices} lacks
+   * @param otherRevision the fallback for namespaces and nodes that have no instances
+   * @param nodesRevision the fallback for services that are not in {@code nodesOfServices}
    */
   public record Revisions(
       PersistentTree<Long> namespaces,
@@ -80,18 +82,21 @@ public final class NodeIndex {
       long otherRevision,
       long nodesRevision) {
 
-    /** Returns what a view tells without an index. */
+    /** Returns the conservative revisions that can be derived from a view without an index. */
     public static Revisions of(CatalogueView view) {
       return new Revisions(
           PersistentTree.empty(), PersistentTree.empty(), view.revision(), view.nodes().revision());
     }
 
-    /** Returns that of the instances and nodes of a namespace. */
+    /** Returns the revision of the last change to any instance or node in the namespace. */
     public long ofNamespace(Namespace namespace) {
       return Objects.requireNonNullElse(namespaces.get(keyOf(namespace)), otherRevision);
     }
 
-    /** Returns that of the stored nodes on which some services have instances. */
+    /**
+     * Returns the revision of the last change to any stored node on which the services have
+     * instances.
+     */
     public long ofNodes(List<Service> services) {
       long newest = nodesRevision;
       for (Service service : services) {
@@ -102,7 +107,7 @@ public final class NodeIndex {
     }
   }
 
-  /** The index of one view. Immutable. */
+  /** The index as of one view. Immutable. */
   public static final class Snapshot {
     private final CatalogueView view;
     private final PersistentTree<Node> nodes;
@@ -122,13 +127,16 @@ public final class NodeIndex {
       return revisions;
     }
 
-    /** Returns when a node or one of its instances has last changed, as {@link Revisions} do. */
+    /**
+     * Returns the revision of the last change to the node or its instances, with the same bounds as
+     * {@link Revisions}.
+     */
     public long revisionOf(NodeName name) {
       Node node = nodes.get(name.key());
       return node == null ? revisions.otherRevision : node.revision;
     }
 
-    /** Returns the nodes of a namespace that have instances. */
+    /** Returns the namespace's nodes that have instances. */
     public List<NodeName> nodesIn(Namespace namespace) {
       KeyRange keys = rangeOf(namespace);
       List<NodeName> names = new ArrayList<>();
@@ -138,7 +146,7 @@ public final class NodeIndex {
       return names;
     }
 
-    /** Returns the instances on a node, in the order of their keys. */
+    /** Returns the instances on a node, in key order. */
     public List<Named> instancesOn(NodeName name) {
       Node node = nodes.get(name.key());
       if (node == null) {
@@ -164,7 +172,10 @@ public final class NodeIndex {
   private long otherRevision;
   private long heapBytes;
 
-  /** Indexes a view that is loaded, which takes long; later ones come from a new cursor. */
+  /**
+   * Indexes a fully loaded view, which can be slow. Later changes come from {@code cursor}, which
+   * must be new.
+   */
   public NodeIndex(Naming naming, CatalogueCursor cursor, CatalogueView view) {
     this.naming = naming;
     this.instanceCursor = cursor;
@@ -181,7 +192,10 @@ public final class NodeIndex {
     }
   }
 
-  /** Catches up with the newest view. Returns null, and is of no more use, if it lags too far. */
+  /**
+   * Catches up with the latest view. Returns null if the index has fallen too far behind, in which
+   * case it must be discarded.
+   */
   public @Nullable Snapshot catchUp() {
     Changes changes = new Changes();
     CatalogueView view = instanceCursor.deliver(changes);
@@ -197,12 +211,14 @@ public final class NodeIndex {
     return snapshotOf(view);
   }
 
-  /** Estimates the heap that it adds to the catalogue. */
+  /** Estimates the heap that the index uses in addition to the catalog. */
   public long heapBytes() {
     return heapBytes;
   }
 
-  /** Returns the snapshot of the view that it has last seen. */
+  /**
+   * Returns a snapshot for {@code view}, which must be the last view that the index has processed.
+   */
   public Snapshot snapshotOf(CatalogueView view) {
     return new Snapshot(
         view, nodes, new Revisions(namespaces, nodesOfServices, otherRevision, nodesRevision));
@@ -259,7 +275,10 @@ public final class NodeIndex {
     return node == null ? PersistentTree.empty() : node.instances;
   }
 
-  /** The changes of nodes come after those of instances, so a revision may be an older one. */
+  /**
+   * Updates a node's entry. Node changes are delivered after instance changes, so {@code revision}
+   * may be older than the one already recorded.
+   */
   private void put(NodeName name, PersistentTree<ServiceName> instances, long revision) {
     byte[] key = name.key();
     Node old = nodes.get(key);
@@ -283,7 +302,7 @@ public final class NodeIndex {
     byte[] key = keyOf(namespace);
     KeyRange keys = rangeOf(namespace);
     if (nodes.count(keys.from(), keys.to()) == 0) {
-      namespaces = namespaces.remove(key); // put has raised otherRevision
+      namespaces = namespaces.remove(key); // put has already advanced otherRevision
     } else {
       long old = Objects.requireNonNullElse(namespaces.get(key), 0L);
       namespaces = namespaces.put(key, Math.max(old, revision));

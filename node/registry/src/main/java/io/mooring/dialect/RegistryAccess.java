@@ -35,15 +35,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a {@link Dialect} may use of its member. Each read and write of it is checked against
- * the caller's permissions. One for each client loop, and confined to it.
+ * A {@link Dialect}'s access to its member. Reads and writes are checked against the caller's
+ * permissions unless a method says otherwise. Each client event loop has its own instance, which is
+ * confined to that loop.
  */
 public final class RegistryAccess {
 
   private static final WireError LOADING =
       new TransportError(Code.UNAVAILABLE, "mooring: the catalog is still loading");
 
-  /** The parts of the member that all loops share. */
+  /** The member's components that all event loops share. */
   public record Shared(
       Clock clock,
       Consensus consensus,
@@ -53,7 +54,7 @@ public final class RegistryAccess {
       Map<String, ControlKeys.Undrainer> undrainers,
       ReaderPool readers) {}
 
-  /** A state of the catalogue, and the caller who reads it. Any thread. */
+  /** A catalog view, combined with the permissions of the caller who reads it. Thread-safe. */
   public record Reading(CatalogueView view, CatalogueService.Reader reader, Selection selection) {
 
     private Reading(CatalogueView view, CatalogueService.Reader reader) {
@@ -65,7 +66,7 @@ public final class RegistryAccess {
       return new Reading(later, reader, selection);
     }
 
-    /** Returns the instances of services that the caller may see. */
+    /** Returns the services' instances that the caller may see. */
     public List<Named> instances(List<Service> services) {
       List<Named> all = new ArrayList<>();
       for (Service service : services) {
@@ -74,17 +75,22 @@ public final class RegistryAccess {
       return all;
     }
 
-    /** Counts the instances of a namespace that the caller may see. */
+    /** Counts the namespace's instances that the caller may see. */
     public Tally count(Namespace namespace) {
       return selection.count(view.servicesOf(namespace));
     }
 
-    /** Returns a change in a namespace as the caller sees it; null if it sees none of it. */
+    /**
+     * Returns the change as the caller sees it in the namespace, or null if none of it is visible.
+     */
     public @Nullable Change visible(Change change, Namespace namespace) {
       return selection.view(change, namespace, null);
     }
 
-    /** Returns why an operator has drained an instance; empty unless the caller may read that. */
+    /**
+     * Returns the operator's reason for draining the instance, or an empty string if there is none
+     * or the caller may not read it.
+     */
     public String drainReason(Instance instance) {
       Control control = instance.control();
       boolean visible =
@@ -97,7 +103,7 @@ public final class RegistryAccess {
       return reader.mayRead(Keys.prefix(prefix).range());
     }
 
-    /** Returns whether the caller may read all nodes that a namespace has. */
+    /** Returns whether the caller may read all of the namespace's node records. */
     public boolean mayReadNodes(Namespace namespace) {
       InstanceName any = new InstanceName(ServiceName.nodesOf(namespace), "");
       return view.service(any.service()) == null
@@ -105,25 +111,28 @@ public final class RegistryAccess {
               && reader.mayRead(Keys.prefix(any.standbyKey()).range()));
     }
 
-    /** Returns the name of the caller's user; empty while users are off. */
+    /** Returns the caller's user name, which is empty while authentication is disabled. */
     public String userName() {
       return reader.user();
     }
 
-    /** Returns what stands for the caller's permissions. */
+    /** Returns a cache key that identifies the caller's permissions. */
     public Permissions permissions() {
       return new Permissions(reader.view().auth().revision(), reader.user());
     }
 
-    /** Returns what is equal for two readings only if they see the same of everything. */
+    /**
+     * Returns a version that is equal for two readings only if they see the entire catalog
+     * identically.
+     */
     public Version versionOfAll() {
       return new Version(List.of(view.revision()), view.shares().refillCount(), permissions());
     }
 
     /**
-     * Returns what is equal for two readings only if they see the same of some services. Callers
-     * that may see all of their instances and control keys share a version, whatever else they may
-     * read.
+     * Returns a version that is equal for two readings only if they see these services identically.
+     * Callers who may see all of the services' instances and overrides share a version, regardless
+     * of their other permissions.
      */
     public Version versionOf(List<Service> services) {
       boolean seesAll =
@@ -134,18 +143,19 @@ public final class RegistryAccess {
     }
   }
 
-  /** Two callers with equal permissions may read the same keys. */
+  /** Identifies a caller's permissions. Callers with equal values may read the same keys. */
   public record Permissions(long authRevision, String user) {}
 
   /**
-   * The key of a cached answer.
+   * The version of a cached response.
    *
-   * @param permissions null if the answer is the same for all callers that see everything in it
+   * @param permissions null if the response is the same for all callers who may see everything in
+   *     it
    */
   public record Version(
       List<Long> revisions, long refillCount, @Nullable Permissions permissions) {}
 
-  /** An instance, and the exact name of its service. */
+  /** An instance with the exact name of its service. */
   public record Named(ServiceName service, Instance instance) {
     public InstanceName name() {
       return new InstanceName(service, instance.id());
@@ -160,9 +170,9 @@ public final class RegistryAccess {
   private final InstanceAccess instances;
 
   /**
-   * Creates the access of one dialect on a loop.
+   * Creates the access for one API on one event loop.
    *
-   * @param dialect its name, which its instances have as their origin
+   * @param dialect the API's name, which is recorded as the origin of its instances
    */
   public RegistryAccess(
       String dialect,
@@ -187,36 +197,47 @@ public final class RegistryAccess {
     return store;
   }
 
-  /** Returns the member's monotonic time, which the test kit can advance. Any thread. */
+  /**
+   * Returns the member's monotonic time, which the test kit can advance. May be called from any
+   * thread.
+   */
   public long nowNs() {
     return member.clock.nowNs();
   }
 
-  /** Returns the time on the clock of the catalogue's changes. Any thread. */
+  /**
+   * Returns the time on the wall clock that timestamps catalog changes. May be called from any
+   * thread.
+   */
   public long unixMs() {
     return member.catalogue.unixMs();
   }
 
-  /** Returns 0 while this member knows no leader, or lags. */
+  /** Returns the leader's ID, or 0 while this member has no leader or is lagging. */
   public long leaderId() {
     return Availability.leaderIdForReads(member.consensus);
   }
 
-  /** Returns for how long this member has known no leader, or by how much it lags. */
+  /** Returns how long this member has been without a leader, or how far it is lagging. */
   public long leaderlessNs() {
     return Availability.leaderlessForReadsNs(member.consensus);
   }
 
-  /** Returns whether this member has had no leader for longer than an election takes, or lags. */
+  /**
+   * Returns whether this member is lagging, or has been without a leader for longer than an
+   * election takes.
+   */
   public boolean hasLostLeader() {
     return Availability.rejectsReads(member.consensus);
   }
 
   /**
-   * Returns for how long the clients have been due back that a silent member or a missing leader
-   * has left without answers for at least some time.
+   * Returns the time since clients were expected back from all recent outages of at least {@code
+   * minLengthNs}. An outage is a period in which an unresponsive member or a missing leader left
+   * clients without responses.
    *
-   * @return 0 while some may still be away; {@link Long#MAX_VALUE} without such a recent outage
+   * @return 0 while some clients may still be away; {@link Long#MAX_VALUE} if there was no such
+   *     outage
    */
   public long sinceOutageNs(long minLengthNs) {
     return member.outages.sinceReturnNs(minLengthNs);
@@ -226,7 +247,7 @@ public final class RegistryAccess {
     return member.consensus.view().members().list();
   }
 
-  /** Returns the revision that this member has applied. */
+  /** Returns this member's applied revision. */
   public long revision() {
     return member.consensus.view().revision();
   }
@@ -235,12 +256,15 @@ public final class RegistryAccess {
     return member.consensus.view().compactRevision();
   }
 
-  /** Returns the newest view, which may lag. No permission is checked. */
+  /** Returns the latest catalog view, which may be stale. Does not check permissions. */
   public CatalogueView view() {
     return member.catalogue.view();
   }
 
-  /** Authenticates a requester, and reads the catalogue for it. Fails until that is loaded. */
+  /**
+   * Authenticates the requester and reads the catalog on its behalf. Fails while the catalog is
+   * still loading.
+   */
   public Future<Reading> read(Requester requester, Consistency consistency) {
     return service
         .reader(requester.context())
@@ -265,7 +289,10 @@ public final class RegistryAccess {
     return view;
   }
 
-  /** Makes any text a name or an id, by percent-encoding what a key's segment cannot hold. */
+  /**
+   * Percent-encodes {@code %} and {@code /}, so that the text can be used as a service name or
+   * instance ID in a key.
+   */
   public static String segment(String text) {
     return text.replace("%", "%25").replace("/", "%2F");
   }

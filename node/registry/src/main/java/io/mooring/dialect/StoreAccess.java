@@ -18,7 +18,10 @@ import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
 
-/** Keys and leases, for a protocol that has more than instances. Confined to a client loop. */
+/**
+ * Access to keys and leases, for an API that stores more than instances. Confined to a client event
+ * loop.
+ */
 public final class StoreAccess {
 
   private final Loop loop;
@@ -46,34 +49,37 @@ public final class StoreAccess {
     return transactions;
   }
 
-  /** Returns the requester of work that no request causes. It may read and write all keys. */
+  /** Returns the requester for background work, which may read and write all keys. */
   public Requester root() {
     return Requester.member(loop);
   }
 
   /**
-   * Returns {@link #root} with the deadline of a requester, for the keys that a protocol keeps
-   * beside those of its users. The dialect checks the requester's own permission first.
+   * Returns {@link #root} with the requester's deadline, for accessing the API's internal keys on a
+   * user's behalf. The caller must check the requester's own permission first.
    */
   public Requester asRoot(Requester requester) {
     return root().withDeadlineOf(requester);
   }
 
-  /** Fails unless the requester may read some keys. */
+  /** Fails unless the requester may read the keys. */
   public Future<?> requireRead(Requester requester, Keys keys) {
     return access.local(requester.context(), () -> Access.reading(keys.range()));
   }
 
-  /** Fails unless the requester may write some keys. With users it needs a leader. */
+  /**
+   * Fails unless the requester may write the keys. With authentication enabled, this needs a
+   * leader.
+   */
   public Future<?> requireWrite(Requester requester, Keys keys) {
     if (!access.enabled()) {
       return Future.succeededFuture();
     }
-    // A member that lags must not go by a permission that has been revoked.
+    // Linearizable, so that a lagging member does not honor a revoked permission.
     return access.linearizable(requester.context(), () -> Access.writing(keys.range()));
   }
 
-  /** Like {@link #requireWrite}, but the permission for one of the keys is enough. */
+  /** Like {@link #requireWrite}, but permission for any one of the keys is enough. */
   public Future<?> requireWriteOfAny(Requester requester, Keys keys) {
     if (!access.enabled()) {
       return Future.succeededFuture();
@@ -92,7 +98,10 @@ public final class StoreAccess {
                     : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()));
   }
 
-  /** Returns whether the requester has the role root, as all have while users are off. */
+  /**
+   * Returns whether the requester has the root role. Everyone does while authentication is
+   * disabled.
+   */
   public Future<Boolean> isRoot(Requester requester) {
     return access
         .local(requester.context(), () -> Access.need(Access.Need.ROOT))
@@ -101,8 +110,9 @@ public final class StoreAccess {
   }
 
   /**
-   * Returns the name of the requester's user. While users are off, that is the name which comes
-   * with its password, or else empty. So what it begins then is still its own afterwards.
+   * Returns the requester's user name. While authentication is disabled, this is the name sent with
+   * the password, or empty if there is none. Anything that the requester creates then still belongs
+   * to it after authentication is enabled.
    */
   public Future<String> user(Requester requester) {
     PasswordLogins.Password password = requester.context().credentials().password();
@@ -112,7 +122,7 @@ public final class StoreAccess {
         .map(caller -> password == null ? caller.user() : password.user());
   }
 
-  /** Revokes a lease. It never fails: the lease would expire anyway. */
+  /** Revokes a lease. Errors are ignored, because the lease will expire anyway. */
   public Future<Void> release(Requester requester, long leaseId) {
     return leases
         .revoke(requester.context(), LeaseRevokeRequest.newBuilder().setID(leaseId).build())
@@ -121,7 +131,10 @@ public final class StoreAccess {
         .otherwiseEmpty();
   }
 
-  /** Watches keys that the requester may read, from a revision above 0. */
+  /**
+   * Watches keys that the requester may read, starting at {@code fromRevision}, which must be
+   * positive.
+   */
   public Future<KeyWatch> watch(
       Requester requester, Keys keys, long fromRevision, KeyWatch.Listener listener) {
     return KeyWatch.open(client, requester, keys, fromRevision, listener);

@@ -1,11 +1,13 @@
 /**
- * Serves the protocols of other registries. A module for one of them extends {@link
- * io.mooring.dialect.Flags}, implements {@link io.mooring.dialect.Dialect}, and lists both in
- * {@code META-INF/services}. It supplies a {@link io.mooring.registry.web.WebApi} for each client
- * loop, reads and writes through {@link io.mooring.dialect.RegistryAccess}, and gets time, wake-ups
- * and leadership from {@link io.mooring.dialect.DialectLoop}.
+ * The interfaces for compatibility APIs, which serve the clients of other registries. Start with
+ * {@link io.mooring.dialect.Dialect}.
  *
- * <p>Internal: these types change between releases, so a module has the version of the member.
+ * <p>An API's module extends {@link io.mooring.dialect.Flags}, implements {@code Dialect}, and
+ * lists both in {@code META-INF/services}. It supplies a {@link io.mooring.registry.web.WebApi} for
+ * each client event loop, reads and writes through {@link io.mooring.dialect.RegistryAccess}, and
+ * gets timers, change notifications and leader tasks from {@link io.mooring.dialect.DialectLoop}.
+ *
+ * <p>Internal: these types change between releases, so a module's version must match the member's.
  */
 @NullMarked
 package io.mooring.dialect;

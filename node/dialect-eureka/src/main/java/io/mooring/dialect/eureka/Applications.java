@@ -23,27 +23,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the requests for applications and instances, except for {@link Deltas}.
+ * Builds the responses to application and instance queries. Delta queries are handled by {@link
+ * Deltas}.
  *
- * <p>Eureka ignores the case of names, so an application consists of all services whose names
- * differ only in case. Its encoding is cached until one of them changes, and a list is joined from
- * those encodings. No cache delays a change.
+ * <p>Eureka names are case-insensitive, so an application consists of all services whose names
+ * differ only in case. Its encoding is cached until one of those services changes, and lists are
+ * assembled from the cached encodings. Caching never delays a change.
  *
- * <p>Shared by all loops. A method that takes a loop runs on it; the others may take long, and are
- * for a reader thread.
+ * <p>Shared by all event loops. Methods that take a loop must be called on that loop. The others
+ * may be slow, and must be called on a reader thread.
  */
 final class Applications {
 
-  /** The {@code versions__delta} of the whole list. */
+  /** The {@code versions__delta} of the full list. */
   private static final long FULL_LIST_VERSION = 1;
 
-  /** The {@code versions__delta} of a virtual address, which tells that it has no deltas. */
+  /** The {@code versions__delta} of a VIP list, which indicates that it has no deltas. */
   private static final long VIP_LIST_VERSION = -1;
 
-  /** A string without its characters, and its place in a set. */
+  /** Estimated heap overhead of a string and its set entry, excluding its characters. */
   private static final int VIP_OVERHEAD_BYTES = 96;
 
-  /** The fields of a document that list virtual addresses, with commas. */
+  /** The document fields that contain comma-separated virtual addresses (VIPs). */
   enum VipField {
     PLAIN("vipAddress"),
     SECURE("secureVipAddress");
@@ -54,21 +55,22 @@ final class Applications {
       this.name = name;
     }
 
-    /** Returns the addresses of a document, in lower case. */
+    /** Returns the document's VIPs in lowercase. */
     private Stream<String> in(JsonObject document) {
       String addresses = FoldedNames.fold(document.getString(name, ""));
       return Stream.of(addresses.split(",")).map(String::strip);
     }
   }
 
-  /** A virtual address, in lower case. */
+  /** A lowercase virtual address. */
   private record Vip(VipField field, String address) {
     boolean isIn(JsonObject document) {
       return field.in(document).anyMatch(address::equals);
     }
   }
 
-  // The keys of the caches. An application goes by its first service, and a null VIP means all.
+  // Cache keys. An application is identified by its first service, and a null VIP means all
+  // instances.
 
   private record ListKey(Format format, String user, @Nullable Vip vip) {}
 
@@ -93,9 +95,9 @@ final class Applications {
     return vips.stream().mapToLong(vip -> VIP_OVERHEAD_BYTES + 2L * vip.length()).sum();
   }
 
-  // Lists. All requests of a user for one state of the catalogue share a reply.
+  // Lists. All of a user's requests for the same catalog state share one response.
 
-  /** Returns the whole list. */
+  /** Returns the full list. */
   Future<HttpReply> all(DialectLoop loop, ListRequest request) {
     Reading reading = request.reading();
     ListKey key = new ListKey(request.format(), reading.userName(), null);
@@ -112,7 +114,7 @@ final class Applications {
     return listReply(request, FULL_LIST_VERSION, encoded);
   }
 
-  /** Returns the instances that have a virtual address, in any case. The list may be empty. */
+  /** Returns the instances that have the VIP, ignoring case. The list may be empty. */
   Future<HttpReply> withVip(DialectLoop loop, ListRequest request, VipField field, String address) {
     Reading reading = request.reading();
     Vip vip = new Vip(field, FoldedNames.fold(address));
@@ -144,7 +146,8 @@ final class Applications {
     return request.format().listReply(version, counts.toHashCode(), encoded);
   }
 
-  // Single applications and instances. Each returns null if the caller sees no such thing.
+  // Single applications and instances. Each method returns null if there is no match that the
+  // caller may see.
 
   @Nullable HttpReply application(ListRequest request, String app) {
     List<Service> services = names.named(request.reading().view(), namespace, app);
@@ -165,7 +168,8 @@ final class Applications {
 
   private @Nullable HttpReply instanceAmong(
       ListRequest request, List<Service> services, String id) {
-    // An Eureka instance is stored under its escaped id, and any other is listed with its own.
+    // A Eureka instance is stored under its escaped ID, whereas other instances are listed under
+    // their stored ID.
     List<String> storedIds = List.of(RegistryAccess.segment(id), id);
     for (Service service : services) {
       for (String storedId : storedIds) {
@@ -182,7 +186,7 @@ final class Applications {
     return null;
   }
 
-  // The services of an application.
+  // The services that make up an application.
 
   private Collection<List<Service>> applicationsIn(Reading reading) {
     return names.in(reading.view(), namespace).values();

@@ -20,39 +20,44 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the catalogue up to date with the lists of the Eureka servers, once.
+ * One pass that reconciles the catalog with the Eureka servers' lists.
  *
  * <pre>
- *   the servers list an instance that is       it is
- *   not here, or here with an older document   copied
- *   a peer's, and in another state there       copied, if the servers agree on that state
- *   a peer's, and the same                     renewed
- *   registered here, by any protocol           left alone
- *   gone, and was registered here              left alone, until the server must have evicted it
+ *   an instance that the servers list is       action
+ *   absent here, or has an older document      copy it
+ *   owned by a peer, in a different state      copy it, if the servers agree on that state
+ *   owned by a peer, in the same state         renew its lease
+ *   registered here, through any API           none
+ *   registered here, but since removed         none, until the server must have evicted it
  * </pre>
  *
- * <p>A server caches its lists for 30 s, so a list may have an instance that was cancelled since.
- * It does not cache single instances, and so each is fetched singly before it is written. One whose
- * name fits no path is taken from the list, once that is newer than its last change here.
+ * <p>A server caches its lists for 30 s, so a list may contain an instance that has since been
+ * canceled. Single-instance lookups are not cached, so each instance is fetched individually before
+ * it is written. An instance whose name cannot be used in a URL path is taken from the list
+ * instead, once the list is newer than the instance's last change here.
  *
- * <p>A server that has restarted may have an empty list. So an instance is removed only if a delta
- * says that it was deleted, and otherwise expires. Confined to its loop.
+ * <p>A restarted server may return an empty list. An instance is therefore removed only if a delta
+ * reports it as deleted; otherwise its lease expires. Confined to its event loop.
  */
 final class CopyRound {
 
-  /** A copy must outlast the restart of an Eureka server, which then takes it back. */
+  /**
+   * A copied instance must outlive a restart of the Eureka server, which then syncs it back from
+   * Mooring.
+   */
   private static final long MIN_TTL_SECONDS = TimeUnit.MINUTES.toSeconds(5);
 
   private static final long WRITE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
   private static final int CONCURRENT_INSTANCES = 32;
 
-  /** What a server has answered. */
+  /** The full list and delta that one server returned. */
   record Answer(PeerClient server, List<Entry> list, List<Entry> delta) {}
 
   /**
-   * The newest entry of an instance.
+   * The newest entry for an instance across all servers.
    *
-   * @param disputed whether another server has it in another state
+   * @param disputed whether another server lists the instance with the same timestamp but a
+   *     different state
    */
   private record Candidate(PeerClient server, Entry entry, boolean disputed) {
 
@@ -78,7 +83,7 @@ final class CopyRound {
     this.stale = new StaleEntries(registry, instances.namespace());
   }
 
-  /** Completes when all instances have been tried, and fails if a repetition could copy more. */
+  /** Completes when all instances have been processed. Fails if a retry could copy more. */
   Future<?> run(List<Answer> answers) {
     Iterator<Candidate> remaining = candidatesOf(answers).iterator();
     List<Future<Void>> workers = new ArrayList<>();
@@ -111,7 +116,7 @@ final class CopyRound {
     return byName.values();
   }
 
-  /** Takes one candidate after the other, until none is left or one fails. */
+  /** Processes candidates one at a time, until none remain or one fails. */
   private void work(Iterator<Candidate> remaining, Promise<Void> done) {
     if (!remaining.hasNext()) {
       done.complete();
@@ -122,7 +127,7 @@ final class CopyRound {
         .compose(this::reconcile)
         .recover(cause -> skipIfRefused(next.entry, cause))
         .onFailure(done::fail)
-        .onSuccess(ended -> loop.timer(0, () -> work(remaining, done))); // keeps the stack flat
+        .onSuccess(ended -> loop.timer(0, () -> work(remaining, done))); // avoids deep recursion
   }
 
   private Future<Void> skipIfRefused(Entry entry, Throwable cause) {
@@ -194,7 +199,10 @@ final class CopyRound {
                     : Future.succeededFuture());
   }
 
-  /** Returns nothing if the server no longer has the instance as one of its own. */
+  /**
+   * Returns the server's current document, or empty if the server no longer has the instance or
+   * received it from Mooring.
+   */
   private static Future<Optional<Registration>> currentDocument(Candidate candidate) {
     Entry entry = candidate.entry;
     if (entry.document() != null) {

@@ -8,52 +8,68 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Decides whether a delta covers all that its client lacks (G4). A client does not say how old its
- * copy is, so the member tells it to fetch the whole list in each of these cases:
+ * Decides whether a delta contains every change that its client is missing (G4). Clients do not say
+ * how old their copy is, so the member tells a client to fetch the full list in any of these cases:
  *
  * <ul>
- *   <li>The history does not reach back over the whole window, as after a start.
- *   <li>The member has not answered the client's address lately. The client has been away, or comes
- *       from another member, which may have been cut off or have hung.
- *   <li>The clients of a long outage may be on their way back. This covers those that share an
- *       address, as behind a balancer, where one hides the absence of another.
- *   <li>It is the address's turn, once in ten minutes. This bounds what remains.
+ *   <li>The history does not cover the whole delta window, for example after startup.
+ *   <li>This member has not responded to the client's address recently. The client has been
+ *       offline, or has switched from another member, which may have been partitioned or
+ *       unresponsive.
+ *   <li>Clients may still be returning from a long outage. This covers clients that share an
+ *       address, for example behind a load balancer, where one client's requests hide another's
+ *       absence.
+ *   <li>The address's periodic resync is due, once every ten minutes. This bounds any remaining
+ *       staleness.
  * </ul>
  *
- * <p>Shared by all loops.
+ * <p>Shared by all event loops.
  */
 final class DeltaCoverage {
 
-  /** With the back-off that it causes, a longer outage can make a client miss a whole window. */
+  /**
+   * Together with the backoff that it causes, an outage longer than this can make a client miss a
+   * whole delta window.
+   */
   static final long LONG_OUTAGE_NS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Less than the window, since the last answer may have been lost, or this member have lagged. */
+  /**
+   * How long an address may go without a response before it needs a resync. Shorter than the delta
+   * window, because the last response may have been lost, or this member may have been lagging.
+   */
   private static final long MAX_ABSENCE_MS = TimeUnit.MINUTES.toMillis(2);
 
-  /** The default interval of Eureka's clients. */
+  /** The default fetch interval of Eureka clients. */
   private static final long FETCH_MS = TimeUnit.SECONDS.toMillis(30);
 
-  /** A whole fetch may fail, and other clients at the address may return a little later. */
+  /**
+   * How long a resync is requested after an absence or outage. A full fetch may fail, and other
+   * clients at the same address may return slightly later.
+   */
   private static final long RESYNC_MS = 3 * FETCH_MS;
 
   private static final int FETCHES_PER_TURN = 20;
 
-  /** About 4 MiB. A further address counts as absent. */
+  /**
+   * Maximum number of tracked addresses, which take about 4 MiB. Untracked addresses count as
+   * absent.
+   */
   static final int MAX_ADDRESSES = 32_768;
 
   /**
-   * The newest changes that the history may lack.
+   * The most recent point at which the history may be missing changes.
    *
-   * @param revision the history has every change after it
-   * @param noticedMs when that was first seen; the missing changes are older
+   * @param revision the history contains every change after this revision
+   * @param noticedMs when the gap was first observed; the missing changes are older
    */
   private record Gap(long revision, long noticedMs) {}
 
   /**
    * The clients at one address.
    *
-   * @param answeredMs when one of them last got a list or a delta that was up to date
-   * @param resyncUntilMs before this time, one of them may still have a copy that is too old
+   * @param answeredMs when one of them last received an up-to-date list or delta
+   * @param resyncUntilMs until this time, one of them may still have a copy that is too old for a
+   *     delta
    */
   private record Clients(long answeredMs, long resyncUntilMs) {
 
@@ -67,10 +83,10 @@ final class DeltaCoverage {
   private volatile long nextSweepMs;
 
   /**
-   * Returns what the delta for a client's address tells it to do.
+   * Returns what the delta should tell a client at this address to do.
    *
-   * @param sinceOutageNs for how long the clients of all {@link #LONG_OUTAGE_NS long} outages have
-   *     been due back
+   * @param sinceOutageNs the time since the clients of all {@link #LONG_OUTAGE_NS long} outages
+   *     were expected back
    */
   Advice adviceFor(String address, History history, long sinceOutageNs, long nowMs) {
     Clients clients = byAddress.get(address);
@@ -83,12 +99,12 @@ final class DeltaCoverage {
     return Advice.RESYNC;
   }
 
-  /** Records that an address has got the whole list, from a member that has a leader. */
+  /** Records that the address received the full list while this member had a leader. */
   void listAnswered(String address, long nowMs) {
     answered(address, new Clients(nowMs, 0));
   }
 
-  /** Records that an address has got a delta, from a member that has a leader. */
+  /** Records that the address received a delta while this member had a leader. */
   void deltaAnswered(String address, long nowMs) {
     answered(address, new Clients(nowMs, nowMs + RESYNC_MS));
   }
@@ -108,7 +124,10 @@ final class DeltaCoverage {
     }
   }
 
-  /** Returns a time since which a history has every change. An early call makes it more exact. */
+  /**
+   * Returns a time since which the history contains every change. Calling this soon after a gap
+   * occurs makes later results more precise.
+   */
   long completeSinceMs(History history, long nowMs) {
     long revision = history.completeAfter();
     Gap gap =
@@ -121,7 +140,10 @@ final class DeltaCoverage {
     return Math.min(gap.noticedMs, history.get(firstAfterGap).unixMs());
   }
 
-  /** The turns of different addresses are spread over the ten minutes. */
+  /**
+   * Returns whether the address's periodic resync is due. Addresses are spread across the
+   * ten-minute period.
+   */
   static boolean isResyncTurn(String address, long nowMs) {
     return Math.floorMod(nowMs / FETCH_MS + address.hashCode(), FETCHES_PER_TURN) == 0;
   }

@@ -28,13 +28,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@code apps/delta}: each instance that has changed in the last three minutes, once, in
- * its latest state. Shared by all loops.
+ * Builds the response to {@code apps/delta}, which lists the latest state of each instance that
+ * changed in the last three minutes. Shared by all event loops.
  *
- * <p>A delta has no cursor, and its hash code only counts statuses: a client that has missed a
- * replaced instance would keep the dead address for good. So whenever {@link DeltaCoverage} doubts
- * that a delta is enough for a client, the delta has a code that no list can have. The client then
- * fetches the whole list.
+ * <p>Eureka's deltas have no cursor, and their hash code only counts statuses, so a client that
+ * missed one instance replacing another would keep the dead address indefinitely. Whenever {@link
+ * DeltaCoverage} cannot be sure that a delta is sufficient for a client, the delta therefore
+ * carries a hash code that no list can have, which makes the client fetch the full list.
  */
 final class Deltas {
 
@@ -43,18 +43,18 @@ final class Deltas {
 
   private static final String RESYNC_CODE = "RESYNC";
 
-  /** The window's start moves in steps, so that its encoding lasts. */
+  /** The window's start advances in steps of this length, so that cached encodings stay valid. */
   private static final long STEP_MS = TimeUnit.SECONDS.toMillis(10);
 
-  /** What the hash code of a delta makes its client do. */
+  /** What a delta's hash code tells the client to do. */
   enum Advice {
-    /** Compare the counts, and fetch the whole list only if they differ. */
+    /** Compare the status counts, and fetch the full list only if they differ. */
     COMPARE,
-    /** Fetch the whole list. */
+    /** Fetch the full list. */
     RESYNC
   }
 
-  // The keys and versions of the caches.
+  // Cache keys and versions.
 
   private record ReplyKey(Format format, Advice advice, String user) {}
 
@@ -63,11 +63,12 @@ final class Deltas {
   private record ApplicationKey(Format format, String app) {}
 
   /**
-   * Identifies the changes of an application: the window only gains newer ones and loses older.
+   * Identifies an application's changes within the window. The newest change and the count are
+   * sufficient, because the window only gains newer changes and drops older ones.
    *
-   * @param newestNumber that of the newest change in the history
-   * @param permissions null if the caller sees all of them and all instances, like any other such
-   *     caller
+   * @param newestNumber the history position of the newest change
+   * @param permissions null if the caller may see all the changes and instances, so that all such
+   *     callers share an encoding
    */
   private record ApplicationVersion(
       long newestNumber, int changeCount, @Nullable Permissions permissions) {}
@@ -83,7 +84,10 @@ final class Deltas {
     this.applications = new Encodings<>(budget, EncodedApplication::sizeBytes);
   }
 
-  /** Returns the delta, on a loop. All requests of a user for one view and window share it. */
+  /**
+   * Returns the delta. Must be called on {@code loop}. All of a user's requests for the same view
+   * and window share one response.
+   */
   Future<HttpReply> delta(DialectLoop loop, ListRequest request, Advice advice, long nowMs) {
     long windowStartMs = (nowMs - WINDOW_MS) / STEP_MS * STEP_MS;
     Reading reading = request.reading();
@@ -109,7 +113,8 @@ final class Deltas {
           case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();
           case RESYNC -> RESYNC_CODE;
         };
-    // Python's client skips a delta with the version and the code of the last one.
+    // Use the revision as the version, because the Python client skips a delta whose version and
+    // hash code match the previous one's.
     return request.format().listReply(reading.view().revision(), hashCode, encoded);
   }
 
@@ -172,13 +177,13 @@ final class Deltas {
     }
   }
 
-  /** The changes of one application within the window. */
+  /** One application's changes within the window. */
   private static final class Changes {
 
-    /** Those that the caller sees. */
+    /** The changes that the caller may see. */
     final List<Change> newestFirst = new ArrayList<>();
 
-    /** Also those that the caller does not see, in the same order. */
+    /** All changes, including those hidden from the caller, newest first. */
     final List<Change> all = new ArrayList<>();
 
     long newestNumber;
@@ -194,8 +199,9 @@ final class Deltas {
     }
 
     /**
-     * Returns each instance once. Those that left come first: JavaScript's client tells instances
-     * apart by their addresses, and would otherwise remove a successor at the same one.
+     * Returns the latest state of each instance, with deletions first. The JavaScript client
+     * identifies instances by address, so it would otherwise remove a replacement at the same
+     * address.
      */
     List<Entry> latestStates() {
       Set<String> ids = new HashSet<>();

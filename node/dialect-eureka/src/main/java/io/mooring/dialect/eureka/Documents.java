@@ -12,20 +12,27 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Writes an instance of any protocol as Eureka's server does. No field may be added: Spring drops a
- * whole list for one that it does not know. Any thread.
+ * Converts an instance from any API to the document that a Eureka server would return. Do not add
+ * fields: Spring discards the whole list if it contains an unknown one. Thread-safe.
  */
 final class Documents {
 
   private static final int HTTPS_PORT = 443;
 
-  /** What Java's client sends for no {@code sid}, and Eureka's server leaves out. */
+  /**
+   * Placeholders that the Java client sends for a missing {@code sid}. Eureka servers omit them.
+   */
   private static final Set<String> ABSENT_SIDS = Set.of("na", "unknown");
 
-  /** What a delta says has happened to an instance. Any other reply says {@link #ADDED}. */
+  /**
+   * What happened to an instance, as reported in a delta. All other responses use {@link #ADDED}.
+   */
   enum ActionType {
     ADDED,
-    /** JavaScript's client ignores {@link #ADDED} for an instance that it has. */
+    /**
+     * Needed because the JavaScript client ignores {@link #ADDED} for an instance that it already
+     * knows.
+     */
     MODIFIED,
     DELETED;
 
@@ -43,7 +50,7 @@ final class Documents {
     return service.name().toUpperCase(Locale.ROOT);
   }
 
-  /** Returns the id by which Eureka's clients know a document. */
+  /** Returns the ID by which Eureka clients identify the document's instance. */
   static String idOf(JsonObject document) {
     if (document.containsKey("instanceId")) {
       return document.getString("instanceId");
@@ -52,8 +59,9 @@ final class Documents {
   }
 
   /**
-   * Returns the override that a document shows. A drain through another door shows as one, too: an
-   * Eureka server would keep {@code OUT_OF_SERVICE} without an override for good.
+   * Returns the status override to report. A drain made through another API is reported as an
+   * override too, because a Eureka server never clears an {@code OUT_OF_SERVICE} status that has no
+   * override.
    */
   static InstanceStatus overrideOf(Instance instance) {
     InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
@@ -64,14 +72,15 @@ final class Documents {
     return details == null ? InstanceStatus.NO_OVERRIDE : details.override();
   }
 
-  /** Returns the {@code lastDirtyTimestamp} that a document shows. */
+  /** Returns the {@code lastDirtyTimestamp} to report. */
   static long dirtyMsOf(Instance instance) {
     InstanceDetails.Summary details = InstanceDetails.Summary.of(instance);
-    // A peer takes a document only if its timestamp has not fallen, and revisions only grow.
+    // Instances from other APIs use their revision: a peer accepts a document only if its timestamp
+    // has not decreased, and revisions never do.
     return details == null ? instance.modRevision() : details.dirtyMs();
   }
 
-  /** Returns a new document, which the caller may change. */
+  /** Returns a new document, which the caller may modify. */
   static JsonObject of(Named named) {
     return of(named, ActionType.ADDED);
   }
@@ -91,7 +100,7 @@ final class Documents {
     document
         .getJsonObject("leaseInfo")
         .put("registrationTimestamp", registeredMs)
-        .put("lastRenewalTimestamp", registeredMs) // heartbeats write nothing
+        .put("lastRenewalTimestamp", registeredMs) // heartbeats do not write to the store
         .put("evictionTimestamp", 0)
         .put("serviceUpTimestamp", registeredMs);
     return document
@@ -103,7 +112,10 @@ final class Documents {
         .put("actionType", action.name());
   }
 
-  /** Checks the fields again, since a value written by hand must not break every client's list. */
+  /**
+   * Revalidates the stored fields, because a hand-edited value must not break the list for every
+   * client.
+   */
   private static JsonObject registeredFields(Named named, InstanceDetails details) {
     try {
       JsonObject fields = Registration.parse(details.fields()).fields();
@@ -116,7 +128,7 @@ final class Documents {
     }
   }
 
-  /** Describes an instance by the fields that all protocols have. */
+  /** Builds the document's fields from those that instances have in every API. */
   private static JsonObject derivedFields(Named named) {
     Instance instance = named.instance();
     Endpoint web = instance.webEndpoint();

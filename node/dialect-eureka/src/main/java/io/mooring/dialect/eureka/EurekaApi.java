@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Eureka's HTTP API on one client loop: its paths, its login and its deadline. */
+/** The Eureka API on one client event loop: its routes, authentication and request timeout. */
 final class EurekaApi implements WebApi {
 
-  /** A call that hangs makes Java's client double its interval, so a refusal comes early. */
+  /** Kept short, because a request that hangs makes the Java client double its interval. */
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(4);
 
   private static final String BASE = "/eureka/";
@@ -36,8 +36,9 @@ final class EurekaApi implements WebApi {
   }
 
   /**
-   * Both bases mean the same. Clients append {@code /apps/} to a base with or without its slash, so
-   * further slashes at either end do not count.
+   * Normalizes the path. {@code /eureka/v2/} is equivalent to {@code /eureka/}. Clients append
+   * {@code /apps/} to a base URL that may already end with a slash, so extra slashes after the base
+   * and at the end are ignored.
    */
   @Override
   public String routedPath(String rawPath) {
@@ -55,7 +56,10 @@ final class EurekaApi implements WebApi {
     return BASE + rawPath.substring(start, end);
   }
 
-  /** Eureka has no users. Its clients send those of their URL with every request. */
+  /**
+   * Extracts HTTP Basic credentials. Eureka has no users of its own, but its clients send the
+   * credentials from their URL with every request.
+   */
   @Override
   public Login login(HttpServerRequest request) {
     return Login.basic(request.getHeader(HttpHeaders.AUTHORIZATION));

@@ -10,10 +10,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Serves Eureka's clients, and is a peer of Eureka's servers. */
+/**
+ * Entry point of the Eureka API, which serves Eureka clients and acts as a replication peer for
+ * Eureka servers.
+ */
 public final class EurekaDialect implements Dialect {
 
-  /** Changes that follow each other faster go to a peer in one batch. */
+  /** Changes within this interval are replicated to a peer in one batch. */
   private static final long GATHER_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   @Override
@@ -54,7 +57,8 @@ public final class EurekaDialect implements Dialect {
       }
       if (loop.isFirst() && !peers.isEmpty()) {
         peers.forEach(address -> replicate(registry, loop, namespace, address));
-        // Clients of its own, so that no batch waits for a connection while a copy is made.
+        // The copier gets its own HTTP clients, so that replication batches never wait for a
+        // connection during a copy.
         List<PeerClient> servers =
             peers.stream().map(address -> new PeerClient(loop, address)).toList();
         new PeerCopier(registry, loop, servers, instances, refusals, firstCopy).open();

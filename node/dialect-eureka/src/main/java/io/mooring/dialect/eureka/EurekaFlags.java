@@ -3,7 +3,7 @@ package io.mooring.dialect.eureka;
 import io.mooring.dialect.Flags;
 import java.util.List;
 
-/** The flags of Eureka's protocol. */
+/** Command-line flags of the Eureka API. */
 public final class EurekaFlags extends Flags {
 
   static final String NAME = "eureka";

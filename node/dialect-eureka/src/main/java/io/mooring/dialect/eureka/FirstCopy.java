@@ -4,19 +4,20 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.dialect.RegistryAccess;
 
 /**
- * How far a member is with its first copy of the peers' instances, and whether it may serve lists
- * yet. A client replaces its whole copy with a list, and so does an Eureka server that starts.
+ * Tracks a member's initial sync from its Eureka peers, which determines whether it may serve lists
+ * yet. An incomplete list is harmful, because clients and starting Eureka servers replace their
+ * entire copy with it.
  *
- * <p>That server may be the one from which the member is trying to copy. So a member that has
- * instances does not wait for servers that are away, nor for a leader (G5). Any thread.
+ * <p>A starting server may be the very one that this member is trying to sync from. A member that
+ * has instances therefore does not wait for unreachable servers, or for a leader (G5). Thread-safe.
  */
 final class FirstCopy {
 
   enum State {
     UNDER_WAY,
-    /** No server has answered, or the writes keep failing. The member goes on trying. */
+    /** No server has responded, or the writes keep failing. The member continues to retry. */
     FAILED,
-    /** Also the state of a member without peers. */
+    /** The sync has completed, or the member has no peers. */
     DONE
   }
 
@@ -32,7 +33,7 @@ final class FirstCopy {
     return state;
   }
 
-  /** Enters a state, unless the copy is done. Only the {@link PeerCopier} calls it. */
+  /** Changes the state, unless the sync is already done. Called only by {@link PeerCopier}. */
   void enter(State next) {
     if (state != State.DONE) {
       state = next;

@@ -12,12 +12,15 @@ import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
- * The form in which a request wants its reply, and the three kinds of reply in that form: a list of
- * applications, one application, and one instance. Any thread.
+ * The syntax and compression of a response. Encodes the three kinds of response: a list of
+ * applications, one application, and one instance. Thread-safe.
  */
 record Format(Syntax syntax, Coding coding) {
 
-  /** Far above the 32 KiB that deflate looks back, so that a new segment costs little. */
+  /**
+   * Much larger than deflate's 32 KiB window, so that starting a new segment costs little
+   * compression.
+   */
   private static final int SEGMENT_CHARS = 256 << 10;
 
   enum Syntax {
@@ -31,16 +34,16 @@ record Format(Syntax syntax, Coding coding) {
     }
   }
 
-  /** The content coding of HTTP. */
+  /** The HTTP content encoding. */
   enum Coding {
     IDENTITY,
     GZIP
   }
 
-  /** An application in some format, and the statuses of its instances. Frozen. */
+  /** An encoded application, with the status counts of its instances. Must not be modified. */
   record EncodedApplication(List<BodySegment> segments, StatusCounts counts) {
 
-    /** The objects around the bytes of a segment. */
+    /** Estimated heap overhead of a segment, excluding its bytes. */
     private static final int SEGMENT_OVERHEAD_BYTES = 256;
 
     long sizeBytes() {
@@ -48,24 +51,29 @@ record Format(Syntax syntax, Coding coding) {
     }
   }
 
-  /** Returns the uncompressed format. As in Eureka it is XML, unless the request asks for JSON. */
+  /**
+   * Returns the uncompressed format for a request. As in Eureka, it is XML unless the request
+   * accepts JSON.
+   */
   static Format of(Exchange request) {
     boolean acceptsJson = request.header("Accept").toLowerCase(Locale.ROOT).contains("json");
     return new Format(acceptsJson ? Syntax.JSON : Syntax.XML, Coding.IDENTITY);
   }
 
-  /** Returns the format of the whole list or the delta, the only replies that Eureka compresses. */
+  /**
+   * Returns the format for the full list or the delta, the only responses that Eureka compresses.
+   */
   static Format ofList(Exchange request) {
     boolean acceptsGzip = request.header("Accept-Encoding").contains("gzip");
     return new Format(of(request).syntax, acceptsGzip ? Coding.GZIP : Coding.IDENTITY);
   }
 
   /**
-   * Encodes an application, for {@link #listReply} or {@link #applicationReply}. It holds one
-   * document and the text of one segment at a time, however large the application is.
+   * Encodes an application for {@link #listReply} or {@link #applicationReply}. Holds only one
+   * document and one segment's text at a time, regardless of the application's size.
    *
-   * @param instances at least one
-   * @param encoded gets each segment when it is complete; what it throws ends the encoding
+   * @param instances must not be empty
+   * @param encoded called with each completed segment; may throw to abort the encoding
    */
   EncodedApplication application(
       String name, Iterator<JsonObject> instances, Consumer<BodySegment> encoded) {
@@ -102,10 +110,10 @@ record Format(Syntax syntax, Coding coding) {
   }
 
   /**
-   * Returns a list of applications. It shares their bytes, and copies none.
+   * Returns a list response that shares the applications' encoded bytes without copying them.
    *
-   * @param version its {@code versions__delta}
-   * @param hashCode its {@code apps__hashcode}
+   * @param version the list's {@code versions__delta}
+   * @param hashCode the list's {@code apps__hashcode}
    */
   HttpReply listReply(long version, String hashCode, List<EncodedApplication> applications) {
     List<BodySegment> segments =

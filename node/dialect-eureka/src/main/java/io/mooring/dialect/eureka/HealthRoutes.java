@@ -9,10 +9,12 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 
 /**
- * What balancers, compose files and init containers ask of an Eureka server's port. A member is up
- * while it knows a leader, has loaded its catalogue and is not making its {@link FirstCopy}: its
- * lists are current then, and it takes heartbeats. It does not wait for peers that are away, since
- * these may wait for it. No login is needed. Confined to one client loop.
+ * The health endpoints that load balancers, Compose files and init containers probe on a Eureka
+ * server's port. They require no credentials.
+ *
+ * <p>A member is up if it has a leader, has loaded its catalog, and its {@link FirstCopy} is not in
+ * progress. Its lists are then current, and it accepts heartbeats. It does not wait for unreachable
+ * peers, because they may be waiting for it. Confined to one client event loop.
  */
 final class HealthRoutes {
 

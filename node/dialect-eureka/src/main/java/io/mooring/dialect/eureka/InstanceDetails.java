@@ -10,24 +10,26 @@ import io.vertx.core.json.JsonObject;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the value of an Eureka instance stores in {@code details}, beside the common fields:
+ * The Eureka-specific fields stored under {@code details} in an instance's value:
  *
  * <pre>
  *   {"fields": {…}, "own": "UP", "dirty": 17, "since": 16, "override": "DOWN", "peer": true,
  *    "unconfirmed": true}
  * </pre>
  *
- * <p>Eureka's server stores only the status that results from an override, so an override can
- * outlast its removal. Here the two are stored apart.
+ * <p>A Eureka server stores only the effective status, so an override can linger after it is
+ * removed. Mooring stores the reported status and the override separately.
  *
- * @param fields those of its document that only a registration changes, without the metadata
- * @param ownStatus the status that the instance has reported
- * @param override the status that an operator has set, or {@link InstanceStatus#NO_OVERRIDE}
- * @param dirtyMs {@code lastDirtyTimestamp}, by the instance's clock; it orders its documents
- * @param registeredMs when it first registered, by the clock of a member
- * @param sender who sends its heartbeats
- * @param unconfirmed whether it is a peer's instance whose override was set or removed here, and
- *     the peer has not yet shown the same. Until then, the peer's documents leave the override
+ * @param fields the document fields that only a registration can change, excluding the metadata
+ * @param ownStatus the status that the instance reported
+ * @param override the status that an operator set, or {@link InstanceStatus#NO_OVERRIDE}
+ * @param dirtyMs {@code lastDirtyTimestamp} by the instance's clock, which orders the versions of
+ *     its document
+ * @param registeredMs the time of the first registration, by a member's clock
+ * @param sender who sends the instance's heartbeats
+ * @param unconfirmed whether this is a peer's instance whose override was set or removed here, and
+ *     the peer has not yet reported the same override. Until it does, documents from the peer do
+ *     not change the override
  */
 record InstanceDetails(
     JsonObject fields,
@@ -38,7 +40,10 @@ record InstanceDetails(
     Sender sender,
     boolean unconfirmed) {
 
-  /** What a heartbeat needs of the details. The catalogue caches it, so that none parses JSON. */
+  /**
+   * The details that a heartbeat needs. The catalog caches them, so that heartbeats do not parse
+   * JSON.
+   */
   record Summary(
       long dirtyMs,
       int intervalSeconds,
@@ -47,7 +52,7 @@ record InstanceDetails(
       InstanceStatus override,
       boolean unconfirmed) {
 
-    /** Returns null for an instance of another protocol. */
+    /** Returns null unless the instance was registered through the Eureka API. */
     static @Nullable Summary of(@Nullable Instance instance) {
       if (instance == null || !instance.origin().via().equals(EurekaFlags.NAME)) {
         return null;
@@ -71,7 +76,7 @@ record InstanceDetails(
     }
   }
 
-  /** Returns null for an instance of another protocol. */
+  /** Returns null unless the instance was registered through the Eureka API. */
   static @Nullable InstanceDetails of(@Nullable Instance instance) {
     if (instance == null || !instance.origin().via().equals(EurekaFlags.NAME)) {
       return null;
@@ -79,12 +84,14 @@ record InstanceDetails(
     return parse(instance.origin().details());
   }
 
-  /** Reads the details of an instance that this protocol has registered. */
+  /** Parses the details of a draft that was registered through the Eureka API. */
   static InstanceDetails of(Draft own) {
     return parse(own.details());
   }
 
-  /** Any client with the permission may have written the value, so a wrong field is ignored. */
+  /**
+   * Ignores malformed fields, because any client with write permission may have written the value.
+   */
   private static InstanceDetails parse(JsonObject json) {
     Fields stored = Fields.tolerant(json, Fields.Names.EXACT);
     return new InstanceDetails(
@@ -101,7 +108,10 @@ record InstanceDetails(
     return override != NO_OVERRIDE;
   }
 
-  /** Returns the status that Eureka shows. An override never hides that an instance has failed. */
+  /**
+   * Returns the effective status. An override applies only while the instance reports itself ready,
+   * so it never hides a failure.
+   */
   Status status() {
     if (hasOverride() && ownStatus.isReady()) {
       return override.inCatalogue();
@@ -110,12 +120,12 @@ record InstanceDetails(
   }
 
   /**
-   * Sets the override. As in Eureka, {@code UP} also ends an own {@code STARTING} or {@code DOWN}
-   * until the next registration: that is how some applications report that they are ready.
+   * Sets the override. As in Eureka, {@code UP} also replaces a reported {@code STARTING} or {@code
+   * DOWN} until the next registration, which is how some applications signal readiness.
    */
   InstanceDetails withOverride(InstanceStatus next, Sender caller) {
-    // Eureka ignores a call for the status that shows. A drain is stored all the same, since here
-    // an instance can register itself out of its own OUT_OF_SERVICE.
+    // Eureka ignores an override that equals the effective status. A drain is stored anyway,
+    // because in Mooring an instance can clear its reported OUT_OF_SERVICE by re-registering.
     boolean mayBeIgnored = next != NO_OVERRIDE && next != InstanceStatus.OUT_OF_SERVICE;
     if (mayBeIgnored && next.inCatalogue() == status()) {
       return this;
@@ -125,9 +135,11 @@ record InstanceDetails(
   }
 
   /**
-   * Removes the override. Without one, only an own {@code OUT_OF_SERVICE} changes.
+   * Removes the override. If there is none, this affects only an instance that reported {@code
+   * OUT_OF_SERVICE}.
    *
-   * @param nextOwn replaces the own status until the next registration; {@code UNKNOWN} leaves it
+   * @param nextOwn replaces the reported status until the next registration; {@code UNKNOWN} leaves
+   *     it unchanged
    */
   InstanceDetails withoutOverride(InstanceStatus nextOwn, Sender caller) {
     if (!hasOverride() && ownStatus != InstanceStatus.OUT_OF_SERVICE) {
@@ -144,7 +156,7 @@ record InstanceDetails(
         fields, nextOwn, nextOverride, dirtyMs, registeredMs, sender, peerLacksIt);
   }
 
-  /** Returns the details after the peer has reported an override. */
+  /** Clears {@link #unconfirmed} if the peer has reported the same override. */
   InstanceDetails confirmedBy(InstanceStatus reported) {
     return reported == override ? withStatuses(ownStatus, override, Sender.PEER) : this;
   }
@@ -153,7 +165,7 @@ record InstanceDetails(
     return new InstanceDetails(fields, ownStatus, override, dirtyMs, registeredMs, next, false);
   }
 
-  /** Stores these details in a draft, with the status that follows from them. */
+  /** Writes these details to the draft and sets the effective status. */
   Draft storeIn(Draft draft) {
     JsonObject json = draft.details().clear();
     json.put("fields", fields)

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The statuses of Eureka, in the alphabetical order that {@link StatusCounts} needs. */
+/** Eureka's instance statuses. {@link StatusCounts} relies on their alphabetical order. */
 enum InstanceStatus {
   DOWN(Status.DOWN),
   OUT_OF_SERVICE(Status.DRAINED),
@@ -14,7 +14,7 @@ enum InstanceStatus {
   UNKNOWN(Status.DOWN),
   UP(Status.UP);
 
-  /** The override of an instance that has none, as Eureka writes it. */
+  /** Eureka's value for an instance that has no override. */
   static final InstanceStatus NO_OVERRIDE = UNKNOWN;
 
   private final Status inCatalogue;
@@ -32,7 +32,7 @@ enum InstanceStatus {
     };
   }
 
-  /** Returns the status with a name in any case, or null. */
+  /** Returns the status with the given name, ignoring case, or null if there is none. */
   static @Nullable InstanceStatus named(@Nullable Object text) {
     for (InstanceStatus status : values()) {
       if (text instanceof String name && status.name().equalsIgnoreCase(name)) {
@@ -42,12 +42,12 @@ enum InstanceStatus {
     return null;
   }
 
-  /** Like {@link #named}; any other word is {@link #UNKNOWN}, as in Eureka. */
+  /** Like {@link #named}, but maps anything unrecognized to {@link #UNKNOWN}, as Eureka does. */
   static InstanceStatus orUnknown(@Nullable Object text) {
     return Objects.requireNonNullElse(named(text), UNKNOWN);
   }
 
-  /** Reads the status of a call, or throws an error that names its field. */
+  /** Parses a status from a request, or throws an error that names the field. */
   static InstanceStatus required(String field, @Nullable String text) {
     InstanceStatus status = named(text);
     if (status == null) {
@@ -56,7 +56,7 @@ enum InstanceStatus {
     return status;
   }
 
-  /** Like {@link #required}; an absent one is {@link #UNKNOWN}. */
+  /** Like {@link #required}, but returns {@link #UNKNOWN} if the status is absent. */
   static InstanceStatus optional(String field, @Nullable String text) {
     return text == null || text.isEmpty() ? UNKNOWN : required(field, text);
   }
@@ -65,7 +65,7 @@ enum InstanceStatus {
     return inCatalogue;
   }
 
-  /** Returns whether an instance that reports this status is able to take traffic. */
+  /** Returns whether an instance that reports this status is capable of serving traffic. */
   boolean isReady() {
     return this == UP || this == OUT_OF_SERVICE;
   }

@@ -30,24 +30,25 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Eureka's clients and servers do to an instance, whether by a request or by an item of a
- * {@link PeerBatch}. Each call is safe to repeat. Confined to its loop.
+ * Implements the instance operations of Eureka clients and servers, whether they arrive as a
+ * request or as a {@link PeerBatch} item. Every operation is safe to retry. Confined to its event
+ * loop.
  *
- * <p>An instance belongs to the {@link Sender} that registered it last. A heartbeat of its own
- * takes it over from a peer, which is how a service moves here.
+ * <p>An instance belongs to the {@link Sender} that last registered it. A heartbeat from the
+ * instance itself takes it over from a peer, which is how a service migrates to Mooring.
  *
- * <p>A peer knows best about the overrides of its own instances, so its heartbeats repair one that
- * was lost on the way. The exception is an override that was changed here: that one holds until the
- * peer confirms it, and {@link PeerQueue} sends it there.
+ * <p>A peer is authoritative for the overrides of its own instances, so its heartbeats repair lost
+ * override updates. The exception is an override that was changed here: it takes precedence until
+ * the peer confirms it, and {@link PeerQueue} sends it to the peer.
  */
 final class Instances {
 
-  /** How a call has ended, unless it has failed. */
+  /** The result of an operation that did not fail with an error. */
   enum Outcome {
     DONE(200),
-    /** After a heartbeat, the sender registers again. */
+    /** In response to a heartbeat, this makes the sender re-register. */
     NOT_FOUND(404),
-    /** A peer's document is older than the stored one, which it gets with the reply. */
+    /** The peer's document is older than the stored one, which is returned in the response. */
     OUTDATED(409);
 
     private final int statusCode;
@@ -66,16 +67,16 @@ final class Instances {
   }
 
   /**
-   * What a heartbeat says about the sender's document.
+   * What a heartbeat reports about the sender's version of the document.
    *
-   * @param dirtyMs its {@code lastDirtyTimestamp}; 0 if the heartbeat has none
+   * @param dirtyMs its {@code lastDirtyTimestamp}, or 0 if the heartbeat has none
    * @param status null if the heartbeat has none
-   * @param override the one that a peer has
+   * @param override the override on the peer
    */
   record Heartbeat(
       long dirtyMs, @Nullable InstanceStatus status, InstanceStatus override, Sender sender) {
 
-    /** Reads the parameters of a query, or an item of a batch. */
+    /** Parses query parameters or a batch item. */
     static Heartbeat parse(Fields sent, Sender sender) {
       return new Heartbeat(
           Registration.dirtyMsOf(sent),
@@ -84,18 +85,19 @@ final class Instances {
           sender);
     }
 
-    /** Returns the lease that it renews; 0 if the sender has to register again. */
+    /** Returns the ID of the lease to renew, or 0 if the sender must re-register. */
     private long leaseOf(Instance instance) {
       InstanceDetails.Summary stored = InstanceDetails.Summary.of(instance);
       return stored == null || isNewerThan(stored) ? 0 : instance.leaseId();
     }
 
-    /** Returns whether the sender has a change that was lost on its way here. */
+    /** Returns whether the sender has a change that never reached Mooring. */
     private boolean isNewerThan(InstanceDetails.Summary stored) {
       if (dirtyMs != stored.dirtyMs()) {
         return dirtyMs > stored.dirtyMs();
       }
-      // An override leaves the timestamp as it is, and a peer does not repeat one that was lost.
+      // An override does not change the timestamp, and peers do not resend a lost one, so compare
+      // statuses.
       boolean bothOfPeer = sender == Sender.PEER && stored.sender() == Sender.PEER;
       return bothOfPeer
           && !stored.unconfirmed()
@@ -127,8 +129,8 @@ final class Instances {
   }
 
   /**
-   * Returns the name in lower case, or throws if there can be none. The other methods find the
-   * spelling in which the catalogue has its service.
+   * Returns the instance name with a lowercase service name, or throws if the name is invalid. The
+   * other methods resolve it to the service's spelling in the catalog.
    */
   InstanceName nameOf(String app, String id) {
     ServiceName service = new ServiceName(namespace, FoldedNames.fold(app));
@@ -140,7 +142,10 @@ final class Instances {
     return name;
   }
 
-  /** Returns the document of an instance, unless it is gone or the requester may not read it. */
+  /**
+   * Returns the instance's document, or empty if the instance does not exist or the requester may
+   * not read it.
+   */
   Future<Optional<JsonObject>> document(Requester requester, InstanceName name) {
     return access
         .resolve(requester, name)
@@ -159,12 +164,15 @@ final class Instances {
 
   // Registrations.
 
-  /** Adds or replaces an instance, and starts its lease again. */
+  /** Adds or replaces an instance, and renews its lease. */
   Future<Outcome> register(Requester requester, Registration sent, Sender sender) {
     return register(requester, sent, sender, 0);
   }
 
-  /** Registers an instance whose lease lasts at least some time, whatever its document says. */
+  /**
+   * Registers an instance with a lease TTL of at least {@code minTtlSeconds}, regardless of its
+   * document.
+   */
   Future<Outcome> register(
       Requester requester, Registration sent, Sender sender, long minTtlSeconds) {
     long nowMs = registry.unixMs();
@@ -191,7 +199,7 @@ final class Instances {
     if (own != null) {
       InstanceDetails stored = InstanceDetails.of(own);
       if (stored.dirtyMs() > dirtyMs) {
-        return own.ownLease(sent.ttlSeconds()); // as in Eureka, the newer document stays
+        return own.ownLease(sent.ttlSeconds()); // as in Eureka, the newer document wins
       }
       if (stored.dirtyMs() == dirtyMs
           && sender == Sender.PEER
@@ -214,8 +222,9 @@ final class Instances {
   }
 
   /**
-   * A server returns the document that {@link Peer} has sent when its metadata are changed there.
-   * That document has another lease, and the result of the override as its status.
+   * Handles a document that {@link Peer} sent and that the server echoes back after a metadata
+   * change there. The stored details are kept, because the echo has different lease settings and
+   * shows the effective rather than the reported status.
    */
   private static Draft echoed(InstanceName name, InstanceDetails stored, Registration sent) {
     Registration registered = Registration.parse(stored.fields());
@@ -225,7 +234,10 @@ final class Instances {
         .ownLease(Math.max(registered.ttlSeconds(), sent.ttlSeconds()));
   }
 
-  /** The status in a peer's document is the result of its override. */
+  /**
+   * Infers the instance's reported status. A peer's document contains only the effective status,
+   * with the override applied.
+   */
   private static InstanceStatus ownStatusOf(Registration sent, Sender sender) {
     boolean showsOverride =
         sent.override() != InstanceStatus.NO_OVERRIDE && sent.override() == sent.status();
@@ -235,11 +247,11 @@ final class Instances {
   // Heartbeats.
 
   /**
-   * Renews the lease. It writes nothing, unless the instance has just left its Eureka server, or
-   * that server confirms an override.
+   * Renews the instance's lease. This writes nothing unless the instance has just migrated from its
+   * Eureka server, or that server confirms an override.
    *
-   * <p>A miss is refused like a renewal, so that no answer tells a stranger which instances exist
-   * (G9).
+   * <p>A miss requires the same permission as a renewal, so that responses do not reveal to an
+   * unauthorized caller which instances exist (G9).
    */
   Future<Outcome> heartbeat(Requester requester, InstanceName name, Heartbeat sent) {
     return withStoredName(requester, name, stored -> renew(requester, stored, sent))
@@ -271,18 +283,22 @@ final class Instances {
             });
   }
 
-  /** A copy has a longer lease than its document asks for. */
+  /**
+   * Transfers a peer's instance to its own client. Also resets the TTL, because a copied instance
+   * has a longer lease than its document requests.
+   */
   private static Draft takenOver(Draft own) {
     InstanceDetails details = InstanceDetails.of(own);
     long ttlSeconds = Registration.parse(details.fields()).ttlSeconds();
     return details.withSender(Sender.CLIENT).storeIn(own).ownLease(ttlSeconds);
   }
 
-  // Changes.
+  // Updates.
 
   /**
-   * Removes an instance. A peer cannot remove one that has moved here: its cancel may be a delayed
-   * one of the process that used the Eureka server before, under the same id.
+   * Removes an instance. A peer cannot remove one that has migrated to Mooring, because its
+   * cancellation may be a delayed one for an earlier process with the same ID that still used the
+   * Eureka server.
    */
   Future<Outcome> cancel(Requester requester, InstanceName name, Sender sender) {
     return update(
@@ -321,9 +337,9 @@ final class Instances {
   }
 
   /**
-   * Makes a change that returns an instance to service. Eureka's lists show every drain as an
-   * override, so this first ends those that were made through another door (G1). For an instance of
-   * another protocol, that is all.
+   * Applies a change that returns an instance to service. Eureka lists show every drain as an
+   * override, so this first removes drains made through other APIs (G1). For an instance from
+   * another API, nothing else changes.
    */
   private Future<Outcome> undrainAnd(
       Requester requester, InstanceName name, Supplier<Future<Outcome>> change) {
@@ -360,7 +376,7 @@ final class Instances {
         : Future.failedFuture(Exchange.error(Code.FAILED_PRECONDITION, result.obstacle()));
   }
 
-  /** Adds or replaces entries of the metadata, until the instance's next registration. */
+  /** Adds or replaces metadata entries. They last until the instance's next registration. */
   Future<Outcome> mergeMetadata(
       Requester requester, InstanceName name, Map<String, String> entries) {
     return update(
@@ -373,7 +389,10 @@ final class Instances {
         .compose(outcome -> renewAfter(outcome, requester, name));
   }
 
-  /** In Eureka, a call for the status or the metadata counts as a heartbeat. */
+  /**
+   * Renews the lease after a successful change, because Eureka counts a status or metadata update
+   * as a heartbeat.
+   */
   private Future<Outcome> renewAfter(Outcome change, Requester requester, InstanceName name) {
     if (change != Outcome.DONE) {
       return Future.succeededFuture(change);
@@ -400,7 +419,10 @@ final class Instances {
         requester, name, stored -> access.update(requester, stored, update).map(Outcome::doneIf));
   }
 
-  /** Makes a call for an instance. After a miss this member has caught up, and may know better. */
+  /**
+   * Runs an operation under the instance's stored name. After a miss, this member has caught up and
+   * may resolve the name to a different spelling, in which case the operation is retried.
+   */
   private Future<Outcome> withStoredName(
       Requester requester, InstanceName name, Function<InstanceName, Future<Outcome>> call) {
     return access

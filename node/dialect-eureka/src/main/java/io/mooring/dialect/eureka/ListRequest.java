@@ -9,14 +9,15 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A request for instances, with the state of the catalogue that answers it. Any thread. */
+/** A request for instances, with the catalog reading that serves it. Thread-safe. */
 record ListRequest(Exchange exchange, Reading reading, Format format) {
 
   /**
-   * Encodes an application. The request answers for the memory from the first segment on, so the
-   * lists that are being encoded count against the member's budget like those being sent (G7).
+   * Encodes an application. Each segment is charged to the request as soon as it is complete, so
+   * lists count against the member's memory budget while they are being encoded, not just while
+   * they are being sent (G7).
    *
-   * @param documents at least one
+   * @param documents must not be empty
    */
   EncodedApplication encode(String app, Stream<JsonObject> documents) {
     return format.application(app, documents.iterator(), this::retain);

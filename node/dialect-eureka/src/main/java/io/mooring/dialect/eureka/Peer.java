@@ -14,28 +14,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates the instances of a namespace to one Eureka server, while this member is on duty.
+ * Replicates a namespace's instances to one Eureka server while this member is responsible for the
+ * task.
  *
- * <p><b>Contract.</b> Once the server answers, it comes to have each instance that did not come
- * from a peer, in its latest state, and keeps it for as long as Mooring does. A change is sent at
- * once. A server that was away, or a change that another member did not send, is repaired by the
- * next round; {@link PeerQueue} decides what a batch contains. At most one batch of a term is under
- * way, so the server sees the changes of an instance in their order.
+ * <p><b>Contract.</b> Once the server responds, it eventually has the latest state of every
+ * instance that did not come from a peer, and keeps it as long as Mooring does. Changes are sent
+ * immediately. If the server was unreachable, or another member failed to send a change, the next
+ * round repairs it. {@link PeerQueue} decides what each batch contains. At most one batch per term
+ * is in flight, so the server sees an instance's changes in order.
  *
  * <pre>
- *   state         event                      next state    and
- *   STANDING_BY   start                      IDLE          a new queue
+ *   state         event                      next state    action
+ *   STANDING_BY   start                      IDLE          uses a new queue
  *   IDLE          a change or a tick, with   SENDING       posts a batch
  *                 items in the queue
- *   SENDING       the server answers         IDLE          goes on with the next batch
- *   SENDING       the batch fails            BACKING_OFF   queues its items again, and warns
+ *   SENDING       the server responds        IDLE          continues with the next batch
+ *   SENDING       the batch fails            BACKING_OFF   requeues its items, logs a warning
  *   BACKING_OFF   a tick                     RETRYING      posts a batch; changes only queue up
- *   RETRYING      the server answers         IDLE          logs that, and goes on
- *   RETRYING      the batch fails            BACKING_OFF   queues its items again
- *   any           stop                       STANDING_BY   ignores the batch that is under way
+ *   RETRYING      the server responds        IDLE          logs the recovery, continues
+ *   RETRYING      the batch fails            BACKING_OFF   requeues its items
+ *   any           stop                       STANDING_BY   ignores the batch in flight
  * </pre>
  *
- * <p>Confined to its loop.
+ * <p>Confined to its event loop.
  */
 final class Peer implements LeaderTask.Duty {
 
@@ -43,12 +44,12 @@ final class Peer implements LeaderTask.Duty {
 
   static final long TICK_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** An Eureka server. */
+  /** A Eureka server. */
   interface Server {
-    /** Returns what the log calls it. */
+    /** Returns the server's name for log messages. */
     String name();
 
-    /** Posts the items of a batch, and returns their results. It ends in bounded time. */
+    /** Posts a batch and returns the result of each item. Must complete in bounded time. */
     Future<JsonArray> post(JsonArray items);
   }
 
@@ -67,15 +68,18 @@ final class Peer implements LeaderTask.Duty {
 
   private State state = State.STANDING_BY;
 
-  /** Counts the starts and stops, by which a result of an earlier term is recognized. */
+  /** Incremented on every start and stop, to detect results from an earlier term. */
   private int generation;
 
   private PeerQueue queue;
 
-  /** The view up to which the queue has the changes. */
+  /** The view up to which changes have been queued. */
   private CatalogueView view = CatalogueView.NOT_LOADED;
 
-  /** Creates a peer that stands by. Its owner calls {@link #catalogueChanged} for the cursor. */
+  /**
+   * Creates a peer in standby. The owner must call {@link #catalogueChanged} when the cursor has
+   * new changes.
+   */
   Peer(Namespace namespace, CatalogueCursor cursor, Server server, LongSupplier unixMs) {
     this.namespace = namespace;
     this.cursor = cursor;
@@ -93,7 +97,7 @@ final class Peer implements LeaderTask.Duty {
   public void start() {
     generation++;
     state = State.IDLE;
-    cursor.rewind(); // the member that was on duty before may not have sent everything
+    cursor.rewind(); // the previously responsible member may not have sent everything
     cursor.resume();
   }
 
@@ -106,7 +110,10 @@ final class Peer implements LeaderTask.Duty {
     view = CatalogueView.NOT_LOADED;
   }
 
-  /** It completes at once, since rounds and changes must queue up while a batch is under way. */
+  /**
+   * Completes without waiting for the batch, because rounds and changes must keep queuing while one
+   * is in flight.
+   */
   @Override
   public Future<?> tick() {
     view = cursor.deliver(queue);

@@ -18,20 +18,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a batch that an Eureka server replicates, and answers with one result for each item.
+ * Applies a replication batch from a Eureka server, and returns one result per item.
  *
- * <p>The sender waits only 200 ms by default, so items run side by side; only those of one instance
- * keep their order. It repeats the whole batch after 503, and drops it after any other error. So an
- * item that can never succeed gets a result of its own, and any other failure fails the batch.
+ * <p>The sender waits only 200 ms by default, so items run concurrently, and only those for the
+ * same instance stay in order. The sender retries the whole batch after a 503, and drops it after
+ * any other error. An item that can never succeed therefore gets its own error result, and any
+ * other failure fails the whole batch.
  *
- * <p>Confined to its loop.
+ * <p>Confined to its event loop.
  */
 final class PeerBatch {
 
-  /** Eureka sends at most 250 by default. */
+  /** Eureka sends at most 250 items per batch by default. */
   static final int MAX_ITEMS = 1_000;
 
-  /** What an item does. */
   enum Action {
     REGISTER("Register"),
     HEARTBEAT("Heartbeat"),
@@ -60,11 +60,11 @@ final class PeerBatch {
   }
 
   /**
-   * An item of a batch.
+   * One item of a batch.
    *
-   * @param heartbeat its timestamp and status, which all actions may have
-   * @param status that of a status call
-   * @param registration null unless it registers
+   * @param heartbeat the item's timestamp and status, which any action may include
+   * @param status the status of an override action
+   * @param registration null unless the action is a registration
    */
   record Item(
       Action action,
@@ -74,7 +74,7 @@ final class PeerBatch {
       InstanceStatus status,
       @Nullable Registration registration) {
 
-    /** Reads an item, or throws an {@link EtcdException} with its fault. */
+    /** Parses an item, or throws an {@link EtcdException} that describes the problem. */
     static Item parse(Fields sent) {
       Action action = Action.named(sent.text("action"));
       Registration registration = null;
@@ -105,7 +105,7 @@ final class PeerBatch {
     this.refusals = refusals;
   }
 
-  /** Returns the items of a batch, or throws an {@link EtcdException} if it is none. */
+  /** Returns the items of a batch, or throws an {@link EtcdException} if the batch is malformed. */
   static List<Fields> itemsOf(JsonObject batch) {
     if (!(batch.getValue("replicationList") instanceof JsonArray items)
         || items.size() > MAX_ITEMS
@@ -116,7 +116,7 @@ final class PeerBatch {
     return new Fields(batch, Registration.SYNTAX).objects("replicationList");
   }
 
-  /** Runs a batch, and returns the body of the reply. */
+  /** Applies a batch, and returns the response body. */
   Future<JsonObject> run(Requester requester, JsonObject batch) {
     Map<String, Future<?>> lastOfInstance = new HashMap<>();
     List<Future<JsonObject>> results = new ArrayList<>();

@@ -28,27 +28,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Calls one Eureka server over HTTP. Confined to its loop. */
+/** HTTP client for one Eureka server. Confined to its event loop. */
 final class PeerClient implements Peer.Server {
 
-  /** For connecting, and for a response that makes no progress. */
+  /** Timeout for connecting, and for a response that makes no progress. */
   private static final long IDLE_TIMEOUT_MS = 10_000;
 
   private static final long CALL_TIMEOUT_MS = 2 * IDLE_TIMEOUT_MS;
   private static final long LIST_TIMEOUT_MS = 6 * IDLE_TIMEOUT_MS;
 
   /**
-   * Where a server is.
+   * A server's URL and credentials.
    *
-   * @param url its base, with a closing slash and without a user
-   * @param authorization the value of that header; empty for none
+   * @param url the base URL, with a trailing slash and without credentials
+   * @param authorization the {@code Authorization} header value, or empty if there are no
+   *     credentials
    */
   record Address(String url, String authorization) {
 
     private static final Pattern URL =
         Pattern.compile("(?<scheme>https?://)(?:(?<login>.*)@)?(?<base>.*?)/*");
 
-    /** Reads a URL that {@link EurekaFlags} has accepted. */
+    /** Parses a URL that {@link EurekaFlags} has validated. */
     static Address parse(String text) {
       Matcher parts = URL.matcher(text);
       if (!parts.matches()) {
@@ -62,7 +63,7 @@ final class PeerClient implements Peer.Server {
       return new Address(url, "Basic " + Base64.getEncoder().encodeToString(login));
     }
 
-    /** Leaves the password out. */
+    /** Omits the credentials. */
     @Override
     public String toString() {
       return url;
@@ -73,7 +74,7 @@ final class PeerClient implements Peer.Server {
   private final Address address;
   private final HttpClient http;
 
-  /** After each failure the next address of the host is tried. */
+  /** Counts failures, so that each one rotates to the host's next IP address. */
   private int failures;
 
   PeerClient(DialectLoop loop, Address address) {
@@ -96,7 +97,7 @@ final class PeerClient implements Peer.Server {
         .onFailure(cause -> failures++);
   }
 
-  /** Fetches the whole list or the delta. */
+  /** Fetches the full list or the delta. */
   Future<List<PeerList.Entry>> list(String path, PeerRefusals refusals) {
     return request(HttpMethod.GET, path)
         .compose(
@@ -110,7 +111,10 @@ final class PeerClient implements Peer.Server {
         .onFailure(cause -> failures++);
   }
 
-  /** Fetches the document of an instance, whose names need no escapes except for spaces. */
+  /**
+   * Fetches an instance's document. The application name and ID must not need any escaping, except
+   * for spaces.
+   */
   Future<Optional<JsonObject>> instance(String app, String id) {
     String path = "apps/" + app + "/" + id;
     return request(HttpMethod.GET, path.replace(" ", "%20"))
@@ -123,14 +127,20 @@ final class PeerClient implements Peer.Server {
                     .onFailure(cause -> request.reset()));
   }
 
-  /** Replaces a JSON parser's failure, which quotes the response and would reach the log. */
+  /**
+   * Replaces JSON parse errors, whose messages quote the response and would leak it into the server
+   * log.
+   */
   private static <T> Future<T> withoutBody(Throwable cause) {
     return cause instanceof DecodeException || cause instanceof JsonProcessingException
         ? Future.failedFuture("invalid JSON in the response")
         : Future.failedFuture(cause);
   }
 
-  /** A failed fetch is reset, which Vert.x logs as an error unless the response has a handler. */
+  /**
+   * Sends the request with a no-op exception handler on the response. A failed fetch is reset, and
+   * Vert.x would otherwise log that as an error.
+   */
   private static Future<HttpClientResponse> fetch(HttpClientRequest request) {
     return request.send().map(response -> response.exceptionHandler(reset -> {}));
   }

@@ -16,12 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the lists of the Eureka servers, and starts a {@link CopyRound} with them.
+ * Fetches the Eureka servers' lists and runs a {@link CopyRound} with them.
  *
- * <p>Each member does so when it starts, until its {@link FirstCopy} is done. Then the member on
- * duty goes on every 30 s, because a server sends nothing until it has Mooring's URL, and never
- * sends an old instance that does not renew. Rounds of several members may overlap: they write the
- * same. Confined to its loop.
+ * <p>Every member does this at startup, until its {@link FirstCopy} is done. After that, the member
+ * responsible for the task repeats it every 30 s, because a server replicates nothing until it is
+ * configured with Mooring's URL, and never sends an old instance that does not renew. Rounds on
+ * different members may overlap safely, because they write the same data. Confined to its event
+ * loop.
  */
 final class PeerCopier implements LeaderTask.Duty {
 
@@ -31,7 +32,10 @@ final class PeerCopier implements LeaderTask.Duty {
 
   private static final long ROUND_INTERVAL_MS = TimeUnit.SECONDS.toMillis(30);
 
-  /** After so many rounds with failed writes, as in a full store, the member serves what it has. */
+  /**
+   * After this many rounds with failed writes, for example because the store is full, the member
+   * serves the instances that it has.
+   */
   private static final int MAX_FAILED_ROUNDS = 3;
 
   private final RegistryAccess registry;
@@ -41,7 +45,7 @@ final class PeerCopier implements LeaderTask.Duty {
   private final PeerRefusals refusals;
   private final FirstCopy firstCopy;
 
-  /** The servers whose last list has failed, about which the log has a warning. */
+  /** The servers whose last fetch failed, for which a warning has already been logged. */
   private final Set<PeerClient> away = new HashSet<>();
 
   private int failedRounds;
@@ -63,7 +67,7 @@ final class PeerCopier implements LeaderTask.Duty {
     this.firstCopy = firstCopy;
   }
 
-  /** Begins the first copy, and offers the duty. */
+  /** Starts the initial sync, and registers the periodic task. */
   void open() {
     loop.onStop(() -> stopped = true);
     loop.execute(this::copyUntilDone);
@@ -82,7 +86,10 @@ final class PeerCopier implements LeaderTask.Duty {
     }
   }
 
-  /** A server that is away costs little to ask, but each failed round has fetched whole lists. */
+  /**
+   * Returns the delay before the next attempt. Polling an unreachable server is cheap, but every
+   * round with failed writes fetches full lists, so those back off.
+   */
   private long retryPauseNs() {
     return failedRounds < MAX_FAILED_ROUNDS
         ? TICK_NS
@@ -91,12 +98,15 @@ final class PeerCopier implements LeaderTask.Duty {
 
   @Override
   public Future<?> tick() {
-    // The absolute value, since the clock may have been set back.
+    // Use the absolute value, because the clock may have been set back.
     boolean due = Math.abs(registry.unixMs() - lastRoundMs) >= ROUND_INTERVAL_MS;
     return due && firstCopy.state() == State.DONE ? copy() : Future.succeededFuture();
   }
 
-  /** It first catches up with the leader, since a round compares the lists with this member's. */
+  /**
+   * Runs one round. Catches up with the leader first, because the round compares the lists with
+   * this member's catalog.
+   */
   private Future<?> copy() {
     lastRoundMs = registry.unixMs();
     return registry
@@ -105,7 +115,7 @@ final class PeerCopier implements LeaderTask.Duty {
         .compose(answers -> write(answers).mapEmpty());
   }
 
-  /** Returns the answers of those servers that give one. */
+  /** Fetches from all servers, and returns the results of those that respond. */
   private Future<List<Answer>> fetchAll() {
     List<Future<Answer>> fetches = servers.stream().map(this::fetch).toList();
     return Future.join(fetches)
@@ -120,7 +130,7 @@ final class PeerCopier implements LeaderTask.Duty {
             list ->
                 server
                     .list("apps/delta", refusals)
-                    .otherwise(List.<Entry>of()) // a server may have its deltas turned off
+                    .otherwise(List.<Entry>of()) // deltas may be disabled on the server
                     .map(delta -> new Answer(server, list, delta)))
         .andThen(
             fetched -> {
@@ -141,7 +151,7 @@ final class PeerCopier implements LeaderTask.Duty {
       return Future.succeededFuture();
     }
     if (failedRounds < MAX_FAILED_ROUNDS && !firstCopy.allowsLists(registry)) {
-      firstCopy.enter(State.UNDER_WAY); // the first instance must not open the lists
+      firstCopy.enter(State.UNDER_WAY); // keep lists blocked after the first instance is copied
     }
     return new CopyRound(registry, loop, instances, refusals)
         .run(answers)

@@ -17,15 +17,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole list or the delta of an Eureka server. It is parsed while it arrives, and keeps little
- * of each document, so a large registry neither fills the heap nor holds up the loop.
+ * Parses a Eureka server's full list or delta. It parses the response as it streams in and keeps
+ * only a summary of each document, so a large registry neither fills the heap nor blocks the event
+ * loop.
  */
 final class PeerList {
 
-  /** Servers and their firewalls refuse paths with some other characters, even if encoded. */
+  /**
+   * Matches names that are safe in a URL path. Servers and their firewalls reject some other
+   * characters, even when they are percent-encoded.
+   */
   private static final Pattern FITS_A_PATH = Pattern.compile("[\\w:@-][\\w .:@-]*");
 
-  /** What can change while an instance keeps its {@code lastDirtyTimestamp}. */
+  /** The parts of an instance that can change without a new {@code lastDirtyTimestamp}. */
   record State(Status status, InstanceStatus override, int metadataHash) {
 
     static State of(Registration listed) {
@@ -39,9 +43,9 @@ final class PeerList {
   }
 
   /**
-   * An instance of the list.
+   * One instance in the list.
    *
-   * @param document null if the server can be asked for it
+   * @param document null if the instance can be fetched from the server individually
    */
   record Entry(
       String app,
@@ -61,7 +65,10 @@ final class PeerList {
     this.parser = JsonParser.newParser(body);
   }
 
-  /** Reads a body in JSON. It leaves out the instances that Mooring has sent there, or refuses. */
+  /**
+   * Parses a JSON body. Skips the instances that Mooring itself replicated to the server, and those
+   * that are invalid.
+   */
   static Future<List<Entry>> read(ReadStream<Buffer> body, PeerRefusals refusals) {
     return new PeerList(body, refusals).read();
   }

@@ -24,46 +24,53 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is still to be sent to one Eureka server: the latest change of each instance, and the rest
- * of the current round. Changes go first. An instance that came from a peer is never sent back, but
- * an override that it gets or loses here is.
+ * The pending replication work for one Eureka server: the latest change to each instance, and the
+ * rest of the current round. Changes are sent first. An instance that came from a peer is never
+ * sent back, but an override that is set on it or removed here is.
  *
  * <pre>
- *   an instance                       is sent as
- *   arrives or changes                Register
- *   leaves                            Cancel; also after an expiry, which the server would
- *                                     otherwise count towards its self-preservation
- *   loses or changes its override     DeleteStatusOverride, and then Register
- *   is reached by a round             Heartbeat, and then Register if the server does not know it
- *   is reached by a repairing round   DeleteStatusOverride, and then Register
- *   of a peer has an unconfirmed      StatusUpdate or DeleteStatusOverride; again in a repairing
- *   change of its override            round
+ *   when an instance                  it is sent as
+ *   is added or changed               Register
+ *   is removed                        Cancel; also after an expiry, which the server would
+ *                                     otherwise count toward its self-preservation
+ *   loses or changes its override     DeleteStatusOverride, then Register
+ *   is due in a normal round          Heartbeat, then Register if the server does not know it
+ *   is due in a repair round          DeleteStatusOverride, then Register
+ *   from a peer has an unconfirmed    StatusUpdate or DeleteStatusOverride; resent in a repair
+ *   override change                   round
  * </pre>
  *
- * <p>A round repairs if a change may not have been sent, since a heartbeat would not carry a new
- * status. A Register brings its override only to a server that has none, and never removes one.
+ * <p>A repair round runs whenever a change may not have been sent, because a heartbeat would not
+ * carry a new status. The override is deleted first because a Register sets one only if the server
+ * has none, and never removes one.
  *
- * <p>Confined to the loop of its {@link Peer}.
+ * <p>Confined to the event loop of its {@link Peer}.
  */
 final class PeerQueue implements CatalogueCursor.Follower {
 
-  /** As many as Eureka's servers send. */
+  /** Matches the batch size of Eureka servers. */
   static final int BATCH_ITEMS = 250;
 
-  /** Changes that wait for a server that is away; beyond that, the next round repairs. */
+  /**
+   * Maximum number of changes queued for an unreachable server. Beyond that, changes are dropped
+   * and the next round is a repair round.
+   */
   static final int MAX_CHANGES = 10_000;
 
-  /** The server gets each instance with the default lease, so none is renewed less often. */
+  /**
+   * The longest heartbeat interval. Every instance is sent with the default lease, so none may be
+   * renewed less often than the default.
+   */
   private static final long MAX_INTERVAL_MS =
       TimeUnit.SECONDS.toMillis(Registration.DEFAULT_INTERVAL_SECONDS);
 
   /**
-   * The {@code sid} of the documents that Mooring sends, so that it never copies one back. Eureka
-   * stores that field and has no use for it.
+   * The {@code sid} that marks documents sent by Mooring, so that they are never copied back.
+   * Eureka stores this field but does not use it.
    */
   private static final String SENT_BY_MOORING = "mooring";
 
-  /** An item of a batch, with the instance as it was when the item was queued. */
+  /** A batch item, with the instance's state at the time it was queued. */
   record Item(Action action, Named named) {
 
     JsonObject toJson() {
@@ -76,7 +83,9 @@ final class PeerQueue implements CatalogueCursor.Follower {
               .put("status", status().name())
               .put("action", action.wireName());
       if (action == Action.REGISTER) {
-        document.put("leaseInfo", Registration.defaultLease()); // it fits the rounds
+        document.put(
+            "leaseInfo",
+            Registration.defaultLease()); // matches the interval of the heartbeat rounds
         document.getMap().putIfAbsent("sid", SENT_BY_MOORING);
         json.put("instanceInfo", document);
       }
@@ -107,12 +116,12 @@ final class PeerQueue implements CatalogueCursor.Follower {
     this.namespace = namespace;
   }
 
-  /** Returns whether a document that a server has is one that Mooring has sent. */
+  /** Returns whether a server's document was originally sent by Mooring. */
   static boolean isSentByMooring(JsonObject document) {
     return SENT_BY_MOORING.equals(document.getValue("sid"));
   }
 
-  // What is queued.
+  // Queuing.
 
   @Override
   public void reset(CatalogueView view) {
@@ -135,7 +144,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
     } else if (ofPeer.unconfirmed() && change.after() != null) {
       queue(overrideItem(named, ofPeer));
     } else {
-      // One server's confirmation does not show that this server has the override.
+      // Keep a queued override: one server's confirmation does not mean that this server has it.
       changes.computeIfPresent(
           named.name(), (name, item) -> isFromPeer(item.named.instance()) ? item : null);
     }
@@ -164,7 +173,10 @@ final class PeerQueue implements CatalogueCursor.Follower {
     return overrideEnded ? Action.DELETE_OVERRIDE : Action.REGISTER;
   }
 
-  /** Returns what replaces two items of an instance. An override must still be deleted first. */
+  /**
+   * Merges two items for the same instance. If the older one changes the override, the override
+   * must still be deleted before a Register.
+   */
   private static Item superseded(Item older, Item newer) {
     boolean aboutOverride =
         older.action == Action.DELETE_OVERRIDE || older.action == Action.SET_OVERRIDE;
@@ -175,9 +187,9 @@ final class PeerQueue implements CatalogueCursor.Follower {
   }
 
   /**
-   * Queues the instances whose heartbeats are due, unless the last round has not ended. Each keeps
-   * its own interval, since a server that gets fewer heartbeats than it expects stops expiring any
-   * instance. Rounds follow each other at the shortest interval.
+   * Queues the instances whose heartbeats are due, unless the previous round is still in progress.
+   * Each instance keeps its own interval, because a server that receives fewer heartbeats than it
+   * expects stops expiring instances. Rounds run at the shortest of these intervals.
    */
   void beginRoundIfDue(CatalogueView view, long nowMs) {
     if (!round.isEmpty() || nowMs / roundIntervalMs == lastRoundMs / roundIntervalMs) {
@@ -215,7 +227,10 @@ final class PeerQueue implements CatalogueCursor.Follower {
 
   // Batches.
 
-  /** Removes the next items; each batch must be {@link #answered} or {@link #failed}. */
+  /**
+   * Removes and returns the next batch. The caller must report its result to {@link #answered} or
+   * {@link #failed}.
+   */
   List<Item> takeBatch(CatalogueView view) {
     List<Item> batch = new ArrayList<>();
     Iterator<Item> changed = changes.values().iterator();
@@ -235,7 +250,10 @@ final class PeerQueue implements CatalogueCursor.Follower {
     return batch;
   }
 
-  /** Returns whether a peer has changed the override of its instance since an item was queued. */
+  /**
+   * Returns whether the item is for a peer's instance that has been removed, or whose override has
+   * changed, since the item was queued.
+   */
   private static boolean isObsoleteOverride(Item item, CatalogueView view) {
     InstanceDetails.Summary queued = detailsIfFromPeer(item.named.instance());
     if (queued == null) {
@@ -245,7 +263,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
     return now == null || now.override() != queued.override();
   }
 
-  /** Queues the registrations that follow from the server's results. */
+  /** Queues the follow-up registrations that the server's results require. */
   void answered(List<Item> batch, JsonArray results, CatalogueView view) {
     for (int i = 0; i < Math.min(batch.size(), results.size()); i++) {
       Item item = batch.get(i);
@@ -265,7 +283,7 @@ final class PeerQueue implements CatalogueCursor.Follower {
     return action == Action.DELETE_OVERRIDE || (action == Action.HEARTBEAT && notFound);
   }
 
-  /** Queues the items of a batch again, unless newer changes have replaced them. */
+  /** Requeues the items of a failed batch, unless newer changes supersede them. */
   void failed(List<Item> batch) {
     for (Item item : batch) {
       if (item.action == Action.HEARTBEAT) {
@@ -278,7 +296,9 @@ final class PeerQueue implements CatalogueCursor.Follower {
 
   // Instances.
 
-  /** Returns an instance as it is now; null if it is gone, or has moved to Eureka. */
+  /**
+   * Returns the instance's current state, or null if it no longer exists or now belongs to a peer.
+   */
   private static @Nullable Named current(CatalogueView view, InstanceName name) {
     Service service = view.service(name.service());
     if (service == null) {

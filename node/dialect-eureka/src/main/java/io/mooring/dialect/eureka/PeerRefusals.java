@@ -9,14 +9,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts and logs what is refused of a peer. The peer tells no one, so only this shows why an
- * instance is missing here. Confined to its loop.
+ * Counts and logs the rejected writes of peers. The peer does not report them, so this is the only
+ * indication of why an instance is missing from Mooring. Confined to its event loop.
  */
 final class PeerRefusals {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerRefusals.class);
 
-  /** A peer sends a refused instance again after each heartbeat. It is logged once in a period. */
+  /**
+   * Each instance is logged at most once per period, because a peer resends a rejected instance
+   * after every heartbeat.
+   */
   private static final long PERIOD_NS = TimeUnit.MINUTES.toNanos(10);
 
   private static final int MAX_LINES_IN_PERIOD = 200;
@@ -31,7 +34,7 @@ final class PeerRefusals {
     this.periodStartNs = loop.nowNs();
   }
 
-  /** Records a refusal for an instance, which is named as {@code APP/id}. */
+  /** Records a rejection for an instance, identified as {@code APP/id}. */
   void add(String instance, WireError reason) {
     loop.countPeerRefusal();
     if (loop.nowNs() - periodStartNs >= PERIOD_NS) {

@@ -16,19 +16,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes that read instances. They answer from this member's state, and so need no leader (G5),
- * except for a delta and for 404. Confined to one client loop.
+ * The routes that read instances. They serve this member's local state, and therefore need no
+ * leader (G5), except for deltas and 404 responses. Confined to one client event loop.
  */
 final class ReadRoutes {
 
-  /** What the loops of a member share. */
+  /** State shared by all of a member's event loops. */
   record Shared(
       Applications applications, Deltas deltas, DeltaCoverage coverage, FirstCopy firstCopy) {}
 
-  /** Looks for one application or instance, on a reader thread. */
+  /** Looks up one application or instance. Runs on a reader thread. */
   @FunctionalInterface
   private interface Lookup {
-    /** Returns null if there is none. */
+    /** Returns null if there is no match. */
     @Nullable HttpReply find(ListRequest request);
   }
 
@@ -73,7 +73,7 @@ final class ReadRoutes {
 
   private Future<HttpReply> delta(Exchange exchange) {
     if (registry.hasLostLeader()) {
-      throw EtcdError.NO_LEADER.exception(); // sends the client to its next URL
+      throw EtcdError.NO_LEADER.exception(); // makes the client fail over to its next URL
     }
     String address = exchange.caller();
     return readList(exchange, Format.ofList(exchange)).compose(request -> delta(request, address));
@@ -90,13 +90,13 @@ final class ReadRoutes {
           .onSuccess(sent -> coverage.deltaAnswered(address, nowMs));
     }
     if (advice == Advice.RESYNC) {
-      // The client would replace its copy with a list that may be older.
+      // A resync would make the client replace its copy with a list that may be older.
       throw EtcdError.NO_LEADER.exception();
     }
     return deltas.delta(loop, request, advice, nowMs);
   }
 
-  /** Returns whether this member follows the cluster, as far as it can tell. */
+  /** Returns whether this member is up to date with the cluster, as far as it can tell. */
   private boolean isCurrent() {
     return registry.leaderId() != 0;
   }
@@ -107,7 +107,10 @@ final class ReadRoutes {
         .compose(request -> applications.withVip(loop, request, field, vip));
   }
 
-  /** Encoding a large registry may outlast the deadline, which is meant for a missing leader. */
+  /**
+   * Reads the catalog and then clears the request's deadline. The deadline guards against a missing
+   * leader, and encoding a large registry may take longer.
+   */
   private Future<ListRequest> readList(Exchange exchange, Format format) {
     return read(exchange, format, Consistency.LOCAL)
         .map(
@@ -133,7 +136,10 @@ final class ReadRoutes {
     return lookUp(exchange, request -> applications.instance(request, id));
   }
 
-  /** This member may lag, so it answers 404 only after a linearizable read. */
+  /**
+   * Looks up locally first. This member may be lagging, so it returns 404 only after a linearizable
+   * read.
+   */
   private Future<HttpReply> lookUp(Exchange exchange, Lookup lookup) {
     return lookUp(exchange, lookup, Consistency.LOCAL)
         .compose(
@@ -153,7 +159,7 @@ final class ReadRoutes {
   }
 
   private Future<ListRequest> read(Exchange exchange, Format format, Consistency consistency) {
-    // Before the read, whose view must have all that was copied.
+    // Check before the read, so that the view contains everything that the initial sync copied.
     if (!firstCopy.allowsLists(registry)) {
       throw Exchange.error(
           Code.UNAVAILABLE, "the initial sync from the Eureka servers has not finished");

@@ -8,10 +8,11 @@ import io.mooring.catalogue.control.Ownership;
 import io.mooring.registry.web.HttpReply;
 
 /**
- * The replies to requests that have failed.
+ * Maps errors to Eureka HTTP responses.
  *
- * <p>Netflix's Jersey client reads any body of a heartbeat's reply as an instance, fails, and never
- * registers again. So only the errors that no heartbeat of a real client gets have a body.
+ * <p>Netflix's Jersey client parses any heartbeat response body as an instance, and never
+ * re-registers if that fails. Only errors that a real client's heartbeat cannot get therefore have
+ * a body.
  */
 final class Refusals {
 
@@ -33,24 +34,33 @@ final class Refusals {
     if (error instanceof TransportError && error.code() == Code.OUT_OF_RANGE) {
       return HttpReply.empty(413);
     }
-    // 503 sends a client to its next URL, and makes a peer repeat its batch.
+    // A 503 makes a client fail over to its next URL, and a peer retry its batch.
     return HttpReply.empty(503).withText("X-Mooring-Error", error.text());
   }
 
-  /** Returns whether an error concerns one instance, so that a repetition would not help now. */
+  /**
+   * Returns whether the error is specific to one instance, so that an immediate retry would not
+   * help.
+   */
   static boolean isAboutInstance(WireError error) {
     boolean catalogueIsFull =
         error instanceof TransportError && error.code() == Code.RESOURCE_EXHAUSTED;
     return isMalformed(error) || catalogueIsFull || isConflict(error);
   }
 
-  /** Returns whether another program keeps the instance, or keeps it drained. */
+  /**
+   * Returns whether the error means that another application maintains the instance or keeps it
+   * drained.
+   */
   private static boolean isConflict(WireError error) {
     return Ownership.KEPT_BY_PROGRAM.equals(error)
         || (error instanceof TransportError && error.code() == Code.FAILED_PRECONDITION);
   }
 
-  /** Some of etcd's errors are invalid arguments, too, but are not the fault of the request. */
+  /**
+   * Returns whether the request was malformed. Excludes etcd's own invalid-argument errors, which
+   * are not the request's fault.
+   */
   private static boolean isMalformed(WireError error) {
     return error instanceof TransportError && error.code() == Code.INVALID_ARGUMENT;
   }

@@ -13,15 +13,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An instance as a client sends it.
+ * An instance document parsed from a registration.
  *
- * <p>Clients differ from each other, and from what the server writes: numbers and booleans may be
- * strings, and an absent field may be null or empty. Parsing gives all of them one form, and drops
+ * <p>Clients differ from each other and from the server's own output: numbers and booleans may be
+ * strings, and a missing field may be null or empty. Parsing normalizes these variants and drops
  * unknown fields.
  *
- * @param app in upper case
- * @param fields as the server writes them, without status, metadata and times
- * @param dirtyMs {@code lastDirtyTimestamp}; 0 if the client has sent none
+ * @param app the application name in uppercase
+ * @param fields the fields as a Eureka server writes them, excluding status, metadata and
+ *     timestamps
+ * @param dirtyMs {@code lastDirtyTimestamp}, or 0 if the client sent none
  */
 record Registration(
     String app,
@@ -41,12 +42,12 @@ record Registration(
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_SECONDS = 10_000_000;
 
-  // Java's client loads the class that a document names, so only these two are ever written.
+  // The Java client loads any class that a document names, so only these two are ever written.
   private static final String DEFAULT_DATA_CENTER_CLASS =
       "com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo";
   private static final String AMAZON_DATA_CENTER_CLASS = "com.netflix.appinfo.AmazonInfo";
 
-  /** The fields that are stored and returned as they were sent. */
+  /** Fields that are stored and returned unchanged. */
   private static final List<String> OPTIONAL_TEXTS =
       List.of(
           "homePageUrl",
@@ -58,15 +59,16 @@ record Registration(
           "asgName",
           "sid");
 
-  /** How the fields of documents, batches and queries are read. */
+  /** Parsing rules for documents, batches and query parameters. */
   static final Fields.Syntax SYNTAX =
       new Fields.Syntax(
           Fields.Names.EXACT, Fields.Types.CONVERTED, fault -> Exchange.invalid(fault.text()));
 
   /**
-   * Reads a document without its wrapper.
+   * Parses a document without its {@code instance} wrapper.
    *
-   * @throws io.mooring.api.error.EtcdException with the field that is missing or malformed
+   * @throws io.mooring.api.error.EtcdException if a field is missing or malformed; the message
+   *     names the field
    */
   static Registration parse(JsonObject document) {
     Fields sent = new Fields(document, SYNTAX);
@@ -77,7 +79,7 @@ record Registration(
       throw Exchange.invalid(
           "the app name and instance ID must not exceed " + MAX_NAME_CHARS + " characters");
     }
-    // Python's client and XML spell the override in lower case.
+    // The Python client and the XML format spell this field in lowercase.
     String override = sent.text("overriddenStatus", sent.text("overriddenstatus"));
     return new Registration(
         app,
@@ -89,9 +91,9 @@ record Registration(
         dirtyMsOf(sent));
   }
 
-  /** Reads the {@code lastDirtyTimestamp} of a document or a heartbeat; 0 if there is none. */
+  /** Returns the {@code lastDirtyTimestamp} of a document or heartbeat, or 0 if it has none. */
   static long dirtyMsOf(Fields sent) {
-    // Some clients send nanoseconds, which have more digits than a number in a range may have.
+    // Some clients send nanoseconds, which have too many digits for the range-checked overload.
     long dirtyMs = sent.number("lastDirtyTimestamp", 0);
     if (dirtyMs < 0) {
       throw Exchange.invalid("lastDirtyTimestamp must not be negative");
@@ -99,18 +101,22 @@ record Registration(
     return dirtyMs;
   }
 
-  /** Returns the TTL of its lease. */
+  /** Returns the TTL for the instance's lease. */
   long ttlSeconds() {
     JsonObject lease = fields.getJsonObject("leaseInfo");
     long duration = lease.getLong("durationInSecs");
     long interval = lease.getLong("renewalIntervalInSecs");
-    // Eureka's leases last twice their duration, on which settings with a short duration rely.
+    // Eureka's leases last twice their configured duration, and configurations with short durations
+    // rely on that.
     long ttl = Math.min(2 * duration, Math.max(duration, 3 * interval));
-    // Whatever its duration is, an instance that keeps its interval must not expire.
+    // Regardless of the duration, an instance that renews on schedule must not expire.
     return Math.max(ttl, (3 * interval + 1) / 2);
   }
 
-  /** Returns its URLs. Clients call the host name; DNS takes the IP address of the first. */
+  /**
+   * Returns the endpoint URLs. Clients connect to the host name, whereas DNS serves the IP address
+   * of the first endpoint.
+   */
   List<String> endpoints() {
     JsonObject plainPort = fields.getJsonObject("port");
     JsonObject securePort = fields.getJsonObject("securePort");
@@ -134,7 +140,10 @@ record Registration(
     return port.getString("@enabled").equals("true");
   }
 
-  /** Eureka takes any text as the host name. The document keeps it, and the URLs get a host. */
+  /**
+   * Returns a valid host for the endpoint URLs. Eureka accepts any string as the host name, and the
+   * document keeps the original.
+   */
   private String callableHost() {
     for (String field : List.of("hostName", "ipAddr")) {
       String host = hostIn(fields.getString(field).strip());
@@ -145,7 +154,10 @@ record Registration(
     throw Exchange.invalid("hostName or ipAddr must be a host name or an IP address");
   }
 
-  /** Finds the host in a name beyond ASCII, in {@code host:port} or in a URL; null for none. */
+  /**
+   * Extracts the host from a plain or internationalized name, {@code host:port} or a URL. Returns
+   * null if there is none.
+   */
   private static @Nullable String hostIn(String text) {
     if (Endpoint.url("http", text, 0) != null) {
       return text;
@@ -171,7 +183,7 @@ record Registration(
     return number >= 0 && number <= MAX_PORT;
   }
 
-  // Parts of a document, as the server writes them.
+  // Document fragments, as a Eureka server writes them.
 
   static JsonObject port(int number, boolean enabled) {
     return JsonObject.of("$", number, "@enabled", Boolean.toString(enabled));
@@ -190,7 +202,9 @@ record Registration(
     return JsonObject.of("@class", DEFAULT_DATA_CENTER_CLASS, "name", "MyOwn");
   }
 
-  /** Returns metadata, without the key by which Java's client would choose a class. */
+  /**
+   * Encodes metadata without the {@code @class} key, which would make the Java client load a class.
+   */
   static JsonObject toJson(Map<String, String> metadata) {
     JsonObject json = new JsonObject(new TreeMap<>(metadata));
     json.remove("@class");
@@ -218,7 +232,10 @@ record Registration(
     return fields.put("isCoordinatingDiscoveryServer", Boolean.toString(isServer));
   }
 
-  /** The first clients of Spring Cloud send their id as metadata, and its server reads it there. */
+  /**
+   * Returns the instance ID, or an empty string if there is none. Early Spring Cloud clients send
+   * it in the metadata, where Spring's Eureka server also looks for it.
+   */
   private static String instanceIdOf(Fields sent) {
     if (sent.has("instanceId")) {
       return sent.text("instanceId");
@@ -231,7 +248,10 @@ record Registration(
     return id.startsWith(host) ? id : host + ":" + id;
   }
 
-  /** Without {@code instanceId}, Eureka takes the id of Amazon's machine, or the host name. */
+  /**
+   * Returns the effective ID. Without an {@code instanceId}, Eureka falls back to the Amazon
+   * instance ID, and then to the host name.
+   */
   private static String idOf(JsonObject fields) {
     if (fields.containsKey("instanceId")) {
       return fields.getString("instanceId");
@@ -243,7 +263,9 @@ record Registration(
     return fields.getString("hostName");
   }
 
-  /** A port is an object with {@code $} and {@code @enabled}, or only its number. */
+  /**
+   * Parses a port, which is either an object with {@code $} and {@code @enabled}, or a bare number.
+   */
   private static JsonObject portOf(Fields sent, String name, JsonObject defaults) {
     Object number = sent.value(name);
     String enabled = "";
@@ -255,7 +277,7 @@ record Registration(
         enabled.isEmpty()
             ? isEnabled(defaults)
             : enabled.equals("1") || Boolean.parseBoolean(enabled);
-    // Some clients say with -1 that they have no such port.
+    // Some clients send -1 for a port that they do not use.
     int parsed = integer(name, number, defaults.getInteger("$"));
     if (isEnabled && !isPort(parsed)) {
       throw Exchange.invalid(name + " must be an integer from 0 to " + MAX_PORT);
@@ -263,7 +285,7 @@ record Registration(
     return port(parsed, isEnabled);
   }
 
-  /** Like Eureka's decoder, it drops a fraction. */
+  /** Parses a 32-bit integer, truncating any fraction as Eureka's decoder does. */
   private static int integer(String name, @Nullable Object value, int absent) {
     Object whole = value;
     if (value instanceof Double fraction) {
@@ -306,7 +328,7 @@ record Registration(
         seconds(lease, "durationInSecs", DEFAULT_DURATION_SECONDS));
   }
 
-  /** As in Eureka, 0 or less stands for the default. */
+  /** Parses a number of seconds. As in Eureka, 0 or less selects the default. */
   private static long seconds(Fields lease, String name, long defaultSeconds) {
     int seconds = integer(name, lease.value(name), 0);
     return seconds <= 0 ? defaultSeconds : Math.min(MAX_SECONDS, seconds);
@@ -314,7 +336,7 @@ record Registration(
 
   private static Map<String, String> metadataOf(Fields owner) {
     if (!(owner.value("metadata") instanceof JsonObject)) {
-      return new TreeMap<>(); // in XML, an element without children is a text
+      return new TreeMap<>(); // an XML element without children parses as a string
     }
     Map<String, String> metadata = owner.strings("metadata");
     metadata.remove("@class");

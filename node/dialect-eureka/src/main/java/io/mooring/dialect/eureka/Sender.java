@@ -1,12 +1,12 @@
 package io.mooring.dialect.eureka;
 
-/** Who has sent a registration, a heartbeat or a cancel. */
+/** The origin of a registration, heartbeat or cancellation. */
 enum Sender {
   /** The instance itself, or an operator. */
   CLIENT,
-  /** An Eureka server that replicates what its own client has sent. */
+  /** A Eureka server that is replicating a request from one of its own clients. */
   PEER;
 
-  /** The header by which Eureka's servers mark a replicated request, with the value "true". */
+  /** The header that Eureka servers set to "true" on replicated requests. */
   static final String REPLICATION_HEADER = "x-netflix-discovery-replication";
 }

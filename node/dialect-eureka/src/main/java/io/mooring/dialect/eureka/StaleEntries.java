@@ -16,23 +16,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes the entries of a server's list that only repeat what the catalogue has, or had.
+ * Identifies the entries in a server's list that merely echo current or recently removed catalog
+ * instances.
  *
- * <p>A server that restarts takes Mooring's list, whose documents lack the mark that {@link
- * PeerQueue} sets, and then lists those instances like its own. So they are matched by the names
- * that Mooring's list gives them, whatever their keys are.
+ * <p>A restarted server syncs from Mooring's list, whose documents lack the {@code sid} marker that
+ * {@link PeerQueue} sets, and then lists those instances as its own. They are therefore matched by
+ * the names under which Mooring lists them, regardless of their keys.
  *
- * <p>One for each {@link CopyRound}, and confined to its loop.
+ * <p>Each {@link CopyRound} has its own instance, which is confined to its event loop.
  */
 final class StaleEntries {
 
-  /** A server that has missed a Cancel evicts the instance within four minutes. */
+  /** A server that missed a Cancel evicts the instance within four minutes. */
   private static final long EVICTION_MS = TimeUnit.MINUTES.toMillis(5);
 
-  /** A server caches a list for 30 s, and the list may take as long to arrive. */
+  /**
+   * The maximum age of a list: a server caches it for 30 s, and it may take as long again to
+   * arrive.
+   */
   private static final long LIST_AGE_MS = TimeUnit.MINUTES.toMillis(1);
 
-  /** The application in upper case, and the id as the key of an Eureka instance has it. */
+  /** The uppercase application name, and the ID escaped as in the key of a Eureka instance. */
   private record Name(String app, String escapedId) {
 
     static Name of(Entry entry) {
@@ -50,7 +54,7 @@ final class StaleEntries {
   private final Set<Name> ofOtherProtocols = new HashSet<>();
   private final Map<Name, Change> latestChanges = new HashMap<>();
 
-  /** The number of the first change of the history that {@link #latestChanges} lacks. */
+  /** The history position of the first change that is not yet in {@link #latestChanges}. */
   private long nextChange;
 
   StaleEntries(RegistryAccess registry, Namespace namespace) {
@@ -69,12 +73,18 @@ final class StaleEntries {
     return InstanceDetails.Summary.of(instance) != null;
   }
 
-  /** Returns whether another protocol had an instance of this name when the round began. */
+  /**
+   * Returns whether an instance with this name was registered through another API when the round
+   * started.
+   */
   boolean isOfOtherProtocol(Entry entry) {
     return ofOtherProtocols.contains(Name.of(entry));
   }
 
-  /** Returns whether the instance was registered here, not by a peer, and has recently left. */
+  /**
+   * Returns whether the instance was registered directly with Mooring, not by a peer, and was
+   * recently removed.
+   */
   boolean hasLeftHere(Entry entry) {
     Change change = changeSince(entry, EVICTION_MS);
     if (change == null || change.after() != null) {
@@ -84,23 +94,29 @@ final class StaleEntries {
     return details == null || details.sender() == Sender.CLIENT;
   }
 
-  /** Returns whether the instance has changed or left since the server may have cached its list. */
+  /**
+   * Returns whether the instance may have changed or been removed here since the server cached its
+   * list.
+   */
   boolean mayBeOutdated(Entry entry) {
     return changeSince(entry, LIST_AGE_MS) != null;
   }
 
-  /** Returns the instance's latest change; null if that is too old, or the entry is newer. */
+  /**
+   * Returns the instance's latest change, or null if there is none within {@code maxAgeMs} or the
+   * entry is newer.
+   */
   private @Nullable Change changeSince(Entry entry, long maxAgeMs) {
     readHistory();
     Change change = latestChanges.get(Name.of(entry));
-    // The absolute value, since the clock may have been set back.
+    // Use the absolute value, because the clock may have been set back.
     if (change == null || Math.abs(registry.unixMs() - change.unixMs()) > maxAgeMs) {
       return null;
     }
     return entry.dirtyMs() > Documents.dirtyMsOf(change.instance()) ? null : change;
   }
 
-  /** Instances also change while the round runs. */
+  /** Catches up with the history, because instances keep changing while the round runs. */
   private void readHistory() {
     History history = registry.view().history();
     for (long number = Math.max(nextChange, history.start()); number < history.end(); number++) {

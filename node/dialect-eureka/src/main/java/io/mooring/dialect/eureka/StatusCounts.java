@@ -6,8 +6,9 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Counts instances for a list's {@code apps__hashcode}, such as {@code DOWN_1_UP_7_}. After a delta
- * a client counts its own copy, and fetches the whole list if the codes differ. Not thread-safe.
+ * Counts instances by status to compute a list's {@code apps__hashcode}, such as {@code
+ * DOWN_1_UP_7_}. After applying a delta, a client computes the same code for its own copy, and
+ * fetches the full list if they differ. Not thread-safe.
  */
 final class StatusCounts {
 

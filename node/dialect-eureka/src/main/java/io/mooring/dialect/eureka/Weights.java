@@ -11,17 +11,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the documents of an application state their weights.
+ * Whether an application's documents include explicit weights.
  *
- * <p>Eureka has no weights, but Spring's weighted balancer reads {@code metadata.weight}, and takes
- * 1 where that is absent. The catalogue takes 100. So whenever the metadata would give that
- * balancer other ratios than the catalogue has, all instances state their weights (G1).
+ * <p>Eureka has no weights, but Spring's weighted load balancer reads {@code metadata.weight},
+ * which defaults to 1 there and to 100 in the catalog. Whenever the registered metadata would give
+ * that load balancer different ratios from the catalog's, every instance therefore gets an explicit
+ * weight (G1).
  *
- * <p>An application that only Eureka's clients have touched keeps its metadata, so that its traffic
- * is shared as it was with an Eureka server.
+ * <p>An application that only Eureka clients have modified keeps its metadata, so its traffic is
+ * distributed as it was with a Eureka server.
  */
 enum Weights {
-  /** The metadata are returned as they were registered. */
+  /** The metadata is returned as it was registered. */
   AS_REGISTERED,
   STATED;
 
@@ -32,9 +33,10 @@ enum Weights {
   }
 
   /**
-   * Returns whether some changes have altered the documents of all instances of an application.
+   * Returns whether the changes may have altered the weights in the documents of all of an
+   * application's instances.
    *
-   * @param services as they are after the changes
+   * @param services the application's services after the changes
    */
   static boolean wereSwitchedBy(List<Change> newestFirst, List<Service> services) {
     Scales scales = new Scales(services);
@@ -49,18 +51,24 @@ enum Weights {
     return false;
   }
 
-  /** The end of an operator's weight shows only when the registered one is stored again. */
+  /**
+   * Returns whether the change alters the instance's weight. The removal of a weight override
+   * becomes visible only when the registered weight is stored again.
+   */
   private static boolean isReweighted(Change change) {
     Instance before = change.before();
     Instance after = change.after();
     return before != null && after != null && before.weight() != after.weight();
   }
 
-  /** Counts instances by the factor between their weight and that which their metadata suggest. */
+  /**
+   * Counts instances by the ratio of their catalog weight to the weight that their metadata
+   * implies.
+   */
   private static final class Scales {
     private final Map<Double, Integer> counts = new HashMap<>();
 
-    /** Instances of other protocols, and those that an operator has weighted. */
+    /** The number of instances that come from other APIs or have a weight override. */
     private int foreignCount;
 
     Scales(List<Service> services) {
@@ -85,7 +93,10 @@ enum Weights {
           || (control != null && control.weight() > 0);
     }
 
-    /** Spring's balancer also takes 1 for what is no positive number. */
+    /**
+     * Returns the weight as Spring's load balancer reads it, which is 1 unless the metadata has a
+     * positive integer.
+     */
     private static int weightInMetadata(Instance instance) {
       try {
         return Math.max(1, Integer.parseInt(instance.metadata().getOrDefault(METADATA_KEY, "1")));
@@ -95,7 +106,7 @@ enum Weights {
     }
   }
 
-  /** Completes the document of an instance, and returns it. */
+  /** Adds the weight to the document's metadata if required, and returns the document. */
   JsonObject applyTo(JsonObject document, Instance instance) {
     if (this == STATED) {
       document.getJsonObject("metadata").put(METADATA_KEY, Integer.toString(instance.weight()));

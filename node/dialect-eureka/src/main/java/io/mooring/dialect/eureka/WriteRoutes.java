@@ -16,15 +16,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The routes that register, renew and change instances. Confined to one client loop. */
+/** The routes that register, renew and modify instances. Confined to one client event loop. */
 final class WriteRoutes {
 
-  /** Four times what the catalogue takes of an instance, for white space and escapes. */
+  /** Four times the catalog's size limit for an instance, to allow for whitespace and escapes. */
   private static final int MAX_REGISTRATION_BYTES = 128 << 10;
 
   private static final int MAX_BATCH_BYTES = 4 << 20;
 
-  /** An element of a dozen bytes, with one attribute, becomes a map of some 300. */
+  /**
+   * Estimated heap per byte of XML. A 12-byte element with one attribute becomes a map of about 300
+   * bytes.
+   */
   static final int HEAP_PER_XML_BYTE = 32;
 
   private static final String INSTANCE = "/eureka/apps/{app}/{id}";
@@ -65,7 +68,7 @@ final class WriteRoutes {
     if (!sent.app().equalsIgnoreCase(exchange.path("app"))) {
       throw Exchange.invalid("Mismatched appName: the path and the request body differ");
     }
-    // The clients for Java and JavaScript take 200 for a failure.
+    // The Java and JavaScript clients treat 200 as a failure.
     return instances
         .register(exchange.requester(), sent, senderOf(exchange))
         .map(HttpReply.empty(204));

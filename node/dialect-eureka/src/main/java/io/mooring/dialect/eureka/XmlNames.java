@@ -6,14 +6,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Turns a key of the metadata into the name of an XML element, and back, as Eureka's server does.
- * Prometheus and Python's client do not decode these names, so users' rules for relabeling contain
- * the escapes.
+ * Converts between metadata keys and XML element names, as a Eureka server does. Prometheus and the
+ * Python client do not decode these names, so users' relabeling rules depend on the exact escapes.
  *
  * <pre>
  *   _                                      __
  *   $                                      _-
- *   what a name cannot have at its place   _. and four hexadecimal digits
+ *   a character invalid at its position    _. and four hexadecimal digits
  * </pre>
  */
 final class XmlNames {
@@ -21,8 +20,8 @@ final class XmlNames {
   private static final Pattern ESCAPE = Pattern.compile("__|_-|_\\.[0-9a-f]{4}");
 
   /**
-   * The first and the last of each range of letters that all editions of XML allow in a name.
-   * Eureka leaves some rarer ones unescaped, too.
+   * Pairs of first and last characters, for the ranges of letters that every edition of XML allows
+   * in names. Eureka also leaves some rarer letters unescaped.
    */
   private static final String LETTER_RANGES = "azAZÀÖØöøıĴľŁňŊžΑΡΣώАяぁゔァヺ一龥가힣";
 

@@ -14,8 +14,8 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * Reads a document in XML into its form in JSON: the reverse of {@link XmlWriter}. All values are
- * strings. It refuses a DTD, so a document has no entities that could expand or name a file.
+ * Parses an XML document into its JSON form, reversing {@link XmlWriter}. All values are strings.
+ * DTDs are rejected, so a document cannot contain entities that expand or reference files.
  */
 final class XmlReader {
 
@@ -29,13 +29,13 @@ final class XmlReader {
   /**
    * Returns an object whose only field is the root element.
    *
-   * @throws EtcdException if the text is malformed
+   * @throws EtcdException if the XML is malformed
    */
   static JsonObject read(byte[] xml) {
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-    // It gets text and not bytes, since the parser prints to standard error what it cannot decode.
+    // Decode the bytes first, because the parser prints decoding errors to standard error.
     String text = new String(xml, charsetOf(xml)).replaceFirst("^\uFEFF", "");
     if (text.contains("<!DOCTYPE")) {
       throw Exchange.invalid("the XML must not have a DOCTYPE");
@@ -49,13 +49,16 @@ final class XmlReader {
     }
   }
 
-  /** A document is UTF-8, unless it declares the one other encoding that clients use. */
+  /**
+   * Returns UTF-8 unless the document declares ISO-8859-1, the only other encoding that clients
+   * use.
+   */
   private static Charset charsetOf(byte[] xml) {
     String start = new String(xml, 0, Math.min(xml.length, MAX_DECLARATION_BYTES), ISO_8859_1);
     return DECLARES_LATIN_1.matcher(start).lookingAt() ? ISO_8859_1 : UTF_8;
   }
 
-  /** Reads the element that has just begun, as a string or an object. */
+  /** Reads the element that has just started, as a string or an object. */
   private static Object element(XMLStreamReader reader, int depth) throws XMLStreamException {
     if (depth > MAX_DEPTH) {
       throw Exchange.invalid("the XML is nested too deeply");
@@ -77,7 +80,8 @@ final class XmlReader {
     if (fields.isEmpty()) {
       return text;
     }
-    if (!isMetadata && !text.isBlank()) { // in metadata, "$" would be a key like any other
+    if (!isMetadata
+        && !text.isBlank()) { // skipped in metadata, where "$" would become an ordinary key
       fields.put("$", text.strip());
     }
     return fields;

@@ -4,14 +4,13 @@ import io.vertx.core.json.JsonObject;
 import java.util.Map;
 
 /**
- * Writes a document as XML, from its form in JSON. A field is a child element, with these
- * exceptions:
+ * Writes a document's JSON form as XML. Each field becomes a child element, with these exceptions:
  *
  * <pre>
  *   "@enabled": "true"     an attribute
- *   "$": 8080              the text of the element
- *   "overriddenStatus"     in lower case
- *   a key of "metadata"    always a child, with a name from {@link XmlNames}
+ *   "$": 8080              the element's text
+ *   "overriddenStatus"     written in lowercase
+ *   a "metadata" key       always a child element, named by {@link XmlNames}
  * </pre>
  */
 final class XmlWriter {
@@ -62,7 +61,10 @@ final class XmlWriter {
     }
   }
 
-  /** Drops the characters that XML 1.0 forbids, since one of them breaks a whole list. */
+  /**
+   * Escapes text, and drops the characters that XML 1.0 forbids, because a single one would make
+   * the whole list unparsable.
+   */
   private static void text(StringBuilder out, String text) {
     for (int i = 0; i < text.length(); ) {
       int c = text.codePointAt(i);

@@ -1,5 +1,6 @@
 /**
- * Eureka's protocol: its routes and documents, and the replication to and from its servers.
+ * The Eureka API: its routes and instance documents, and replication to and from Eureka servers.
+ * Start with {@code EurekaDialect}, which wires up the classes below.
  *
  * <pre>
  *   client ──► WriteRoutes ──┬─► Registration ──► Instances ──► the registry
@@ -9,10 +10,10 @@
  *   server ◄── PeerClient ◄── Peer ◄── PeerQueue ◄───────────────────┘
  * </pre>
  *
- * <p>Requests are served on the member's client loops, and lists are encoded on its reader threads.
- * The package writes no key itself, and decides no permission.
+ * <p>Requests are served on the member's client event loops, and lists are encoded on its reader
+ * threads. This package neither writes keys directly nor makes permission decisions.
  *
- * <p>Internal: applications only put the module on the class path.
+ * <p>Internal: applications only need to put the module on the class path.
  */
 @NullMarked
 package io.mooring.dialect.eureka;

@@ -91,8 +91,8 @@ final class AddressSockets {
   }
 
   /**
-   * An interface's only IPv6 link-local address is already the source for its link-local clients,
-   * and a container host has one for every container.
+   * Omits an interface's IPv6 link-local address if it is the only one. It is already the source
+   * address for link-local clients, and a container host has one for every container.
    */
   private static List<InetAddress> withoutSoleLinkLocal(List<InetAddress> ofInterface) {
     List<InetAddress> others = new ArrayList<>(ofInterface);

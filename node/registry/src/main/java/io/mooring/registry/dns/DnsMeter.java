@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ObjLongConsumer;
 
-/** What the DNS server counts. Its thread writes, and any thread reads. */
+/** The DNS server's metrics. Written by the DNS thread, and readable from any thread. */
 public final class DnsMeter {
 
   final LongAdder malformed = new LongAdder();
@@ -23,7 +23,7 @@ public final class DnsMeter {
     responses.incrementAndGet(rcode.ordinal());
   }
 
-  /** Reports the responses by the names of their codes, such as {@code NXDOMAIN}. */
+  /** Reports the number of responses for each response code, such as {@code NXDOMAIN}. */
   @SuppressWarnings("EnumOrdinal")
   public void forEachRcode(ObjLongConsumer<String> action) {
     for (Rcode rcode : Rcode.values()) {
@@ -31,24 +31,24 @@ public final class DnsMeter {
     }
   }
 
-  /** Reports the messages that got no answer, by reason. */
+  /** Reports the number of dropped messages for each reason. */
   public void forEachDropped(ObjLongConsumer<String> action) {
     action.accept("malformed", malformed.sum());
     action.accept("rate_limit", rateLimited.sum());
     action.accept("overload", overloaded.sum());
   }
 
-  /** Responses that lack records for want of space. */
+  /** Returns the number of responses that were truncated because the records did not fit. */
   public long truncated() {
     return truncated.sum();
   }
 
-  /** Open TCP connections. */
+  /** Returns the number of open TCP connections. */
   public int connections() {
     return connections;
   }
 
-  /** Labels that the names of several services map to. */
+  /** Returns the number of labels that more than one service name maps to. */
   public int collisions() {
     return collisions;
   }

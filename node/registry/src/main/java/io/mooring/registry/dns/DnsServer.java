@@ -41,25 +41,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens for DNS on one port, over UDP and TCP.
+ * Serves DNS over UDP and TCP on one port.
  *
- * <p>It has an event loop of its own, outside Vert.x: anybody can send datagrams, and a flood of
- * them must delay neither Raft nor the clients. The thread that starts and closes it may block.
+ * <p>The server has its own event loop, outside Vert.x, because anyone can send datagrams and a
+ * flood must not delay Raft or clients. Starting and closing it block the calling thread.
  */
 public final class DnsServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
 
-  /** Datagrams that are answered before the responses leave, and connections get their turn. */
+  /**
+   * Maximum number of datagrams to process before flushing the responses and yielding to TCP
+   * connections.
+   */
   private static final int UDP_BATCH = 32;
 
-  /** Holds the queries of a pause of the JVM, as far as the system allows this size. */
+  /**
+   * Socket buffer size, chosen to hold the queries that arrive during a JVM pause. The OS may cap
+   * it.
+   */
   private static final int UDP_BUFFER_BYTES = 1 << 20;
 
-  /** A port that is free for TCP may be taken for UDP. */
+  /** Attempts to find an ephemeral port, because one that is free for TCP may be in use for UDP. */
   private static final int ANY_PORT_ATTEMPTS = 20;
 
-  /** Without queries, services claim their labels at most this long after they have arrived. */
+  /** Maximum delay before a new service claims its labels if no queries arrive. */
   private static final long UPDATE_MS = 500;
 
   private final DnsMeter meter = new DnsMeter();
@@ -90,17 +96,17 @@ public final class DnsServer implements AutoCloseable {
           thread = created;
           return created;
         };
-    // Not epoll: it fails on a connection that is half closed while its responses wait.
+    // Use NIO, because epoll fails on a half-closed connection that has pending responses.
     this.loop = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory());
   }
 
   /**
-   * Starts a server, and waits until it listens.
+   * Starts a server and waits until it is listening.
    *
-   * @param settings with an address
-   * @param usersEnabled asked for each query
-   * @param labels closes with the server
-   * @throws StartException if it cannot listen; nothing is left open
+   * @param settings must include a listen address
+   * @param usersEnabled whether authentication is enabled; called for each query
+   * @param labels closed together with the server
+   * @throws StartException if the server cannot listen; nothing is left open
    */
   public static DnsServer start(
       DnsSettings settings,
@@ -195,22 +201,22 @@ public final class DnsServer implements AutoCloseable {
     return new FixedRecvByteBufAllocator(Limits.DNS_QUERY_BYTES).maxMessagesPerRead(reads);
   }
 
-  /** The address on which it listens, with the real port. */
+  /** Returns the listen address, with the port that was actually bound. */
   public InetSocketAddress address() {
     return address;
   }
 
   /**
-   * Finds the name under which a service is answered, such as {@code pay.service.mooring}. Any
-   * thread, until the server is closed.
+   * Looks up a service's DNS name, such as {@code pay.service.mooring}. May be called from any
+   * thread until the server is closed.
    *
-   * @return completes on the server's thread; empty if DNS does not serve the service
+   * @return completes on the server's thread; empty if the service is not exposed through DNS
    */
   public CompletableFuture<Optional<String>> nameOf(ServiceName service) {
     return CompletableFuture.supplyAsync(() -> zone.nameOf(service), loop);
   }
 
-  /** Runs tasks on the server's thread, until it is closed. */
+  /** Returns an executor that runs tasks on the server's thread until the server is closed. */
   public Executor executor() {
     return loop;
   }
@@ -219,7 +225,7 @@ public final class DnsServer implements AutoCloseable {
     return meter;
   }
 
-  /** Closes the sockets, and waits until the thread has ended. */
+  /** Closes the sockets and waits for the thread to exit. */
   @Override
   public void close() {
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
@@ -231,7 +237,7 @@ public final class DnsServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    index.update(); // the server's thread has ended, so this one may
+    index.update(); // safe here, because the server's thread has exited
     labels.close();
   }
 }

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claims on labels, in memory and in a file with a line for each. One thread uses it. Another,
- * which exists only while there is work, replaces the file shortly after a change.
+ * Holds the label claims in memory and persists them to a file, one per line. Used by a single
+ * thread. A background thread, which exists only while there is work, rewrites the file shortly
+ * after a change.
  */
 public final class LabelFile implements AutoCloseable {
 
@@ -34,14 +35,14 @@ public final class LabelFile implements AutoCloseable {
       Pattern.compile(
           "(\\S+) (\\p{XDigit}{8}(?:-\\p{XDigit}{4}){4}\\p{XDigit}{8}) (firm|provisional)");
 
-  /** The changes of this time share one write. */
+  /** Changes within this interval are saved in one write. */
   private static final long DELAY_MS = 100;
 
   private static final long RETRY_MS = 10_000;
   private static final long IDLE_SECONDS = 10;
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
-  /** Replaces the content of a file atomically. Blocks. */
+  /** Atomically replaces a file's content. Blocks. */
   public interface Writer {
     void replace(Path file, byte[] content) throws IOException;
   }
@@ -56,9 +57,9 @@ public final class LabelFile implements AutoCloseable {
   private final ScheduledThreadPoolExecutor thread;
 
   /**
-   * Reads a file, which need not exist. Blocks.
+   * Loads the claims from the file, if it exists. Blocks.
    *
-   * @throws StartException if it cannot be read
+   * @throws StartException if the file cannot be read
    */
   public LabelFile(Path file, Writer writer, String threadName) {
     this.file = file;
@@ -140,7 +141,7 @@ public final class LabelFile implements AutoCloseable {
     }
   }
 
-  /** Saves the last changes. Blocks. */
+  /** Saves any pending changes. Blocks. */
   @Override
   public void close() {
     thread.shutdown();

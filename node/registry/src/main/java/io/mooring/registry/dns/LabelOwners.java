@@ -18,16 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which service a label stands for, since several names can map to one. One thread.
+ * Decides which service owns a DNS label, because several service names can map to the same one.
+ * Confined to the DNS thread.
  *
- * <p>A service claims its labels when it arrives, and keeps them while it has no instance. Members
- * see arrivals in the same order, so they agree without talking to each other.
+ * <p>A service claims its labels when it first appears, and keeps them while it has no instances.
+ * Members see services appear in the same order, so they agree without coordinating.
  *
  * <pre>
- *   claim         of                                      yields to      is answered
- *   firm          a label that is the name itself, has    nothing        always
- *                 its checksum, or has been answered
- *   provisional   any other label                         a firm claim   while it has no rival
+ *   claim         on                                      yields to      resolves
+ *   firm          a label that equals the name, has its   nothing        always
+ *                 checksum, or has been resolved before
+ *   provisional   any other label                         a firm claim   while uncontested
  * </pre>
  */
 final class LabelOwners {
@@ -38,10 +39,10 @@ final class LabelOwners {
   private final DnsMeter meter;
   private final Set<UUID> configured = new HashSet<>();
 
-  /** The names of the services that have an instance. */
+  /** The services that have instances. */
   private final Map<UUID, ServiceName> present = new HashMap<>();
 
-  /** The other services with a claim, in the order in which they left. */
+  /** The services that have a claim but no instances, longest absent first. */
   private final Set<UUID> absent = new LinkedHashSet<>();
 
   /** For each label, the number of present services that map to it. */
@@ -50,11 +51,11 @@ final class LabelOwners {
   private int collisions;
 
   /**
-   * Continues with the claims of a file.
+   * Resumes from the saved claims.
    *
-   * @param owners services whose usual labels are theirs, whatever the file says; in a namespace
-   *     {@code /namespaces/NAMESPACE/NAME}
-   * @throws StartException if two of them have the same label
+   * @param owners services that own their regular labels regardless of the saved claims; outside
+   *     the default namespace, given as {@code /namespaces/NAMESPACE/NAME}
+   * @throws StartException if two of the owners map to the same label
    */
   LabelOwners(LabelFile claims, List<String> owners, DnsMeter meter) {
     this.claims = claims;
@@ -79,12 +80,15 @@ final class LabelOwners {
         namespace, namespace.isDefault() ? text : text.substring(namespace.root().length() + 1));
   }
 
-  /** Names may be long, and unlike a CRC this hash cannot be matched by another name. */
+  /**
+   * Returns a fixed-size ID, because names may be long. Unlike a CRC, this hash cannot be matched
+   * by another name.
+   */
   private static UUID idOf(ServiceName name) {
     return UUID.nameUUIDFromBytes(name.key());
   }
 
-  /** Records the first instance of a service. */
+  /** Records that a service has gained its first instance, and claims its labels. */
   void arrive(ServiceName name) {
     UUID id = idOf(name);
     present.put(id, name);
@@ -99,7 +103,7 @@ final class LabelOwners {
       }
       count(label, 1);
       if (earlier != null && !earlier.owner().equals(id)) {
-        // Labels, unlike names, cannot forge a line of the log.
+        // Log labels rather than names, which could be used to forge log lines.
         LOG.warn(
             "multiple service names map to DNS label {}; the newest is also available as {}. Use"
                 + " --dns-label-owners to choose which one gets the label",
@@ -109,7 +113,7 @@ final class LabelOwners {
     }
   }
 
-  /** Records that the last instance of a service has left. */
+  /** Records that a service has lost its last instance. */
   void leave(ServiceName name) {
     UUID id = idOf(name);
     present.remove(id);
@@ -125,7 +129,10 @@ final class LabelOwners {
     meter.collisions = collisions;
   }
 
-  /** Returns the name of the present service for which a label stands from now on, or null. */
+  /**
+   * Returns the service that owns the label, and makes its claim firm. Returns null if the label
+   * has no present owner, or if its provisional claim is contested.
+   */
   @Nullable ServiceName resolve(String label) {
     Claim claim = claims.get(label);
     ServiceName name = claim == null ? null : present.get(claim.owner());
@@ -138,7 +145,7 @@ final class LabelOwners {
     return name;
   }
 
-  /** Frees the labels of the services that left first, if too many are absent. */
+  /** If too many services are absent, releases the labels of those absent the longest. */
   void trim() {
     Set<UUID> forgotten = new HashSet<>();
     for (Iterator<UUID> oldest = absent.iterator(); absent.size() > Limits.DNS_ABSENT_SERVICES; ) {

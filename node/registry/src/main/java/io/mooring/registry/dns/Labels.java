@@ -10,10 +10,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
-/** Maps the name of a service to DNS labels. Users write these into their configurations. */
+/** Maps service names to DNS labels. Users put these labels in their configuration files. */
 final class Labels {
 
-  /** Leaves room for the underscore of {@code _name._tcp}. */
+  /** Leaves room for the leading underscore in {@code _name._tcp}. */
   private static final int MAX_LENGTH = Wire.MAX_LABEL_BYTES - 1;
 
   private static final int CHECKSUM_LENGTH = 8;
@@ -24,22 +24,23 @@ final class Labels {
 
   private Labels() {}
 
-  /** Returns the usual label, such as {@code user-rpc} for {@code user.rpc}. */
+  /** Returns the regular label, such as {@code user-rpc} for {@code user.rpc}. */
   static String of(String name) {
     String plain = plain(name);
     return plain.isEmpty() || plain.length() > MAX_LENGTH ? withChecksum(name) : plain;
   }
 
   /**
-   * Returns a name such as {@code node_exporter} in lower case, under which Consul's users know it.
-   * For a name that no underscore keeps from being a label, it returns the usual one.
+   * Returns the label with underscores preserved, such as {@code node_exporter}, which is what
+   * Consul users expect. This applies to a name that would be a valid label except for its
+   * underscores, and is in lowercase. For any other name, returns the regular label.
    */
   static String withUnderscores(String name) {
     boolean fits = name.length() <= MAX_LENGTH && WITH_UNDERSCORE.matcher(name).matches();
     return fits ? name.toLowerCase(Locale.ROOT) : of(name);
   }
 
-  /** Returns the label that tells a name from others with the same usual label. */
+  /** Returns the checksum label, which distinguishes names that have the same regular label. */
   static String withChecksum(String name) {
     CRC32 crc = new CRC32();
     crc.update(name.getBytes(StandardCharsets.UTF_8));
@@ -50,8 +51,8 @@ final class Labels {
   }
 
   /**
-   * Returns the labels that may stand for a service, the usual one first. Outside the default
-   * namespace each ends with a dot and the namespace.
+   * Returns all labels that may resolve to the service, the regular one first. Outside the default
+   * namespace, each is followed by a dot and the namespace.
    */
   static List<String> allOf(ServiceName service) {
     return Stream.of(
@@ -61,12 +62,12 @@ final class Labels {
         .toList();
   }
 
-  /** Returns a label as {@link #allOf} has it. */
+  /** Qualifies a label with its namespace, as {@link #allOf} does. */
   static String in(Namespace namespace, String label) {
     return namespace.isDefault() ? label : label + "." + namespace.name();
   }
 
-  /** Whether {@link #of} returns the name itself; much faster than that. */
+  /** Returns whether {@link #of} would return the name unchanged, much faster than calling it. */
   static boolean isOwnLabel(String name) {
     int last = name.length() - 1;
     for (int i = 0; i <= last; i++) {

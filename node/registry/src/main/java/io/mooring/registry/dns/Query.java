@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request, parsed strictly.
+ * A strictly parsed DNS query.
  *
- * <p>Netty's decoder does not serve here: it makes one string of a name, in which a dot inside a
- * label cannot be told from one between labels, and a response must repeat the name byte for byte.
+ * <p>Netty's decoder is unsuitable because it joins a name into one string, in which a dot inside a
+ * label is indistinguishable from a separator, and a response must echo the name byte for byte.
  */
 final class Query {
 
@@ -20,13 +20,15 @@ final class Query {
   int id;
   int flags;
 
-  /** Whether it has exactly one question, and at most one OPT record, which is well-formed. */
+  /**
+   * Whether the query has exactly one question and at most one OPT record, which is well-formed.
+   */
   boolean regular;
 
-  /** The name of the first question as it was sent; empty if there is no question. */
+  /** The first question's name in wire format, exactly as sent. Empty if there is no question. */
   byte[] name = new byte[0];
 
-  /** The labels of that name from the left, with ASCII letters in lower case. */
+  /** The labels of {@link #name} from left to right, with ASCII letters in lowercase. */
   final List<String> labels = new ArrayList<>();
 
   int type;
@@ -39,7 +41,7 @@ final class Query {
 
   private Query() {}
 
-  /** Returns null for a malformed message, and for a response. */
+  /** Parses a query. Returns null if the message is malformed or is a response. */
   static @Nullable Query parse(ByteBuf message) {
     Query query = new Query();
     return query.read(message) ? query : null;
@@ -49,7 +51,9 @@ final class Query {
     return ednsVersion != NO_EDNS;
   }
 
-  /** Returns the offset in a response of the question's name from this label on. */
+  /**
+   * Returns the offset, within a response, of the label at {@code index} in the question's name.
+   */
   int offsetOfLabel(int index) {
     int offset = Wire.HEADER_BYTES;
     for (int i = 0; i < index; i++) {
@@ -84,7 +88,10 @@ final class Query {
     return !in.isReadable();
   }
 
-  /** The first name of a message has no pointer, since there is nothing before it to point to. */
+  /**
+   * Reads the first question. Its name cannot contain a compression pointer, because there is no
+   * earlier name to point to.
+   */
   private boolean readQuestion(ByteBuf in) {
     byte[] bytes = new byte[Math.min(in.readableBytes(), Wire.MAX_NAME_BYTES)];
     in.getBytes(in.readerIndex(), bytes);
@@ -140,7 +147,9 @@ final class Query {
     return true;
   }
 
-  /** This server knows no option, and RFC 6891 has it ignore them. */
+  /**
+   * Skips the EDNS options. This server supports none, and RFC 6891 requires ignoring unknown ones.
+   */
   private static boolean skipOptions(ByteBuf data) {
     while (data.readableBytes() >= 4) {
       if (!skip(data, data.skipBytes(2).readUnsignedShort())) {
@@ -150,7 +159,9 @@ final class Query {
     return !data.isReadable();
   }
 
-  /** Follows no pointer, so no message can make it loop. */
+  /**
+   * Skips a name without following compression pointers, so no message can cause an infinite loop.
+   */
   private static boolean skipName(ByteBuf in) {
     while (in.isReadable()) {
       int length = in.readUnsignedByte();

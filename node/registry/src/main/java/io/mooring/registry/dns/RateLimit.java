@@ -7,25 +7,26 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the datagrams sent to one address, since the source of a query can be forged to flood a
- * third party with responses. An address may use a second's worth at once.
+ * Limits the rate of UDP responses per address, because a query's source can be spoofed to flood a
+ * third party. An address may burst up to one second's quota.
  *
- * <p>The table has a fixed size, so forged sources cannot exhaust memory. Addresses with the same
- * hash share their limit; the seed keeps others from knowing which. One thread.
+ * <p>The table has a fixed size, so spoofed sources cannot exhaust memory. Addresses that hash to
+ * the same slot share a limit, and the seed keeps outsiders from predicting which ones do. Confined
+ * to the DNS thread.
  */
 final class RateLimit {
 
   private static final int SLOTS = 1 << 14;
   private static final long BURST_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** For each slot, the time until which its responses so far have used up the rate. */
+  /** For each slot, the time up to which past responses have consumed its quota. */
   private final long[] usedUntilNs = new long[SLOTS];
 
   private final long intervalNs;
   private final long seed;
 
   /**
-   * Creates a limit that no address has used yet.
+   * Creates a limiter in which every address has its full quota.
    *
    * @param perSecond 0 for no limit
    */
@@ -35,7 +36,7 @@ final class RateLimit {
     Arrays.fill(usedUntilNs, nowNs);
   }
 
-  /** Returns whether the address may get a response, and if so counts it. */
+  /** Returns whether a response may be sent to the address, and counts it if so. */
   boolean admits(InetAddress address, long nowNs) {
     int slot = (int) HashCommon.murmurHash3(network(address) ^ seed) & (SLOTS - 1);
     long aheadNs = Math.max(0, usedUntilNs[slot] - nowNs) + intervalNs;
@@ -46,7 +47,9 @@ final class RateLimit {
     return true;
   }
 
-  /** With IPv6 one host commonly has a whole /64. */
+  /**
+   * Returns the IPv4 address or the IPv6 /64 prefix, because one IPv6 host often owns a whole /64.
+   */
   private static long network(InetAddress address) {
     ByteBuffer bytes = ByteBuffer.wrap(address.getAddress());
     return bytes.remaining() == Integer.BYTES ? bytes.getInt() : bytes.getLong();

@@ -10,7 +10,7 @@ enum Rcode {
   REFUSED(5),
   BADVERS(16);
 
-  /** The header has the lower four bits, and the OPT record the others. */
+  /** The numeric code. The low four bits go in the header, and the rest in the OPT record. */
   final int number;
 
   Rcode(int number) {

@@ -6,25 +6,27 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** The records of one name and type, encoded and packed into a few arrays. One thread. */
+/**
+ * The encoded records for one name and type, packed into a few arrays. Confined to the DNS thread.
+ */
 final class RecordSet {
 
   private final int type;
   private final byte[] data;
 
-  /** Record i has the data from {@code offsets[i]} to {@code offsets[i + 1]}. */
+  /** The data of record {@code i} runs from {@code offsets[i]} to {@code offsets[i + 1]}. */
   private final int[] offsets;
 
-  /** For each record, the sum of the weights up to and including its own. */
+  /** The cumulative weight up to and including each record. */
   private final long[] weightSums;
 
-  /** A permutation of the records, which {@link #draw} goes on shuffling. */
+  /** A permutation of the records, which {@link #draw} shuffles incrementally. */
   private final int[] order;
 
   /**
-   * Packs records, in the order of the map.
+   * Packs the records in the map's iteration order.
    *
-   * @param weights by the data of each record
+   * @param weights maps each record's data to its weight
    */
   RecordSet(int type, Map<ByteBuffer, Long> weights) {
     this.type = type;
@@ -45,7 +47,7 @@ final class RecordSet {
     }
   }
 
-  /** Estimates its heap. */
+  /** Estimates the heap size. */
   long sizeBytes() {
     return 128 + data.length + (long) (2 * Integer.BYTES + Long.BYTES) * order.length;
   }
@@ -55,8 +57,9 @@ final class RecordSet {
   }
 
   /**
-   * Returns the record for a place in a response; to be called for the places 0, 1 and so on. Most
-   * clients take the first address, so that is drawn by weight, and the others evenly.
+   * Picks the record for a position in a response. Must be called for positions 0, 1 and so on, in
+   * order. Most clients use the first address, so that one is chosen by weight, and the rest
+   * uniformly.
    */
   int draw(int place, RandomGenerator random) {
     int from = place == 0 ? placeOf(byWeight(random)) : place + below(order.length - place, random);
@@ -66,7 +69,10 @@ final class RecordSet {
     return record;
   }
 
-  /** Multiplies where {@code nextInt(bound)} divides; the bias is too small to matter here. */
+  /**
+   * Like {@code nextInt(bound)}, but multiplies instead of dividing. The resulting bias is
+   * negligible here.
+   */
   private static int below(int bound, RandomGenerator random) {
     return (int) ((Integer.toUnsignedLong(random.nextInt()) * bound) >>> 32);
   }
@@ -79,7 +85,7 @@ final class RecordSet {
     int found = Arrays.binarySearch(weightSums, 1 + random.nextLong(total));
     int record = found < 0 ? -found - 1 : found;
     while (record > 0 && weightSums[record - 1] == weightSums[record]) {
-      record--; // has the weight 0
+      record--; // skip records with weight 0
     }
     return record;
   }
@@ -92,13 +98,13 @@ final class RecordSet {
     return place;
   }
 
-  /** Writes one record, and returns whether it fits. */
+  /** Writes one record, and returns whether it fit. */
   boolean write(int record, Section section, int nameOffset, ResponseWriter out) {
     int from = offsets[record];
     return out.add(section, nameOffset, type, data, from, offsets[record + 1] - from);
   }
 
-  /** Answers the question with all of these addresses, or as many as fit, in a new order. */
+  /** Writes as many of these addresses as fit to the answer section, in a new random order. */
   void answer(ResponseWriter out, RandomGenerator random) {
     if (size() == 0) {
       return;

@@ -16,17 +16,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The A, AAAA and SRV records of some endpoints. One thread.
+ * The A, AAAA and SRV records for a set of endpoints. Confined to the DNS thread.
  *
- * <p>An endpoint with a host name has only an SRV record: its address would need recursion, and a
- * CNAME must not stand beside other records.
+ * <p>An endpoint with a host name gets only an SRV record, because resolving its address would
+ * require recursion, and a CNAME cannot coexist with other records.
  */
 final class Records {
 
-  /** The label below which {@code <address in hex>} is the name of that address. */
+  /** The parent label of the hex-encoded address names, as in {@code <address in hex>.addr}. */
   static final String ADDRESSES = "addr";
 
-  /** Priority, weight and port come before the target of an SRV record. */
+  /** Priority, weight and port precede the target in an SRV record. */
   private static final int SRV_TARGET_OFFSET = 6;
 
   private static final int MAX_SHORT = 0xFFFF;
@@ -36,11 +36,11 @@ final class Records {
   private static final byte[] IPV4_MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
   /**
-   * Where an instance takes traffic.
+   * An endpoint at which an instance accepts traffic.
    *
-   * @param ip 4 or 16 bytes; null if there is only a name
-   * @param host that name
-   * @param port 0 for none
+   * @param ip 4 or 16 bytes, or null if there is only a host name
+   * @param host the host name
+   * @param port 0 if there is none
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Destination(byte @Nullable [] ip, String host, int port, int priority, int weight) {}
@@ -49,13 +49,16 @@ final class Records {
   private final RecordSet ipv6;
   private final RecordSet services;
 
-  /** For each SRV record the address of its target, counted through both sets of addresses. */
+  /**
+   * For each SRV record, the index of its target's address, counting the IPv4 records first and
+   * then the IPv6 records.
+   */
   private final int[] targets;
 
   /**
-   * Encodes the records. Equal ones become one, with the sum of their weights.
+   * Encodes the records. Duplicates are merged, and their weights summed.
    *
-   * @param domain the labels of the zone
+   * @param domain the labels of the zone's domain
    */
   Records(List<Destination> endpoints, List<String> domain) {
     Map<ByteBuffer, Long> v4 = new LinkedHashMap<>();
@@ -65,7 +68,7 @@ final class Records {
       long weight = endpoint.weight();
       byte[] address = address(endpoint);
       if (address != null && Arrays.equals(address, new byte[address.length])) {
-        continue; // a wildcard, which the instance has listened on
+        continue; // the instance registered its wildcard listen address
       }
       ByteBuffer key = address == null ? null : ByteBuffer.wrap(address);
       if (key != null) {
@@ -90,7 +93,7 @@ final class Records {
             .toArray();
   }
 
-  /** Estimates its heap. */
+  /** Estimates the heap size. */
   long sizeBytes() {
     return ipv4.sizeBytes()
         + ipv6.sizeBytes()
@@ -101,7 +104,10 @@ final class Records {
   /** What an SRV record points to. */
   private record Target(ByteBuffer name, int port, int priority, @Nullable ByteBuffer address) {}
 
-  /** Weights beyond 16 bits keep their proportions. RFC 2782 forbids to compress the target. */
+  /**
+   * Encodes the SRV records. Weights are scaled down proportionally if any exceeds 16 bits. The
+   * target is not compressed, because RFC 2782 forbids it.
+   */
   private static Map<ByteBuffer, Long> encode(Map<Target, Long> weights) {
     long largest = weights.values().stream().reduce(0L, Math::max);
     double scale = Math.min(1, (double) MAX_SHORT / largest);
@@ -117,7 +123,7 @@ final class Records {
     return records;
   }
 
-  /** Returns null for a host name. Nothing is looked up. */
+  /** Returns the endpoint's IP address, or null if it has only a host name. Performs no lookup. */
   private static byte @Nullable [] address(Destination endpoint) {
     byte[] address = endpoint.host().equalsIgnoreCase("localhost") ? LOOPBACK : endpoint.ip();
     int mapped = IPV4_MAPPED.length;
@@ -134,7 +140,7 @@ final class Records {
     return Wire.name(labels);
   }
 
-  /** Returns null for a text that is no host name. */
+  /** Encodes a host name in wire format, or returns null if it is invalid. */
   private static byte @Nullable [] hostName(String host) {
     String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     List<String> labels = List.of(relative.toLowerCase(Locale.ROOT).split("\\.", -1));
@@ -144,7 +150,10 @@ final class Records {
     return valid ? Wire.name(labels) : null;
   }
 
-  /** Writes the addresses, if the question asks for those. ANY gets one type (RFC 8482). */
+  /**
+   * Writes the address records if the query type asks for them. An ANY query gets only one type
+   * (RFC 8482).
+   */
   void answerAddresses(int type, ResponseWriter out, RandomGenerator random) {
     if (type == Wire.A || (type == Wire.ANY && ipv4.size() > 0)) {
       ipv4.answer(out, random);
@@ -153,7 +162,7 @@ final class Records {
     }
   }
 
-  /** Writes the SRV records, and then the addresses of their targets as far as they fit. */
+  /** Writes the SRV records, followed by as many of their targets' addresses as fit. */
   void answerServices(ResponseWriter out, RandomGenerator random) {
     int count = out.wholeAnswer(services.size());
     int[] addresses = new int[count];

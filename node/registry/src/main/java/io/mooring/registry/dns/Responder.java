@@ -6,14 +6,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the response to a query: refuses what this server does not do, and leaves the rest to the
- * {@link Zone}. Each response is valid until the next call. One thread.
+ * Builds the response to a query. Rejects unsupported queries and delegates the rest to the {@link
+ * Zone}. Each response is valid only until the next call. Confined to the DNS thread.
  */
 final class Responder {
 
   private static final Logger LOG = LoggerFactory.getLogger(Responder.class);
 
-  /** From here to ANY, types are no records but requests, such as for a key or a transfer. */
+  /**
+   * Types from this one up to ANY denote operations, such as key exchanges and zone transfers,
+   * rather than records.
+   */
   private static final int FIRST_META_TYPE = 128;
 
   private final Zone zone;
@@ -37,7 +40,7 @@ final class Responder {
     return respond(query, Wire.MAX_TCP_BYTES);
   }
 
-  /** Returns a truncated response without records. */
+  /** Returns an empty response with the TC flag, which makes the client retry over TCP. */
   ByteBuffer redirectToTcp(Query query) {
     out.begin(query, Wire.MIN_UDP_BYTES);
     out.truncate();
@@ -51,7 +54,7 @@ final class Responder {
       rcode = answer(query);
     } catch (RuntimeException defect) {
       if (!defectLogged) {
-        defectLogged = true; // a client could fill the log
+        defectLogged = true; // log only once, or a client could flood the server log
         LOG.error(
             "failed to answer a DNS query; later failures will be counted but not logged", defect);
       }

@@ -6,13 +6,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Writes one response after another into the same buffer: {@link #begin}, the records in the order
- * of their sections, {@link #end}. Names are pointers wherever the RFCs allow it, which Netty's
- * encoder cannot do; so 1,232 bytes hold 73 addresses instead of 30.
+ * Writes responses into a reusable buffer. Call {@link #begin}, add the records in section order,
+ * and then call {@link #end}. Names are compressed wherever the RFCs allow, which Netty's encoder
+ * cannot do, so 1,232 bytes hold about 73 addresses instead of 30.
  */
 final class ResponseWriter {
 
-  /** The sections, with the offsets of their counts in the header. */
+  /** The record sections, each with the header offset of its record count. */
   enum Section {
     ANSWER(6),
     AUTHORITY(8),
@@ -25,7 +25,7 @@ final class ResponseWriter {
     }
   }
 
-  /** A record without its data: a pointer as its name, type, class, TTL and length. */
+  /** The size of a record without its data: name pointer, type, class, TTL and data length. */
   private static final int RECORD_BYTES = 12;
 
   private static final int OPT_BYTES = 11;
@@ -47,8 +47,8 @@ final class ResponseWriter {
   /**
    * Creates a writer.
    *
-   * @param maxUdpBytes the size that responses with EDNS state as this server's
-   * @param maxAnswers records of a name in one response
+   * @param maxUdpBytes the UDP payload size that this server advertises in EDNS responses
+   * @param maxAnswers the maximum number of records for one name in a response
    */
   ResponseWriter(int ttlSeconds, int maxUdpBytes, int maxAnswers) {
     this.maxAnswers = maxAnswers;
@@ -69,22 +69,22 @@ final class ResponseWriter {
     }
   }
 
-  /** Returns how many of a name's records make a whole answer. */
+  /** Returns how many of a name's records a response needs in order not to count as truncated. */
   int wholeAnswer(int records) {
     return Math.min(records, maxAnswers);
   }
 
-  /** The offset of the next record's data. */
+  /** Returns the offset at which the next record's data will start. */
   int nextDataOffset() {
     return out.position() + RECORD_BYTES;
   }
 
   /**
-   * Adds a record if it fits. Otherwise the response is truncated, unless the record is only
-   * additional (RFC 2181, section 9).
+   * Adds a record if it fits. Otherwise marks the response as truncated, unless the record is in
+   * the additional section (RFC 2181, section 9).
    *
-   * @param nameOffset where the message already has the record's name
-   * @return whether it fits
+   * @param nameOffset the offset at which the record's name already appears in the message
+   * @return whether the record was added
    */
   boolean add(Section section, int nameOffset, int type, byte[] data, int from, int length) {
     if (nextDataOffset() + length > capacity) {
@@ -97,22 +97,22 @@ final class ResponseWriter {
     return true;
   }
 
-  /** Adds a record whose data is a whole array. */
+  /** Adds a record whose data is the entire array. */
   void add(Section section, int nameOffset, int type, byte[] data) {
     add(section, nameOffset, type, data, 0, data.length);
   }
 
-  /** Returns how many more records fit, if each has so many bytes of data. */
+  /** Returns how many more records with {@code length} bytes of data will fit. */
   int capacityFor(int length) {
     return (capacity - out.position()) / (RECORD_BYTES + length);
   }
 
   /**
-   * Answers the question with addresses, which must fit. Most of a typical response is written
-   * here, so it takes a few wide stores for each record.
+   * Writes address records to the answer section. The caller must ensure that they fit. This
+   * produces most of a typical response, so each record is written with a few wide stores.
    *
-   * @param addresses one after another, each of {@code length} bytes
-   * @param order begins with the numbers of those to write
+   * @param addresses concatenated addresses of {@code length} bytes each
+   * @param order its first {@code count} elements are the indexes of the addresses to write
    */
   void answer(int type, byte[] addresses, int length, int[] order, int count) {
     long nameTypeClass =
@@ -138,7 +138,7 @@ final class ResponseWriter {
     out.putShort(section.countOffset, (short) (out.getShort(section.countOffset) + records));
   }
 
-  /** Records that the answer lacks records. Over UDP that sends the client to TCP. */
+  /** Marks the response as truncated. Over UDP, this makes the client retry over TCP. */
   void truncate() {
     truncated = true;
   }
@@ -151,13 +151,14 @@ final class ResponseWriter {
     return out.getShort(Section.ANSWER.countOffset) != 0;
   }
 
-  /** Returns the whole response, which is valid until the next {@link #begin}. */
+  /** Completes and returns the response, which is valid until the next {@link #begin}. */
   ByteBuffer end(Query query, Rcode rcode) {
     int flags =
         Wire.RESPONSE
             | (query.flags & (Wire.OPCODE | Wire.RECURSION_DESIRED | Wire.CHECKING_DISABLED))
             | (rcode == Rcode.NOERROR || rcode == Rcode.NXDOMAIN ? Wire.AUTHORITATIVE : 0)
-            // Resolvers discard an answer over TCP that has this flag, since none is larger.
+            // Never set TC over TCP: there is no larger transport, so resolvers would discard the
+            // response.
             | (truncated && !overTcp ? Wire.TRUNCATED : 0)
             | (rcode.number & 0xF);
     out.putShort(FLAGS_OFFSET, (short) flags);

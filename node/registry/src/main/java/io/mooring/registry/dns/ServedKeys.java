@@ -9,10 +9,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The keys whose instances DNS may show: those under the named prefixes, or all. */
+/**
+ * Selects the instances that DNS may expose: those whose keys are under the configured prefixes, or
+ * all of them if none are configured.
+ */
 final class ServedKeys {
 
-  /** Disjoint, so that no instance counts twice. */
+  /** Disjoint, so that no instance is counted twice. */
   private final List<KeyRange> ranges;
 
   ServedKeys(List<String> named) {
@@ -24,7 +27,10 @@ final class ServedKeys {
             .toList();
   }
 
-  /** An instance of the Java client that is not up has moved, but its service keeps its names. */
+  /**
+   * Adds the matching standby prefix. A Java client instance moves to a standby key while it is not
+   * up, and its service must keep its DNS names meanwhile.
+   */
   private static Stream<String> withStandby(String prefix) {
     Namespace namespace = Namespace.ofKey(prefix);
     String serving = namespace.keys().serving();
@@ -48,7 +54,7 @@ final class ServedKeys {
         && (ranges.isEmpty() || ranges.stream().anyMatch(range -> range.contains(instance.key())));
   }
 
-  /** Whether a service has such an instance, of any status. */
+  /** Returns whether the service has an exposed instance, in any status. */
   boolean includeSomeOf(Service service) {
     for (KeyRange range : ranges) {
       if (service.instances().count(range.from(), range.to()) > 0) {
@@ -58,7 +64,10 @@ final class ServedKeys {
     return ranges.isEmpty();
   }
 
-  /** Returns those instances of a service that take traffic, as lists that are not copies. */
+  /**
+   * Returns the service's exposed instances that are up, as one list per range, without copying
+   * them.
+   */
   List<List<Instance>> upInstances(Service service) {
     return ranges.isEmpty()
         ? List.of(service.upInstances())

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the service for a label, and its records, in the newest view of the catalogue. It catches
- * up with the changes when a query needs them, or when it is {@link #update updated}. One thread.
+ * Resolves labels to services and their records, using the latest catalog view. It catches up with
+ * changes lazily, when a query needs them or {@link #update} is called. Confined to the DNS thread.
  */
 final class ServiceIndex {
 
@@ -40,7 +40,7 @@ final class ServiceIndex {
   private final LabelOwners owners;
   private final BoundedCache subsets;
 
-  /** The services that {@link #owners} knows to be present. */
+  /** The services that have been reported to {@link #owners} as present. */
   private final Set<ServiceName> names = new HashSet<>();
 
   private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
@@ -69,9 +69,9 @@ final class ServiceIndex {
     return catalogue.view();
   }
 
-  /** Returns the service behind a label; null if it stands for none that is served. */
+  /** Returns the service that owns the label, or null if no exposed service does. */
   @Nullable Service find(CatalogueView view, Namespace namespace, String label) {
-    // A label of a query may contain a dot, and must not reach another namespace with it.
+    // A label in a query may contain a dot, which must not let it reach into another namespace.
     return label.indexOf('.') < 0 ? find(view, Labels.in(namespace, label)) : null;
   }
 
@@ -84,7 +84,7 @@ final class ServiceIndex {
     return name == null ? null : view.service(name);
   }
 
-  /** Returns the first of its labels that stands for the service with this name. */
+  /** Returns the first of the service's labels that resolves to it. */
   Optional<String> labelOf(ServiceName name) {
     CatalogueView view = view();
     return Labels.allOf(name).stream()
@@ -98,7 +98,7 @@ final class ServiceIndex {
   }
 
   /**
-   * Returns the records of a service.
+   * Returns the service's records.
    *
    * @param scheme null for the main endpoints
    * @return null if no endpoint has the scheme
@@ -126,7 +126,7 @@ final class ServiceIndex {
     return hidden;
   }
 
-  /** Lets services claim their labels, also while nobody asks. */
+  /** Lets new services claim their labels even when no queries arrive. */
   void update() {
     CatalogueView view = view();
     if (view.loaded()) {
@@ -135,7 +135,10 @@ final class ServiceIndex {
     }
   }
 
-  /** Services that are not served claim nothing, or an answer would give them away. */
+  /**
+   * Applies catalog changes to the label owners. Services that are not exposed claim no labels,
+   * because responses would otherwise reveal their existence.
+   */
   private void catchUp(CatalogueView view) {
     if (cursor.isAt(view)) {
       return;
@@ -169,8 +172,9 @@ final class ServiceIndex {
   }
 
   /**
-   * Returns the names in the likely order of their arrival, which is not known. A name that is the
-   * checksum label of another one comes after that, so it yields.
+   * Returns the exposed services in the order in which they probably appeared, since the actual
+   * order is unknown. A name that equals another service's checksum label sorts after that service,
+   * and therefore yields the label.
    */
   private List<ServiceName> servedNames(CatalogueView view) {
     Map<ServiceName, Long> oldestKeys = new HashMap<>();

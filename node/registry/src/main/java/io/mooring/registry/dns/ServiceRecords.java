@@ -18,10 +18,15 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one state of a service, each kind encoded when it is first needed. One thread. */
+/**
+ * The records for one version of a service. Each kind is encoded on first use. Confined to the DNS
+ * thread.
+ */
 final class ServiceRecords {
 
-  /** Queries after which a sample is drawn anew, so that all instances get traffic. */
+  /**
+   * The number of queries after which a sample is redrawn, so that all instances receive traffic.
+   */
   private static final int QUERIES_PER_SAMPLE = 100;
 
   private static final String TAGS = "tags";
@@ -34,10 +39,13 @@ final class ServiceRecords {
 
   private record SubsetName(Object owner, Kind kind, String label) {}
 
-  /** The records are null if the name does not exist. */
+  /** A cached subset. {@code records} is null if the DNS name does not exist. */
   private record Subset(@Nullable Records records) {}
 
-  /** Weak, since the records of a service that nobody asks for outlive its state. */
+  /**
+   * Weak, because the records of a service that is not queried can outlive the version that they
+   * were built from.
+   */
   private final WeakReference<Service> service;
 
   private final ServedKeys served;
@@ -45,7 +53,7 @@ final class ServiceRecords {
   private final RandomGenerator random;
   private final BoundedCache subsets;
 
-  /** Stands for this object in the cache, which must not keep its main records on the heap. */
+  /** Represents this object in cache keys, so that the cache does not retain its main records. */
   private final Object cacheOwner = new Object();
 
   private @Nullable Records main;
@@ -53,10 +61,10 @@ final class ServiceRecords {
   private int queries;
 
   /**
-   * Creates the records, each kind when it is first asked for.
+   * Creates the holder without encoding any records.
    *
-   * @param subsets keeps those of schemes and tags. An instance may have thousands of tags, so they
-   *     are not bounded by the size of the catalogue, as the main records are
+   * @param subsets caches the records for schemes and tags. An instance may have thousands of tags,
+   *     so unlike the main records, these are not bounded by the size of the catalog
    */
   ServiceRecords(
       Service service,
@@ -71,12 +79,15 @@ final class ServiceRecords {
     this.random = random;
   }
 
-  /** Returns whether these records serve for one more query. */
+  /**
+   * Returns whether these records are still valid for one more query. If they are a sample, this
+   * also counts the query.
+   */
   boolean isCurrent(Service newest) {
     return service.refersTo(newest) && !(sampled && ++queries >= QUERIES_PER_SAMPLE);
   }
 
-  /** Returns the records of each instance's main endpoint. */
+  /** Returns the records for each instance's main endpoint. */
   Records main(Service current) {
     if (main == null) {
       main = new Records(instances(current).stream().map(ServiceRecords::mainOf).toList(), domain);
@@ -84,17 +95,22 @@ final class ServiceRecords {
     return main;
   }
 
-  /** Returns the records of the endpoints with a scheme; null if no instance has one. */
+  /**
+   * Returns the records for the endpoints with the scheme, or null if no instance has such an
+   * endpoint.
+   */
   @Nullable Records withScheme(Service current, String scheme) {
     return subset(Kind.SCHEME, scheme, () -> findWithScheme(current, scheme));
   }
 
-  /** Returns the records of the instances with a tag in lower case; null if none takes traffic. */
+  /**
+   * Returns the records for the instances with the lowercase tag, or null if none of them is up.
+   */
   @Nullable Records withTag(Service current, String tag) {
     return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
   }
 
-  /** Returns false only if no instance that takes traffic has a tag with this lowercase suffix. */
+  /** Returns false only if no instance that is up has a tag with this lowercase suffix. */
   boolean mayHaveTagEndingIn(Service current, String suffix) {
     return subset(Kind.TAG_SUFFIX, suffix, () -> findTagEndingIn(current, suffix)) != null;
   }
@@ -133,7 +149,9 @@ final class ServiceRecords {
     return found.isEmpty() ? null : new Records(found, domain);
   }
 
-  /** Returns no records if there may be such a tag, else null. A sample cannot rule one out. */
+  /**
+   * Returns empty records if such a tag may exist, otherwise null. A sample cannot rule one out.
+   */
   private @Nullable Records findTagEndingIn(Service current, String suffix) {
     boolean found =
         instances(current).stream()
@@ -142,9 +160,9 @@ final class ServiceRecords {
   }
 
   /**
-   * Returns the tags in lower case. The metadata have them with commas between them. A door whose
-   * tags may contain a comma also keeps them as an array; its metadata then count only if they say
-   * something else.
+   * Returns the instance's tags in lowercase. The metadata holds them as a comma-separated string.
+   * An API whose tags may contain commas also stores them as an array, and the metadata then counts
+   * only if it differs from that array.
    */
   private static Stream<String> tags(Instance instance) {
     String joined = instance.metadata().get(TAGS);
@@ -158,12 +176,18 @@ final class ServiceRecords {
     return Stream.concat(exact.stream(), others).map(tag -> tag.toLowerCase(Locale.ROOT));
   }
 
-  /** Whether it takes too long to prove that no instance has a scheme. */
+  /**
+   * Returns whether the service is too large to scan in order to prove that no instance has a
+   * scheme.
+   */
   private static boolean isLarge(Service current) {
     return current.instances().size() > Limits.DNS_INSTANCES;
   }
 
-  /** Returns the schemes of the instances of any status, whose names exist. */
+  /**
+   * Returns the schemes of the exposed instances in any status. The DNS names for these schemes
+   * exist even if no instance is up.
+   */
   private Set<String> schemes(Service current) {
     Set<String> schemes = new HashSet<>();
     for (var all = current.instances().cursor(); all.next(); ) {
@@ -186,8 +210,8 @@ final class ServiceRecords {
   }
 
   /**
-   * Returns the instances that take traffic. Of more than any response holds it returns a sample,
-   * which bounds the time that a change of a very large service takes from other queries.
+   * Returns the instances that are up. If there are more than any response can hold, returns a
+   * sample, which bounds how long a change to a very large service can delay other queries.
    */
   private List<Instance> instances(Service current) {
     List<List<Instance>> parts = served.upInstances(current);

@@ -7,12 +7,16 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The open connections. One too many, by their number or their memory, closes that which has been
- * idle for longest, so that idle connections cannot lock out a client that has a query. One thread.
+ * Tracks the open TCP connections. When a new one exceeds the connection or memory limit, the
+ * longest-idle connection is closed, so idle connections cannot lock out an active client. Confined
+ * to the DNS thread.
  */
 final class TcpConnections {
 
-  /** A connection stops at 64 KiB of unsent responses, and the last one may be as large. */
+  /**
+   * Memory charged per connection. A connection pauses at 64 KiB of unsent responses, and the last
+   * response may add another 64 KiB.
+   */
   static final int CONNECTION_BYTES = 128 << 10;
 
   private final Set<Channel> byLastUse = new LinkedHashSet<>();
@@ -24,7 +28,7 @@ final class TcpConnections {
     this.meter = meter;
   }
 
-  /** Notes that a connection has opened, or has sent a query. */
+  /** Records that a connection has opened or sent a query. */
   @SuppressWarnings("FutureReturnValueIgnored")
   void used(Channel channel) {
     if (!byLastUse.remove(channel)) {

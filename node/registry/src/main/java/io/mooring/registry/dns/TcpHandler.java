@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the queries of one connection in their order (RFC 7766). A query of 40 bytes may have a
- * response of 64 KiB, so the next one is answered only while the client reads; Netty's frame
- * decoders would pass on all that has arrived.
+ * Responds to one connection's queries in order (RFC 7766). A 40-byte query can produce a 64 KiB
+ * response, so queries are processed only while the channel is writable. Netty's frame decoders are
+ * unsuitable because they emit every frame that has arrived.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 final class TcpHandler extends ChannelInboundHandlerAdapter {
@@ -57,7 +57,8 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     context.channel().config().setAutoRead(context.channel().isWritable());
     if (context.channel().isWritable()) {
-      // Not within the flush that reports this, so that other clients get their turn.
+      // Defer until after the flush that triggered this event, so that other clients are not
+      // starved.
       context.executor().execute(() -> answer(context));
     }
   }
@@ -97,7 +98,10 @@ final class TcpHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Only a whole query counts: single bytes must not keep a connection open. */
+  /**
+   * Resets the idle timeout. Partial queries do not count, so trickling bytes cannot keep a
+   * connection open.
+   */
   private void used(Channel channel) {
     cancelTimeout();
     idleTimeout =

@@ -10,8 +10,8 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers datagrams, within the {@link RateLimit} of their sources. */
-@SuppressWarnings("FutureReturnValueIgnored") // a datagram may be lost
+/** Responds to UDP queries, subject to the {@link RateLimit} for their source address. */
+@SuppressWarnings("FutureReturnValueIgnored") // UDP is best effort
 final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
 
   private static final Logger LOG = LoggerFactory.getLogger(UdpHandler.class);
@@ -40,8 +40,8 @@ final class UdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
       send(context, responder.overUdp(query), client);
     } else {
       meter.rateLimited.increment();
-      // The real owner of a flooded address learns to use TCP, by a response that is no larger
-      // than the query.
+      // Redirect half of the excess queries to TCP, so that the real owner of a spoofed address can
+      // still get through. The redirect is no larger than the query.
       if (random.nextBoolean()) {
         send(context, responder.redirectToTcp(query), client);
       }

@@ -4,19 +4,21 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Numbers and names of the wire format: RFC 1035, with AAAA, SRV and EDNS. */
+/** Constants and name encoding for the DNS wire format: RFC 1035, plus AAAA, SRV and EDNS. */
 final class Wire {
 
   static final int HEADER_BYTES = 12;
   static final int MAX_LABEL_BYTES = 63;
   static final int MAX_NAME_BYTES = 255;
 
-  /** The size of a datagram that every client accepts. */
+  /** The datagram size that every client accepts. */
   static final int MIN_UDP_BYTES = 512;
 
   static final int MAX_TCP_BYTES = 65_535;
 
-  /** The upper bits that make two bytes a pointer to a name, and the furthest offset of one. */
+  /**
+   * The high bits that mark two bytes as a compression pointer. The remaining bits hold the offset.
+   */
   static final int POINTER = 0xC000;
 
   static final int MAX_POINTER_OFFSET = 0x3FFF;
@@ -28,7 +30,7 @@ final class Wire {
   static final int RECURSION_DESIRED = 0x0100;
   static final int CHECKING_DISABLED = 0x0010;
 
-  /** The one flag of EDNS. */
+  /** The only EDNS flag that this server handles. */
   static final int DNSSEC_OK = 0x8000;
 
   static final int A = 1;
@@ -40,14 +42,14 @@ final class Wire {
   static final int IXFR = 251;
   static final int AXFR = 252;
 
-  /** As a type, and as a class. */
+  /** Used as both a query type and a query class. */
   static final int ANY = 255;
 
   static final int CLASS_IN = 1;
 
   private Wire() {}
 
-  /** Encodes a name without compression. The labels are ASCII, and of a legal length. */
+  /** Encodes a name without compression. The labels must be ASCII and of valid length. */
   static byte[] name(List<String> labels) {
     ByteArrayOutputStream name = new ByteArrayOutputStream();
     for (String label : labels) {

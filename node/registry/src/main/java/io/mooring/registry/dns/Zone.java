@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * The names of the domain. One thread.
+ * Resolves the names in the server's domain. Confined to the DNS thread.
  *
  * <pre>
  *   (the domain)                       SOA, NS
@@ -29,8 +29,8 @@ import java.util.random.RandomGenerator;
  *   ADDRESS-IN-HEX.addr                A or AAAA: the targets of SRV records
  * </pre>
  *
- * The names between these exist without records. A resolver that minimises its queries asks for
- * them first, and would take NXDOMAIN to mean that nothing exists below them (RFC 8020).
+ * <p>The intermediate names exist as empty non-terminals. A resolver that uses QNAME minimization
+ * queries them first, and would take NXDOMAIN to mean that nothing exists under them (RFC 8020).
  */
 final class Zone {
 
@@ -38,7 +38,7 @@ final class Zone {
   private static final String TCP = "_tcp";
   private static final String SERVER = "ns";
 
-  /** Only secondary servers use these times of the SOA record, and there are none. */
+  /** These SOA timers matter only to secondary servers, and there are none. */
   private static final int REFRESH_SECONDS = 3_600;
 
   private static final int RETRY_SECONDS = 600;
@@ -54,7 +54,7 @@ final class Zone {
   /**
    * Creates the zone.
    *
-   * @param serverAddress the address of this server, or a wildcard
+   * @param serverAddress this server's address, which may be a wildcard
    */
   Zone(
       DnsSettings settings, InetAddress serverAddress, ServiceIndex index, RandomGenerator random) {
@@ -68,7 +68,7 @@ final class Zone {
     this.random = random;
   }
 
-  /** Returns the name under which a service is answered, without the final dot. */
+  /** Returns the service's DNS name, without the trailing dot. */
   Optional<String> nameOf(ServiceName service) {
     Namespace namespace = service.namespace();
     String between = namespace.isDefault() ? "" : "." + namespace.name() + "." + SERVER;
@@ -82,12 +82,12 @@ final class Zone {
     return size >= domain.size() && query.labels.subList(size - domain.size(), size).equals(domain);
   }
 
-  /** Writes the records for a question that this zone {@link #contains}. */
+  /** Writes the records for a query whose name this zone {@link #contains}. */
   Rcode answer(Query query, ResponseWriter out) {
     List<String> name = query.labels.subList(0, query.labels.size() - domain.size());
     Rcode rcode = name.isEmpty() ? apex(query.type, out) : below(name, query.type, out);
     if (rcode != Rcode.SERVFAIL && !out.hasAnswers() && !out.isTruncated()) {
-      // Tells resolvers how long they may remember that there is nothing (RFC 2308).
+      // The SOA record tells resolvers how long to cache the negative response (RFC 2308).
       int apex = query.offsetOfLabel(name.size());
       out.add(Section.AUTHORITY, apex, Wire.SOA, soa(apex));
     }
@@ -118,7 +118,7 @@ final class Zone {
         .array();
   }
 
-  /** Encodes the name that has one label before the name at an offset. */
+  /** Encodes a name that consists of one label followed by a pointer to its parent. */
   private static byte[] child(String label, int parentOffset) {
     byte[] alone = Wire.name(List.of(label));
     return ByteBuffer.allocate(alone.length + 1)
@@ -149,7 +149,7 @@ final class Zone {
     return top.equals(SERVER) ? inNamespace(rest, type, out) : Rcode.NXDOMAIN;
   }
 
-  /** Answers for the labels before {@code ns}, of which there is at least one. */
+  /** Resolves the labels that precede {@code ns}, of which there is at least one. */
   private Rcode inNamespace(List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     if (!Namespace.isName(name.get(size - 1))
@@ -172,13 +172,13 @@ final class Zone {
     return Rcode.NOERROR;
   }
 
-  /** Answers for the labels before {@code service}, of which there is at least one. */
+  /** Resolves the labels that precede {@code service}, of which there is at least one. */
   private Rcode service(Namespace namespace, List<String> name, int type, ResponseWriter out) {
     Rcode rcode = exactName(namespace, name, type, out);
     return rcode == Rcode.NXDOMAIN && isParentOfTagName(namespace, name) ? Rcode.NOERROR : rcode;
   }
 
-  /** Whether a name is an empty non-terminal above the name of a tag. */
+  /** Returns whether the name is an empty non-terminal above a tag name. */
   private boolean isParentOfTagName(Namespace namespace, List<String> name) {
     int size = name.size();
     if (size == 1) {
@@ -220,7 +220,7 @@ final class Zone {
     return Rcode.NOERROR;
   }
 
-  /** Answers for a name with a tag, which may have dots. */
+  /** Resolves a name that includes a tag, which may itself contain dots. */
   private Rcode tagged(Namespace namespace, List<String> name, int type, ResponseWriter out) {
     String first = name.get(0);
     String last = name.get(name.size() - 1);
@@ -242,7 +242,10 @@ final class Zone {
     return Rcode.NOERROR;
   }
 
-  /** SERVFAIL sends a resolver to the next member, which may know the service. */
+  /**
+   * Returns NXDOMAIN, or SERVFAIL if the catalog is loading or incomplete. SERVFAIL makes a
+   * resolver try the next member, which may know the service.
+   */
   private static Rcode absent(CatalogueView view, Namespace namespace) {
     return view.loaded() && !view.isIncomplete(namespace) ? Rcode.NXDOMAIN : Rcode.SERVFAIL;
   }

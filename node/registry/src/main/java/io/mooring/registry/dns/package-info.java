@@ -1,10 +1,10 @@
 /**
- * An authoritative DNS server for the services of the catalogue.
+ * An authoritative DNS server for the services in the catalog.
  *
- * <p>{@link io.mooring.registry.dns.DnsServer} owns one thread and the sockets. On that thread
- * {@code UdpHandler} and {@code TcpHandler} pass each message to the {@code Responder}, which
- * parses it as a {@code Query}, asks the {@code Zone} what the name stands for, and writes the
- * response with a {@code ResponseWriter}. Nothing here asks Raft or another server.
+ * <p>Start with {@link io.mooring.registry.dns.DnsServer}, which owns the sockets and one thread.
+ * On that thread, {@code UdpHandler} and {@code TcpHandler} parse each message into a {@code Query}
+ * and pass it to the {@code Responder}, which resolves the name in the {@code Zone} and writes the
+ * response with a {@code ResponseWriter}. Nothing here contacts Raft or another server.
  *
  * <p>Internal: not a supported API.
  */

@@ -24,31 +24,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the {@link OwnKeys} that have outlasted what they were for. A delete cannot do that by
- * itself: one through etcd's API knows nothing of them, and one of a prefix has any number.
+ * Garbage-collects {@link OwnKeys} whose value, lock or namespace no longer exists. The delete
+ * itself cannot always remove them: the etcd API is unaware of them, and a prefix delete can orphan
+ * any number.
  *
  * <p>It scans the keys of one {@link Kind} after a delete that may have orphaned some, and all
- * kinds whenever {@link DirectWrites} begins to watch. Otherwise it reads nothing. Each removal
- * depends on the key being unchanged, so it is safe beside clients and beside another collector.
- * Confined to its loop.
+ * kinds whenever {@link DirectWrites} starts watching. Otherwise it performs no reads. Each removal
+ * is conditional on the key being unchanged, so it can safely run concurrently with clients and
+ * with another collector. Confined to its event loop.
  */
 public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orphans {
 
   private static final int KEYS_PER_STEP = 32;
 
-  /** A tick ends after so many steps that find nothing. It goes on while it finds orphans. */
+  /** A tick stops after this many steps that find nothing. Steps that find orphans do not count. */
   private static final int IDLE_STEPS_PER_TICK = 8;
 
   private static final Future<Boolean> NEEDED = Future.succeededFuture(false);
 
   private enum Kind {
-    /** Sessions of a namespace that was deleted. */
+    /** Sessions in a deleted namespace. */
     SESSION(OwnKeys.SESSIONS),
-    /** Metas without a value. */
+    /** Metadata keys with no value. */
     META(OwnKeys.meta("/")),
-    /** Notes of locks whose key was deleted while it was held. */
+    /** Held-lock entries whose key was deleted while it was locked. */
     HELD(OwnKeys.HELD),
-    /** Marks of directories without a value. */
+    /** Delete marks of empty directories. */
     MARK(OwnKeys.deleteMark("/"));
 
     private final String prefix;
@@ -65,7 +66,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
   private final Transactions transactions;
   private final Sessions sessions;
 
-  /** The kinds whose next scan has not begun, in their turn. */
+  /** The kinds waiting to be scanned, in order. */
   private final Set<Kind> due = new LinkedHashSet<>();
 
   private @Nullable Scan scan;
@@ -77,7 +78,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     this.sessions = sessions;
   }
 
-  /** Values have been deleted, and have got their marks. */
+  /** Called after values have been deleted and their delete marks written. */
   @Override
   public void onValuesDeleted() {
     due.addAll(List.of(Kind.META, Kind.HELD, Kind.MARK));
@@ -88,7 +89,6 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     due.add(Kind.SESSION);
   }
 
-  /** Any delete may have been missed. */
   @Override
   public void scanAll() {
     due.addAll(List.of(Kind.values()));
@@ -101,7 +101,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     return done.future();
   }
 
-  /** Examines the next keys. A step that fails is repeated in the next tick. */
+  /** Examines the next page of keys. A failed step is retried on the next tick. */
   private void step(int idleStepsLeft, Promise<Void> done) {
     Scan current = idleStepsLeft == 0 ? null : currentScan();
     if (current == null) {
@@ -139,7 +139,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     }
   }
 
-  /** Returns whether any of some keys was an orphan. */
+  /** Removes the orphans among the keys, and returns whether there were any. */
   private Future<Boolean> collect(Kind kind, List<StoredKey> keys) {
     List<Future<Boolean>> removals = keys.stream().map(key -> collect(kind, key)).toList();
     return Future.join(removals).map(all -> removals.stream().anyMatch(Future::result));
@@ -147,7 +147,7 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
 
   private Future<Boolean> collect(Kind kind, StoredKey key) {
     if (!key.keyBytes().isValidUtf8()) {
-      return NEEDED; // the dialect has not written it
+      return NEEDED; // not written by the Consul API
     }
     return switch (kind) {
       case SESSION -> collectSession(Session.of(key));
@@ -157,7 +157,10 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
     };
   }
 
-  /** An anchor that is younger than the session belongs to a later namespace of the same name. */
+  /**
+   * Destroys the session if its namespace's anchor is gone. An anchor that is newer than the
+   * session belongs to a recreated namespace with the same name.
+   */
   private Future<Boolean> collectSession(Session session) {
     String namespace = session.owner().namespace();
     if (!session.anchored() || !Namespace.isName(namespace)) {
@@ -194,8 +197,8 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
   }
 
   /**
-   * The mark of an empty directory counts only for the directories above it. So it moves to the
-   * nearest that has values, whose index must not fall.
+   * Moves the mark of an empty directory to its nearest non-empty ancestor. The mark now matters
+   * only to ancestors, whose indexes must not decrease.
    */
   private Future<Boolean> collectMark(StoredKey mark) {
     String directory = mark.key().substring(OwnKeys.DELETED.length());
@@ -216,7 +219,10 @@ public final class OrphanCollector implements LeaderTask.Duty, DirectWrites.Orph
             });
   }
 
-  /** Returns a directory or one above it; that above all values if there is none at all. */
+  /**
+   * Returns the directory or its nearest ancestor that contains values. If there is none, returns
+   * the parent of the KV root.
+   */
   private Future<String> nearestWithValues(String directory) {
     if (!OwnKeys.isValue(directory)) {
       return Future.succeededFuture(directory);

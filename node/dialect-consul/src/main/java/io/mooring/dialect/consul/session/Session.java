@@ -19,14 +19,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * One of Consul's sessions, as a client defines it and as it is stored.
+ * A Consul session, both as a client defines it and as it is stored.
  *
- * @param lockDelayNs for how long its keys cannot be locked after its end, which gives a holder the
- *     time to notice
- * @param ttl as the client sent it; empty for a session that lasts until it is destroyed
- * @param anchored whether it ends with the {@link OwnKeys#anchorOf anchor} of its namespace. Those
- *     that earlier releases create do not
- * @param index the revision at which it was created; 0 before that
+ * @param lockDelayNs how long the session's keys cannot be locked after it is invalidated, which
+ *     gives the holder time to notice
+ * @param ttl as sent by the client; empty for a session that lasts until it is destroyed
+ * @param anchored whether deleting the namespace's {@link OwnKeys#anchorOf anchor} invalidates the
+ *     session. False for sessions created by earlier releases
+ * @param index the revision at which the session was created, or 0 if it is not stored yet
  */
 public record Session(
     String id,
@@ -46,10 +46,10 @@ public record Session(
   private static final long DEFAULT_DELAY_NS = TimeUnit.SECONDS.toNanos(15);
   private static final long MAX_DELAY_NS = TimeUnit.SECONDS.toNanos(60);
 
-  /** Consul takes a smaller number in {@code LockDelay} for seconds. */
+  /** Consul interprets a {@code LockDelay} below this as seconds rather than nanoseconds. */
   private static final long MIN_DELAY_NS = 1_000;
 
-  /** What happens to the keys that a session holds when it ends. */
+  /** What happens to a session's locked keys when the session is invalidated. */
   enum Behavior {
     RELEASE,
     DELETE;
@@ -60,28 +60,33 @@ public record Session(
   }
 
   /**
-   * Who has created a session, and in which namespace.
+   * The user who created a session, and its namespace.
    *
-   * @param user while users are off, the one that the request names; may be empty then
+   * @param user with authentication disabled, the user named in the request, which may be empty
    */
   public record Owner(String user, String namespace) {}
 
-  /** Returns a random id that begins with {@link #idPrefixOf} its namespace. */
+  /**
+   * Returns a random session ID that starts with the namespace's {@linkplain #idPrefixOf prefix}.
+   */
   static String newId(String namespace) {
     String prefix = idPrefixOf(namespace);
     return prefix + UUID.randomUUID().toString().substring(prefix.length());
   }
 
-  /** Returns the first group of an id, by which the store can count the sessions of a namespace. */
+  /**
+   * Returns the first UUID group of the namespace's session IDs. The common prefix lets the store
+   * count sessions per namespace.
+   */
   static String idPrefixOf(String namespace) {
     String hash = UUID.nameUUIDFromBytes(namespace.getBytes(UTF_8)).toString();
     return hash.substring(0, hash.indexOf('-'));
   }
 
   /**
-   * Reads the body of {@code session/create}.
+   * Parses the body of {@code session/create}.
    *
-   * @param callerNode the node unless the body names one
+   * @param callerNode the node to use if the body names none
    */
   public static Session define(Fields body, String id, String callerNode, Owner owner) {
     String ttl = ttlOf(body);
@@ -107,7 +112,7 @@ public record Session(
       return "";
     }
     if (ttlNs < MIN_TTL_NS || ttlNs > MAX_TTL_NS) {
-      // Consul answers 500, by which Patroni knows that it must ask for a longer one.
+      // Consul returns 500 here, which tells Patroni to request a longer TTL.
       throw Exchange.error(Code.INTERNAL, "Invalid Session TTL: it must be between [10s=24h0m0s]");
     }
     return body.text("TTL");
@@ -121,9 +126,12 @@ public record Session(
     };
   }
 
-  /** {@code Checks} is the older field. As in Consul, either may name the check of a service. */
+  /**
+   * Merges {@code NodeChecks} with the older {@code Checks} field. As in Consul, either may name a
+   * service check.
+   */
   private static List<String> nodeChecksOf(Fields body) {
-    // Older clients drop the default with an empty list in the older field.
+    // Older clients opt out of the default check by sending an empty Checks list.
     boolean dropsDefault =
         body.has("NodeChecks") || (body.has("Checks") && body.texts("Checks").isEmpty());
     List<String> named = dropsDefault ? body.texts("NodeChecks") : List.of(NodeEntry.AGENT_CHECK);
@@ -143,7 +151,7 @@ public record Session(
     return Math.min(delayNs, MAX_DELAY_NS);
   }
 
-  /** Reads the key {@link OwnKeys#session}. */
+  /** Parses the value stored at {@link OwnKeys#session}. */
   static Session of(StoredKey record) {
     Fields stored = JsonFields.stored(record.json());
     Fields fields = stored.object("fields");
@@ -162,7 +170,7 @@ public record Session(
         record.createRevision());
   }
 
-  /** Returns the value of its key. */
+  /** Returns the value to store at {@link OwnKeys#session}. */
   String toRecord() {
     JsonObject record =
         JsonObject.of(
@@ -173,7 +181,7 @@ public record Session(
     return record.encode();
   }
 
-  /** Returns it as clients read it. A session never changes, so its indexes are equal. */
+  /** Encodes the session for clients. Sessions are immutable, so both indexes are equal. */
   JsonObject toJson() {
     return fields().put("CreateIndex", index).put("ModifyIndex", index);
   }
@@ -196,7 +204,10 @@ public record Session(
     return fields;
   }
 
-  /** Returns the checks that can end it. That of the agent always passes here. */
+  /**
+   * Returns the IDs of the checks that can invalidate the session. The agent check is excluded
+   * because it always passes.
+   */
   List<String> checkIds() {
     return Stream.concat(nodeChecks.stream(), serviceChecks.stream())
         .filter(check -> !check.equals(NodeEntry.AGENT_CHECK))
@@ -204,12 +215,15 @@ public record Session(
         .toList();
   }
 
-  /** Returns its lock delay as the TTL of a lease, which must not end earlier. */
+  /** Returns the lock delay as a lease TTL, rounded up so that it never expires early. */
   long lockDelaySeconds() {
     return TimeUnit.NANOSECONDS.toSeconds(lockDelayNs + TimeUnit.SECONDS.toNanos(1) - 1);
   }
 
-  /** Returns the TTL of its lease, or 0. Consul waits twice the TTL, and clients rely on that. */
+  /**
+   * Returns the TTL of the session's lease, or 0 if it has none. Consul expires a session after
+   * twice its TTL, and clients rely on that.
+   */
   public long leaseSeconds() {
     Long ttlNs = ttl.isEmpty() ? null : Fields.parseDurationNs(ttl);
     return ttlNs == null ? 0 : TimeUnit.NANOSECONDS.toSeconds(2 * ttlNs);

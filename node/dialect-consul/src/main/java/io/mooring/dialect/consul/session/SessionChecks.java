@@ -44,17 +44,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ties sessions to their checks and nodes. Such a session has the key {@link OwnKeys#dependencies},
- * and ends when one of its checks has been critical or is gone, or when its node is deregistered.
+ * Invalidates sessions that depend on checks or on a node. Such a session has an {@link
+ * OwnKeys#dependencies} key, and is invalidated when one of its checks has been critical or is
+ * removed, or when its node is deregistered.
  *
- * <p>As a duty it reads those keys after a check has failed, recovered or gone, and otherwise
- * nothing. A check may fail and recover between two ticks. Then the check itself names its
- * {@linkplain HealthCheck#lastFailure last failure}, which outlasts an election and a burst of
- * changes. That record is missing if the instance was replaced meanwhile, or written by a release
- * without it. So the failures among the catalogue's changes count, too.
+ * <p>As a background task, it reads those keys only after a check has failed, recovered or been
+ * removed. A check may fail and recover between two ticks. The check then records its {@linkplain
+ * HealthCheck#lastFailure last failure}, which survives an election or a burst of changes. That
+ * record is missing if the instance was replaced in the meantime, or was written by a release that
+ * does not keep it, so failures seen in the catalog's change stream also count.
  *
- * <p>What an incomplete catalogue lacks may only be left out, so it ends no session until the
- * namespace is complete again. Confined to its loop.
+ * <p>Anything missing from an incomplete catalog may merely have been omitted, so its absence
+ * invalidates no session until the namespace is complete again. Confined to its event loop.
  */
 public final class SessionChecks implements LeaderTask.Duty {
 
@@ -63,7 +64,7 @@ public final class SessionChecks implements LeaderTask.Duty {
   /**
    * What a session depends on.
    *
-   * @param needsRecord whether it ends with the record of its node
+   * @param needsRecord whether removing the node's record invalidates the session
    */
   private record Dependencies(Agent agent, List<String> checkIds, boolean needsRecord) {
 
@@ -88,7 +89,10 @@ public final class SessionChecks implements LeaderTask.Duty {
     }
   }
 
-  /** Tells the member which checks it must not hold, since they would keep a session alive. */
+  /**
+   * Tells the expiry guard which checks sessions depend on. Deferring the failure of such a check
+   * would keep its session alive.
+   */
   public static final class Format implements Dependents.Format {
 
     @Override
@@ -119,10 +123,10 @@ public final class SessionChecks implements LeaderTask.Duty {
   private record CheckName(Agent agent, String id) {}
 
   /**
-   * A dependency that is not met.
+   * An unmet dependency.
    *
-   * @param text in Consul's words
-   * @param isAbsence whether the catalogue lacks it
+   * @param text the error message, in Consul's wording
+   * @param isAbsence whether the dependency is missing from the catalog, rather than critical
    */
   private record Problem(String text, boolean isAbsence) {}
 
@@ -133,7 +137,10 @@ public final class SessionChecks implements LeaderTask.Duty {
   private final CatalogueCursor instanceCursor;
   private final CatalogueCursor nodeCursor;
 
-  /** The incomplete namespaces in which a session lacks a dependency. */
+  /**
+   * Incomplete namespaces in which a session's dependency is missing. They are rechecked once they
+   * are complete.
+   */
   private final Set<Namespace> postponed = new HashSet<>();
 
   public SessionChecks(
@@ -146,9 +153,11 @@ public final class SessionChecks implements LeaderTask.Duty {
     this.nodeCursor = instanceCursor.ofNodes();
   }
 
-  // Creating a session.
+  // Session creation.
 
-  /** Creates a session, unless one of its checks is critical or unknown to the caller. */
+  /**
+   * Creates a session, unless one of its checks is critical, missing or not visible to the caller.
+   */
   Future<?> create(Call call, Session session) {
     Requester root = store.asRoot(call.requester());
     Agent agent = new Agent(call.namespace(), session.node());
@@ -172,7 +181,10 @@ public final class SessionChecks implements LeaderTask.Duty {
             });
   }
 
-  /** The duty may have handled a failure before the session had its key. */
+  /**
+   * Rechecks the dependencies after creation, and destroys the session if they are unmet. The
+   * background task may have processed a failure before the session's key existed.
+   */
   private Future<Void> confirm(Call call, Session session, Dependencies needs) {
     return index
         .read(call.requester(), Consistency.LOCAL)
@@ -219,7 +231,7 @@ public final class SessionChecks implements LeaderTask.Duty {
     return instance != null && reading.selection().has(instance) ? instance.check(id) : null;
   }
 
-  // The duty.
+  // The background task.
 
   @Override
   public void start() {
@@ -258,7 +270,10 @@ public final class SessionChecks implements LeaderTask.Duty {
             });
   }
 
-  /** It reads the catalogue after the keys, so that it knows the checks of the newest session. */
+  /**
+   * Invalidates the sessions whose dependencies have failed. Reads the catalog after the keys, so
+   * that it includes the checks of the newest session.
+   */
   private Future<?> endFailed(List<StoredKey> keys, Failures failures) {
     if (keys.isEmpty()) {
       return Future.succeededFuture();
@@ -303,7 +318,7 @@ public final class SessionChecks implements LeaderTask.Duty {
     return store.root().withTimeout(ConsulApi.TIMEOUT_NS);
   }
 
-  /** The checks that have failed or gone since the last tick. */
+  /** Tracks the checks that have failed or been removed since the last tick. */
   private static final class Failures implements CatalogueCursor.Follower {
     private final Map<CheckName, Long> revisions = new HashMap<>();
     private boolean any;
@@ -328,7 +343,7 @@ public final class SessionChecks implements LeaderTask.Duty {
       for (HealthCheck was : before.checks()) {
         HealthCheck is = after == null ? null : after.check(was.id());
         if (is == null) {
-          any = true; // another instance may have the check now
+          any = true; // the check may have moved to another instance
         } else if (is.isFailing() && !was.isFailing()) {
           any = true;
           revisions.put(new CheckName(agentOf(change, before), was.id()), change.revision());

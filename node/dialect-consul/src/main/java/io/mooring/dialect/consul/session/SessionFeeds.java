@@ -20,13 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the blocking queries of sessions about the changes that concern them: those of one session,
- * one node or one namespace. While any query waits, one watch follows the records of all sessions,
- * and reads each that has come or gone. Confined to its loop.
+ * Notifies blocking session queries of changes to their session, node or namespace. While any query
+ * is waiting, a single watch follows all session records, and reads each one that is created or
+ * deleted. Confined to its event loop.
  */
 public final class SessionFeeds {
 
-  /** So many of the largest sessions take 1 MiB. More changes at once concern all queries. */
+  /**
+   * Maximum number of records to read per batch of changes, or 1 MiB of maximum-size sessions. A
+   * larger batch wakes all queries.
+   */
   private static final int MAX_READS = 256;
 
   private record OfSession(String id) {}
@@ -73,17 +76,23 @@ public final class SessionFeeds {
         new OfNamespace(namespace));
   }
 
-  /** Lasts from the first subscriber until the last has left, or until it ends by itself. */
+  /**
+   * The shared watch, which is open from the first subscription until the last subscriber leaves or
+   * the store closes it.
+   */
   private final class Watch implements KeyWatch.Listener {
     private final Map<Object, Set<Subscriber>> subscribers = new HashMap<>();
     private final Future<KeyWatch> opened;
 
-    /** It reports only the changes after this one from now on. */
+    /** The latest revision seen. From now on, the watch reports only later changes. */
     private long seenRevision;
 
     private boolean closed;
 
-    /** It watches as root: each read of a query checks the caller's permission. */
+    /**
+     * Opens the watch as root, which is safe because each query's read checks the caller's
+     * permissions.
+     */
     Watch(long afterRevision) {
       this.seenRevision = afterRevision;
       this.opened =
@@ -123,7 +132,10 @@ public final class SessionFeeds {
                   .onSuccess(all -> subscribersOf(all).forEach(one -> one.onChange(newest))));
     }
 
-    /** A record that is deleted is read as it was before. */
+    /**
+     * Returns the subjects that the changes affect. A deleted record is read at the revision before
+     * its deletion.
+     */
     private Future<List<Object>> concernedBy(List<KeyWatch.Change> changes) {
       if (changes.size() > MAX_READS) {
         return Future.succeededFuture(List.copyOf(subscribers.keySet()));

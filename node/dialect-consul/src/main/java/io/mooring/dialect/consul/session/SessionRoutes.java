@@ -28,9 +28,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The routes below {@code session}. A session exists only in its namespace. There a user sees,
- * renews and destroys its own sessions, and root all. A session from before users were turned on
- * belongs to the user that its token named. Without such a name, any user with its id may use it.
+ * The routes under {@code session}. A session is visible only in its own namespace, where users can
+ * list, renew and destroy their own sessions, and root can access all of them. A session created
+ * before authentication was enabled belongs to the user named in its token. If there was no such
+ * name, any user who knows the session ID may use it.
  */
 public final class SessionRoutes {
 
@@ -45,7 +46,6 @@ public final class SessionRoutes {
     Future<Listing<Session>> as(Requester root);
   }
 
-  /** The sender of a request. */
   private record Caller(String user, boolean isRoot, String namespace) {
 
     boolean sharesNamespace(Session session) {
@@ -79,7 +79,9 @@ public final class SessionRoutes {
     api.add("GET", "session/node/", this::listOfNode).countsAs(READ);
   }
 
-  /** A session serves only to lock keys, so its user must be allowed to write at least one. */
+  /**
+   * Requires write permission for at least one KV key, because sessions are used only to lock keys.
+   */
   private Future<?> requireUseOfSessions(Call call) {
     return store.requireWriteOfAny(
         call.requester(), Keys.prefix(OwnKeys.valuesOf(call.namespace())));
@@ -100,7 +102,7 @@ public final class SessionRoutes {
   private Future<HttpReply> renew(Call call) {
     String id = call.requiredRest("session");
     HttpReply unknown = HttpReply.text(404, "Session id '" + id + "' not found");
-    // A session's record never changes, so only a miss needs the leader.
+    // Session records are immutable, so only a miss needs to contact the leader.
     return findOwn(call, root -> sessions.find(root, id, Consistency.LOCAL))
         .compose(
             known -> known.isPresent() ? Future.succeededFuture(known) : findOwn(call, named(call)))
@@ -116,7 +118,7 @@ public final class SessionRoutes {
             });
   }
 
-  /** As in Consul, it succeeds for a session that does not exist. */
+  /** Destroys a session. As in Consul, this succeeds if the session does not exist. */
   private Future<HttpReply> destroy(Call call) {
     HttpReply done = HttpReply.json(200, true);
     return findOwn(call, named(call))
@@ -129,7 +131,7 @@ public final class SessionRoutes {
             });
   }
 
-  /** Finds the session that a write names. Fails if it is another user's. */
+  /** Finds the session that a write targets. Fails if it belongs to another user. */
   private Future<Optional<Session>> findOwn(Call call, Lookup lookup) {
     indexed.requireLeader(call);
     return callerOf(call.requester(), call)

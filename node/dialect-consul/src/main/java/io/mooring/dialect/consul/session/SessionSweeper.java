@@ -21,16 +21,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the locks of sessions whose leases have expired. Two members may do so at once.
+ * Releases the locks of sessions whose leases have expired. It is safe for two members to do this
+ * concurrently.
  *
- * <p>A watch reports the end of a session. Each tick also scans for ended sessions, and so finds
- * those that ended before the watch, and those whose sweep has failed. Confined to its loop.
+ * <p>A watch reports each invalidated session. Every tick also scans for invalidated sessions, to
+ * find those that predate the watch and those whose sweep failed. Confined to its event loop.
  */
 public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener {
 
   private static final Logger LOG = LoggerFactory.getLogger(SessionSweeper.class);
 
-  /** The request that destroys a session also frees its locks, and usually within this time. */
+  /**
+   * Delay before sweeping. A request that destroys a session also releases its locks, usually
+   * within this time.
+   */
   private static final long HEAD_START_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final DialectLoop loop;
@@ -38,7 +42,7 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
   private final StoreAccess store;
   private final Sessions sessions;
 
-  /** The ids of ended sessions whose sweep has not begun, oldest first. */
+  /** The IDs of invalidated sessions that are waiting to be swept, oldest first. */
   private final Set<String> waiting = new LinkedHashSet<>();
 
   private final Set<String> sweeping = new HashSet<>();
@@ -107,7 +111,7 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
     loop.execute(this::closeWatch);
   }
 
-  /** What does not fit is left to a later scan. */
+  /** Queues sessions for sweeping. Any that do not fit are picked up by a later scan. */
   private void enqueue(Collection<String> ids) {
     for (String id : ids) {
       if (onDuty && waiting.size() < ConsulLimits.SESSIONS && !sweeping.contains(id)) {
@@ -117,7 +121,9 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
     sweepWaiting();
   }
 
-  /** Sessions are swept side by side, so that their reads and writes share the rounds of Raft. */
+  /**
+   * Sweeps several sessions concurrently, so that their reads and writes share Raft round trips.
+   */
   private void sweepWaiting() {
     List<String> next = waiting.stream().limit(Sessions.LOCKS_PER_STEP - sweeping.size()).toList();
     next.forEach(waiting::remove);
@@ -126,7 +132,8 @@ public final class SessionSweeper implements LeaderTask.Duty, KeyWatch.Listener 
   }
 
   private void sweep(String id) {
-    // A step has the values of its locks in memory, so all sweeps divide one step among them.
+    // A step holds the values of its locked keys in memory, so concurrent sweeps split one step's
+    // quota.
     sessions
         .finish(store.root(), id, () -> Sessions.LOCKS_PER_STEP / sweeping.size())
         .onFailure(cause -> LOG.debug("failed to destroy a session; will retry", cause))

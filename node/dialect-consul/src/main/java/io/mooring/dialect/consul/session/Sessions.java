@@ -27,24 +27,25 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores Consul's sessions in {@link OwnKeys}. Confined to its loop.
+ * Stores Consul sessions under {@link OwnKeys} and manages their lifecycle. Confined to its event
+ * loop.
  *
  * <pre>
- *   state    alive/ID  sessions/ID  next
- *   live     yes       yes          its lease expires, or a client destroys it
- *   ended    no        yes          its locks are given up, and then its record is deleted
- *   gone     no        no
+ *   state         alive/ID  sessions/ID  leaves the state when
+ *   live          yes       yes          its lease expires, or a client destroys it
+ *   invalidated   no        yes          its locks are released, and then its record is deleted
+ *   gone          no        no
  * </pre>
  *
- * An ended session can lock nothing more. Each further step may be repeated, so {@link
- * SessionSweeper} finishes what a member that has died has begun.
+ * <p>An invalidated session cannot acquire locks. Every later step is idempotent, so {@link
+ * SessionSweeper} can finish the cleanup that a crashed member started.
  */
 public final class Sessions {
 
-  /** So many locks are given up at a time. */
+  /** Maximum number of locks released per step. */
   static final int LOCKS_PER_STEP = 32;
 
-  /** So many of the largest sessions take 1 MiB. */
+  /** Limits a page to 1 MiB of maximum-size sessions. */
   private static final int SESSIONS_PER_PAGE = 256;
 
   private final RegistryAccess registry;
@@ -62,7 +63,7 @@ public final class Sessions {
   /**
    * Stores a new session.
    *
-   * @param dependencies the value of {@link OwnKeys#dependencies}; null if it has none
+   * @param dependencies the value for {@link OwnKeys#dependencies}, or null if the session has none
    */
   Future<?> create(Requester root, Session session, @Nullable String dependencies) {
     return requireCapacity(root, session.owner().namespace())
@@ -70,7 +71,7 @@ public final class Sessions {
         .compose(leaseId -> transactions.commit(root, creation(session, leaseId, dependencies)));
   }
 
-  /** A session without a TTL never ends by itself, so their number has limits. */
+  /** Enforces the session limits, which exist because a session without a TTL never expires. */
   private Future<?> requireCapacity(Requester root, String namespace) {
     Read ofCluster = Read.prefix(OwnKeys.SESSIONS).countOnly();
     Read ofNamespace = Read.prefix(OwnKeys.session(Session.idPrefixOf(namespace))).countOnly();
@@ -92,7 +93,7 @@ public final class Sessions {
     }
   }
 
-  /** Returns the id of a new lease; for 0 seconds, the id 0 of no lease. */
+  /** Grants a lease and returns its ID. Returns 0, meaning no lease, if {@code seconds} is 0. */
   private Future<Long> grant(Requester root, long seconds) {
     return seconds == 0 ? Future.succeededFuture(0L) : transactions.grant(root, seconds);
   }
@@ -117,7 +118,7 @@ public final class Sessions {
     return creation;
   }
 
-  /** Lists the session with an id, if there is one. */
+  /** Returns a listing with the session that has the ID, or an empty one. */
   Future<Listing<Session>> find(Requester root, String id, Consistency consistency) {
     return list(root, Keys.key(OwnKeys.session(id)), consistency);
   }
@@ -157,8 +158,9 @@ public final class Sessions {
   }
 
   /**
-   * Restarts the TTL of a session that this member already knows. Returns false if it has ended.
-   * Its lease never changes, so only the check that it is still live needs an up-to-date member.
+   * Resets the TTL of a session that this member has already applied. Returns false if the session
+   * has been invalidated. A session's lease never changes, so only the liveness check requires the
+   * member to be up to date.
    */
   Future<Boolean> renew(Requester root, String id) {
     return readAlive(root, id, Consistency.LOCAL)
@@ -178,7 +180,7 @@ public final class Sessions {
     return transactions.read(root, consistency, alive).map(found -> found.one(alive));
   }
 
-  /** Takes a session from any state to its end, also in a full store. */
+  /** Invalidates and removes a session in any state. Works even if the store is full. */
   Future<?> destroy(Requester root, String id) {
     return readAlive(root, id, Consistency.LINEARIZABLE)
         .compose(alive -> end(root, alive))
@@ -197,10 +199,10 @@ public final class Sessions {
   }
 
   /**
-   * Gives up the locks of a session that has ended, and then deletes its record. It works in steps,
-   * each of which lasts if a later one fails.
+   * Releases the locks of an invalidated session, and then deletes its record. Works in steps, and
+   * completed steps persist if a later one fails.
    *
-   * @param locksPerStep asked before each step; from 1 to {@link #LOCKS_PER_STEP}
+   * @param locksPerStep called before each step; returns 1 to {@link #LOCKS_PER_STEP}
    */
   Future<?> finish(Requester root, String id, IntSupplier locksPerStep) {
     Read record = Read.key(OwnKeys.session(id));
@@ -232,7 +234,10 @@ public final class Sessions {
             });
   }
 
-  /** If two finish a session at once, only the first raises the index of the sessions. */
+  /**
+   * Deletes the record only if it is unchanged, so that if two callers finish a session
+   * concurrently, only the first advances the session index.
+   */
   private static Transaction removal(String id, StoredKey record) {
     return new Transaction()
         .ifUnchanged(record)
@@ -259,7 +264,7 @@ public final class Sessions {
                     .toList()));
   }
 
-  /** Returns the ids of the sessions that have ended, and are not gone yet. */
+  /** Returns the IDs of the invalidated sessions whose records still exist. */
   Future<Set<String>> ended(Requester root) {
     Read recordCount = Read.prefix(OwnKeys.SESSIONS).countOnly();
     Read liveCount = Read.prefix(OwnKeys.ALIVE).countOnly();
