@@ -30,6 +30,9 @@ public final class LeaseReader {
   /** Heap for listing a lease: its remaining time, the sort arrays and its part of the response. */
   private static final long LISTED_LEASE_BYTES = 48;
 
+  /** Keys are charged to the reply budget in steps, because a reservation costs more than a key. */
+  private static final int RESERVATION_STEP_BYTES = 16 << 10;
+
   private final Loop loop;
   private final ReaderPool readers;
   private List<Work<?>> waiting = new ArrayList<>();
@@ -53,7 +56,8 @@ public final class LeaseReader {
             loop,
             () -> {
               try (Snapshot snapshot = view.engine().snapshot()) {
-                if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))) {
+                if (!LeaseRows.allAttached(snapshot, leaseId, key -> append(reply, key))
+                    || !reply.reserve()) {
                   throw ReplyBuffer.REFUSAL.exception();
                 }
                 return reply;
@@ -64,8 +68,9 @@ public final class LeaseReader {
   }
 
   private static boolean append(ReplyBuffer reply, byte[] key) {
+    int step = reply.size() / RESERVATION_STEP_BYTES;
     reply.bytes().bytesField(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key);
-    return reply.reserve();
+    return reply.size() / RESERVATION_STEP_BYTES == step || reply.reserve();
   }
 
   /**
