@@ -111,15 +111,15 @@ public final class GrpcMetrics {
   }
 
   private static void handled(Registrar.Series series, GrpcStats stats) {
-    for (GrpcMethod method : EtcdApi.METHODS) {
-      MethodStats counters = stats.method(method);
-      for (GrpcStatus status : GrpcStatus.values()) {
+    for (GrpcStatus status : GrpcStatus.values()) {
+      String code = goName(status);
+      for (GrpcMethod method : EtcdApi.METHODS) {
         series.show(
-            counters.handled(status),
+            stats.method(method).handled(status),
             method.kind().label(),
             method.service(),
             method.name(),
-            goName(status));
+            code);
       }
     }
   }

@@ -15,7 +15,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.HashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -109,6 +111,7 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
    */
   static String withGoBounds(String page, boolean openMetrics) {
     StringBuilder out = new StringBuilder(page.length());
+    Map<String, String> converted = new HashMap<>(); // most histograms have the same bounds
     int copied = 0;
     int at = page.indexOf(BOUND_LABEL);
     while (at >= 0) {
@@ -117,7 +120,10 @@ public final class PrometheusPage implements StatusPages.MetricsPage {
       boolean wholeName = page.charAt(at - 1) == ',' || page.charAt(at - 1) == '{';
       if (wholeName && page.charAt(from) != '+') { // +Inf is the same in both
         out.append(page, copied, from);
-        out.append(goNumber(Double.parseDouble(page.substring(from, to)), openMetrics));
+        out.append(
+            converted.computeIfAbsent(
+                page.substring(from, to),
+                bound -> goNumber(Double.parseDouble(bound), openMetrics)));
         copied = to;
       }
       at = page.indexOf(BOUND_LABEL, to);
