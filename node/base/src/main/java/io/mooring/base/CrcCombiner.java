@@ -48,9 +48,7 @@ public enum CrcCombiner {
     int product = 0;
     int term = right;
     for (int rest = left; rest != 0; rest <<= 1) {
-      if ((rest & ONE) != 0) {
-        product ^= term;
-      }
+      product ^= term & (rest >> 31); // a branch on the top bit would be unpredictable
       term = timesX(term);
     }
     return product;

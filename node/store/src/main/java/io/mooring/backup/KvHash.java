@@ -2,7 +2,6 @@ package io.mooring.backup;
 
 import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.VersionCursor;
-import io.mooring.base.Check;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -56,6 +55,7 @@ public record KvHash(int hash, long compactRevision, long revision) {
     private HistoryScan.@Nullable Keys keys;
 
     private boolean keyFound;
+    private int sliceBytes;
 
     /**
      * Prepares a hash.
@@ -74,14 +74,14 @@ public record KvHash(int hash, long compactRevision, long revision) {
       this.changes = history.new Changes(compactRevision + 1, revision, this::change);
       this.keys =
           compactRevision > 1 && revision > 0 ? history.new Keys(revision, this::version) : null;
-      append(ByteBuffer.wrap(BUCKET), ByteBuffer.allocate(0));
+      chain.append(crcOf(ByteBuffer.wrap(BUCKET), ByteBuffer.allocate(0)), BUCKET.length);
     }
 
     /** Reads a slice. Returns the hash after the last one, and null before. */
     @Nullable KvHash next() {
       HistoryScan.Keys reading = keys;
       if (reading == null) {
-        return changes.next() ? new KvHash(chain.value(), compactRevision, revision) : null;
+        return hashChanges() ? new KvHash(chain.value(), compactRevision, revision) : null;
       }
       if (reading.next()) {
         boolean again = !keyFound && revision > compactRevision;
@@ -115,14 +115,22 @@ public record KvHash(int hash, long compactRevision, long revision) {
       return byteCount;
     }
 
-    private long change(ChangeCursor at) {
-      return append(entry.revision(at), entry.value(at));
+    /** Changes arrive in order, so one CRC covers a whole slice. Returns true after the last. */
+    private boolean hashChanges() {
+      crc.reset();
+      sliceBytes = 0;
+      boolean last = changes.next();
+      chain.append((int) crc.getValue(), sliceBytes);
+      return last;
     }
 
-    private long append(ByteBuffer first, ByteBuffer second) {
-      int byteCount = first.remaining() + second.remaining();
-      Check.that(byteCount > 0, "an empty entry");
-      chain.append(crcOf(first, second), byteCount);
+    private long change(ChangeCursor at) {
+      ByteBuffer stored = entry.revision(at);
+      ByteBuffer value = entry.value(at);
+      int byteCount = stored.remaining() + value.remaining();
+      crc.update(stored);
+      crc.update(value);
+      sliceBytes = Math.addExact(sliceBytes, byteCount);
       return byteCount;
     }
 
