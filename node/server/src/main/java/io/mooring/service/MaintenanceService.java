@@ -277,7 +277,7 @@ public final class MaintenanceService {
             });
   }
 
-  /** Reads and sends one message after another, and pauses while the client does not keep up. */
+  /** Reads and sends one batch after another, and pauses while the client does not keep up. */
   private void sendNext(OutgoingDatabase database, ReplyStream replies, Runnable onSent) {
     if (replies.isClosed()) {
       return;
@@ -294,13 +294,14 @@ public final class MaintenanceService {
         .next()
         .onFailure(replies::fail)
         .onSuccess(
-            message -> {
-              replies.send(message.reply());
-              if (message.last()) {
+            batch -> {
+              if (!batch.last()) {
+                sendNext(database, replies, onSent); // reads while this batch is being sent
+              }
+              batch.messages().forEach(message -> replies.send(ReplyBuffer.of(message)));
+              if (batch.last()) {
                 onSent.run();
                 replies.end();
-              } else {
-                sendNext(database, replies, onSent);
               }
             });
   }

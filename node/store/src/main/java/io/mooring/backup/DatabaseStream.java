@@ -1,20 +1,23 @@
 package io.mooring.backup;
 
+import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.backup.bolt.BoltSize;
 import io.mooring.backup.bolt.BoltSizer;
 import io.mooring.backup.bolt.BoltWriter;
 import io.mooring.base.Check;
+import io.mooring.base.WireBuffer;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link EtcdDatabase} as a file in chunks: the pages of the database, and their SHA-256 behind
- * them. The caller takes one chunk after the other. Only what a slice has produced is in memory,
- * which is about 1 MiB.
+ * An {@link EtcdDatabase} as the messages of Maintenance.Snapshot: the pages of the database,
+ * followed by their SHA-256. Only the output of one slice is in memory, which is about 1 MiB.
  *
  * <p>The first page of the file names pages behind it, so the content is listed twice: once to
  * compute the size, and once to write the pages.
@@ -24,8 +27,15 @@ final class DatabaseStream implements AutoCloseable {
   /** The same as in etcd. */
   private static final int CHUNK_BYTES = 32 << 10;
 
+  /** Chunks per batch: enough to amortize the thread handoff, but quick for a loop to send. */
+  private static final int BATCH_CHUNKS = 8;
+
+  /** Upper bound for the tags, the lengths and the remaining size in a message. */
+  private static final int FRAMING_BYTES = 64;
+
   private final EtcdDatabase database;
-  private final ArrayDeque<byte[]> chunks = new ArrayDeque<>();
+  private final byte[] version;
+  private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
   private final MessageDigest digest = newDigest();
   private final BoltSizer sizer = new BoltSizer();
 
@@ -36,28 +46,23 @@ final class DatabaseStream implements AutoCloseable {
   private EtcdDatabase.@Nullable Listing writing;
   private @Nullable BoltWriter writer;
   private long fileBytes;
-  private long takenBytes;
-  private byte[] chunk = new byte[CHUNK_BYTES];
-  private int chunkBytes;
+  private long writtenBytes;
+  private @Nullable Chunk partial;
   private boolean written;
   private boolean digestTaken;
 
-  /**
-   * A part of the stream.
-   *
-   * @param bytes the caller owns them
-   * @param remainingBytes pages that follow; 0 also for the digest, which is the last chunk
-   */
-  @SuppressWarnings("ArrayRecordComponent") // chunks are never compared
-  record Chunk(byte[] bytes, long remainingBytes, boolean last) {}
+  /** An encoded message, and the position of its part of the file. */
+  private record Chunk(WireBuffer message, int blobOffset, int blobBytes) {}
 
   /**
    * Creates a stream.
    *
    * @param database is closed with this object
+   * @param version for the messages, such as {@code 3.7.0}
    */
-  DatabaseStream(EtcdDatabase database) {
+  DatabaseStream(EtcdDatabase database, String version) {
     this.database = database;
+    this.version = version.getBytes(StandardCharsets.UTF_8);
   }
 
   /** Does a slice of the work before the first chunk; returns whether it was the last. */
@@ -80,27 +85,32 @@ final class DatabaseStream implements AutoCloseable {
     return true;
   }
 
-  /** Returns the next chunk. It reads slices as long as there is none, so it may block. */
-  Chunk next() {
+  /** Returns the next messages. It reads slices until there is one, so it may block. */
+  OutgoingDatabase.Batch next() {
     Check.that(!digestTaken, "a chunk after the last");
     while (chunks.isEmpty() && !written) {
       if (Check.present(writing, "not prepared").next()) {
         Check.present(writer, "not prepared").finish();
+        Check.that(writtenBytes == fileBytes, "a file of another size", writtenBytes, fileBytes);
         written = true;
-        if (chunkBytes > 0) {
-          chunks.add(Arrays.copyOf(chunk, chunkBytes));
-        }
       }
     }
-    byte[] bytes = chunks.poll();
-    if (bytes == null) {
-      Check.that(takenBytes == fileBytes, "a file of another size", takenBytes, fileBytes);
+    if (chunks.isEmpty()) {
       digestTaken = true;
-      return new Chunk(digest.digest(), 0, true);
+      byte[] hash = digest.digest();
+      WireBuffer message = beginChunk(hash.length, 0).message;
+      message.bytes(hash, 0, hash.length);
+      endMessage(message);
+      return new OutgoingDatabase.Batch(List.of(message), /* last= */ true);
     }
-    digest.update(bytes);
-    takenBytes += bytes.length;
-    return new Chunk(bytes, fileBytes - takenBytes, false);
+    List<WireBuffer> messages = new ArrayList<>(BATCH_CHUNKS);
+    while (messages.size() < BATCH_CHUNKS && !chunks.isEmpty()) {
+      Chunk chunk = chunks.remove();
+      byte[] encoded = Check.present(chunk.message.onlyChunk(), "a message outgrew its buffer");
+      digest.update(encoded, chunk.blobOffset, chunk.blobBytes);
+      messages.add(chunk.message);
+    }
+    return new OutgoingDatabase.Batch(messages, /* last= */ false);
   }
 
   /** See {@link EtcdDatabase#extend}. */
@@ -113,17 +123,38 @@ final class DatabaseStream implements AutoCloseable {
     database.close();
   }
 
+  /** Copies pages directly into the messages. */
   private void write(ByteBuffer pages) {
     while (pages.hasRemaining()) {
-      int length = Math.min(pages.remaining(), CHUNK_BYTES - chunkBytes);
-      pages.get(chunk, chunkBytes, length);
-      chunkBytes += length;
-      if (chunkBytes == CHUNK_BYTES) {
+      Chunk chunk = partial;
+      if (chunk == null) {
+        long remainingBytes = fileBytes - writtenBytes;
+        Check.that(remainingBytes > 0, "more pages than the computed size", fileBytes);
+        int blobBytes = (int) Math.min(CHUNK_BYTES, remainingBytes);
+        chunk = beginChunk(blobBytes, remainingBytes - blobBytes);
+      }
+      int missingBytes = chunk.blobOffset + chunk.blobBytes - chunk.message.size();
+      int length = Math.min(pages.remaining(), missingBytes);
+      chunk.message.bytes(pages.slice(pages.position(), length));
+      pages.position(pages.position() + length);
+      writtenBytes += length;
+      partial = length < missingBytes ? chunk : null;
+      if (partial == null) {
+        endMessage(chunk.message);
         chunks.add(chunk);
-        chunk = new byte[CHUNK_BYTES];
-        chunkBytes = 0;
       }
     }
+  }
+
+  private Chunk beginChunk(int blobBytes, long remainingBytes) {
+    WireBuffer message = new WireBuffer(blobBytes + version.length + FRAMING_BYTES);
+    message.int64Field(SnapshotResponse.REMAINING_BYTES_FIELD_NUMBER, remainingBytes);
+    message.delimited(SnapshotResponse.BLOB_FIELD_NUMBER, blobBytes);
+    return new Chunk(message, message.size(), blobBytes);
+  }
+
+  private void endMessage(WireBuffer message) {
+    message.bytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
   }
 
   private static MessageDigest newDigest() {

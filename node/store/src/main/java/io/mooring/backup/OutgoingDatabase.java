@@ -5,14 +5,12 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.api.etcdserverpb.SnapshotResponse;
 import io.mooring.base.Limits;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.Loop;
 import io.mooring.read.ReaderPool;
-import io.mooring.read.ReplyBuffer;
 import io.vertx.core.Future;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +39,6 @@ public final class OutgoingDatabase implements AutoCloseable {
   private final Loop loop;
   private final ReaderPool readers;
   private final DatabaseStream stream;
-  private final byte[] version;
   private final Runnable onTaken;
   private long deadlineNs;
   private Loop.@Nullable Timer timer;
@@ -53,19 +50,17 @@ public final class OutgoingDatabase implements AutoCloseable {
    *
    * @param onTaken runs when the last message was read
    */
-  OutgoingDatabase(
-      Loop loop, ReaderPool readers, DatabaseStream stream, String version, Runnable onTaken) {
+  OutgoingDatabase(Loop loop, ReaderPool readers, DatabaseStream stream, Runnable onTaken) {
     this.loop = loop;
     this.readers = readers;
     this.stream = stream;
-    this.version = version.getBytes(StandardCharsets.UTF_8);
     this.onTaken = onTaken;
     this.deadlineNs = loop.nowNs() + START_NS;
     stream.extend(deadlineNs);
   }
 
-  /** A message of the call. */
-  public record Message(ReplyBuffer reply, boolean last) {}
+  /** Consecutive encoded messages of the call. */
+  public record Batch(List<WireBuffer> messages, boolean last) {}
 
   /** Sets what runs when the client is too slow, even if it takes nothing at all. */
   public void onTooSlow(Runnable action) {
@@ -80,12 +75,12 @@ public final class OutgoingDatabase implements AutoCloseable {
     }
   }
 
-  /** Reads the next message. One at a time, and none after the last. */
-  public Future<Message> next() {
+  /** Reads the next batch. One at a time, and none after the last. */
+  public Future<Batch> next() {
     reading = true;
     return readers
         .submit(loop, stream::next, EtcdError.TOO_MANY_REQUESTS)
-        .map(this::message)
+        .map(this::taken)
         .recover(cause -> Future.failedFuture(reason(cause)))
         .onComplete(
             done -> {
@@ -104,18 +99,15 @@ public final class OutgoingDatabase implements AutoCloseable {
     return cause;
   }
 
-  private Message message(DatabaseStream.Chunk chunk) {
-    int length = chunk.bytes().length;
-    deadlineNs += TimeUnit.SECONDS.toNanos(length) / Limits.SNAPSHOT_RATE_BYTES;
+  private Batch taken(Batch batch) {
+    for (WireBuffer message : batch.messages()) {
+      deadlineNs += TimeUnit.SECONDS.toNanos(message.size()) / Limits.SNAPSHOT_RATE_BYTES;
+    }
     stream.extend(deadlineNs);
-    WireBuffer message = new WireBuffer(length + version.length + 32);
-    message.int64Field(SnapshotResponse.REMAINING_BYTES_FIELD_NUMBER, chunk.remainingBytes());
-    message.bytesField(SnapshotResponse.BLOB_FIELD_NUMBER, chunk.bytes());
-    message.bytesField(SnapshotResponse.VERSION_FIELD_NUMBER, version);
-    if (chunk.last()) {
+    if (batch.last()) {
       onTaken.run();
     }
-    return new Message(ReplyBuffer.of(message), chunk.last());
+    return batch;
   }
 
   /** Releases everything. Any number of times. */

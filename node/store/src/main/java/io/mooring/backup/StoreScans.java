@@ -146,7 +146,7 @@ public final class StoreScans {
       return Future.failedFuture(REFUSAL.exception());
     }
     DatabaseStream stream =
-        new DatabaseStream(new EtcdDatabase(history, null, memoryBytes, directory));
+        new DatabaseStream(new EtcdDatabase(history, null, memoryBytes, directory), version);
     long beganNs = loop.nowNs();
     StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
     return run(
@@ -159,11 +159,7 @@ public final class StoreScans {
         .map(
             ready ->
                 new OutgoingDatabase(
-                    loop,
-                    readers,
-                    ready,
-                    version,
-                    () -> meter.snapshotNs().record(loop.nowNs() - beganNs)))
+                    loop, readers, ready, () -> meter.snapshotNs().record(loop.nowNs() - beganNs)))
         .onFailure(cause -> close(loop, readers, stream::close));
   }
 

@@ -15,8 +15,10 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +80,12 @@ final class ContentCheck {
   private long unattachedKeys;
 
   /** The puts of the current revision, whose keys the same transaction may delete. */
+  private final List<Put> puts = new ArrayList<>();
+
+  /** Earlier such puts by key. Only a delete moves them here, so most are never hashed. */
   private Map<ByteBuffer, Long> putTerms = new HashMap<>();
+
+  private record Put(ByteBuffer key, long term) {}
 
   /**
    * Begins with the state of a snapshot.
@@ -208,16 +215,19 @@ final class ContentCheck {
 
   private void addChange(Snapshot snapshot, byte[] key, ChangeCursor at) {
     if (at.modSub() == 0) {
+      puts.clear();
       putTerms = new HashMap<>();
     }
     if (at.tombstone()) {
+      puts.forEach(put -> putTerms.put(put.key, put.term));
+      puts.clear();
       Long justPut = putTerms.remove(ByteBuffer.wrap(key));
       historyBalance -= justPut != null ? justPut : deletedTerm(snapshot, key, at.modRevision());
       return;
     }
     long keyDigest = digest.of(key);
     long written = term(keyDigest, at.createRevision(), at.version());
-    putTerms.put(ByteBuffer.wrap(key), written);
+    puts.add(new Put(ByteBuffer.wrap(key), written));
     historyBalance += written;
     if (at.version() > 1) {
       historyBalance -= term(keyDigest, at.createRevision(), at.version() - 1);

@@ -15,6 +15,7 @@ import io.mooring.base.BackPressure.Reason;
 import io.mooring.base.Limits;
 import io.mooring.base.MemoryAccount;
 import io.mooring.base.Resources;
+import io.mooring.base.WireBuffer;
 import io.mooring.machine.Commands;
 import io.mooring.machine.Machine;
 import io.mooring.machine.auth.AuthTable;
@@ -86,7 +87,7 @@ class StoreScansTest {
         read();
       }
     }
-    Future<OutgoingDatabase.Message> next;
+    Future<OutgoingDatabase.Batch> next;
     do { // the first pages may have been ready before
       next = opened.result().next();
       read();
@@ -164,11 +165,13 @@ class StoreScansTest {
     Path file = directory.resolve("snapshot.db");
     try (OutgoingDatabase database = resultOf(opened);
         OutputStream out = Files.newOutputStream(file)) {
-      OutgoingDatabase.Message message;
+      OutgoingDatabase.Batch batch;
       do {
-        message = resultOf(database.next());
-        SnapshotResponse.parseFrom(message.reply().bytes().toByteArray()).getBlob().writeTo(out);
-      } while (!message.last());
+        batch = resultOf(database.next());
+        for (WireBuffer message : batch.messages()) {
+          SnapshotResponse.parseFrom(message.toByteArray()).getBlob().writeTo(out);
+        }
+      } while (!batch.last());
     }
     read(); // closes the snapshot
     return file;

@@ -46,6 +46,7 @@ public final class BoltWriter {
   private final Consumer<ByteBuffer> out;
   private final BoltSize size;
   private final Tree buckets = new Tree(PageFormat.BUCKET_ELEMENT);
+  private final ByteBuffer singlePage = PageFormat.allocate(TreeLayout.PAGE_BYTES);
   private Tree entries = new Tree(0);
   private byte[] bucketName = new byte[0];
   private long nextPage;
@@ -117,8 +118,15 @@ public final class BoltWriter {
     write(page, 1);
   }
 
+  /** Returns a zeroed page with its header, which is valid until the next call. */
   private ByteBuffer page(int type, int count, long pageCount) {
-    ByteBuffer page = PageFormat.allocate(Math.toIntExact(pageCount * TreeLayout.PAGE_BYTES));
+    ByteBuffer page;
+    if (pageCount == 1) {
+      page = singlePage.clear();
+      Arrays.fill(page.array(), (byte) 0);
+    } else {
+      page = PageFormat.allocate(Math.toIntExact(pageCount * TreeLayout.PAGE_BYTES));
+    }
     page.putLong(nextPage).putShort((short) type).putShort((short) count);
     return page.putInt((int) (pageCount - 1));
   }
