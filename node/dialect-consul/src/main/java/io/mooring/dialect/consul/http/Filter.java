@@ -82,8 +82,8 @@ public final class Filter {
   private final List<String> tokens = new ArrayList<>();
 
   /**
-   * The start offset of each token. Errors report positions instead of quoting tokens, because a
-   * token may be a secret.
+   * The start offset of each token. Syntax errors report positions instead of quoting tokens,
+   * because a token may be a secret.
    */
   private final List<Integer> starts = new ArrayList<>();
 

@@ -17,7 +17,7 @@ import io.mooring.catalogue.Namespace;
  *   last-direct-write   the revision after which {@link DirectWrites} resumes marking
  *   sessions/SESSION    the {@code Session} record
  *   alive/SESSION       on the session's lease, if it has one: the session is still valid
- *   lease/LEASE         on the same lease: a lock name, so the expiry guard never defers it
+ *   lease/LEASE         on the same lease: marks it as a lock, whose expiry is never deferred
  *   depends/SESSION     on the same lease: checks that invalidate it; see {@code SessionChecks}
  *   last-session        a mark: its revision is the index of all sessions
  * </pre>
