@@ -2,16 +2,16 @@ package io.mooring.client;
 
 import io.mooring.api.etcdserverpb.AlarmMember;
 
-/** An alarm that a member has raised. Immutable. */
+/** An alarm raised by a member. Immutable. */
 public final class Alarm {
 
-  /** What is wrong. */
+  /** The kind of alarm. */
   public enum Type {
-    /** The store has reached its quota, and refuses writes that would grow it. */
+    /** The store has reached its quota and rejects writes that would grow it. */
     NO_SPACE,
-    /** The members' data differ, and all writes are refused. */
+    /** The members' data has diverged, and all writes are rejected. */
     CORRUPT,
-    /** An alarm that this client does not know. */
+    /** An alarm that this client does not recognize. */
     OTHER
   }
 
@@ -21,12 +21,12 @@ public final class Alarm {
     this.proto = proto;
   }
 
-  /** Returns the id of the member. */
+  /** Returns the ID of the member that raised the alarm. */
   public long memberId() {
     return proto.getMemberID();
   }
 
-  /** Returns what is wrong. */
+  /** Returns the kind of alarm. */
   public Type type() {
     return switch (proto.getAlarm()) {
       case NOSPACE -> Type.NO_SPACE;

@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The calls for users and roles. Once users are enabled, they need the role {@code root}. Adding
- * what exists fails with {@code ALREADY_EXISTS}, naming what does not with {@code NOT_FOUND}.
+ * Manages users and roles. Once authentication is enabled, these calls require the {@code root}
+ * role. Adding something that already exists fails with {@code ALREADY_EXISTS}, and referring to
+ * something that does not exist fails with {@code NOT_FOUND}.
  */
 public final class Auth {
 
@@ -36,21 +37,19 @@ public final class Auth {
     this.transport = transport;
   }
 
-  /** Returns whether the cluster asks for users. etcd 3.4 lacks this call. */
+  /** Returns whether authentication is enabled. etcd 3.4 does not support this call. */
   public CompletableFuture<Boolean> isEnabled() {
     var request = AuthStatusRequest.getDefaultInstance();
     return transport.call(new Call<>(Rpc.AUTH_STATUS, request, AuthStatusResponse::getEnabled));
   }
 
-  /**
-   * Makes the cluster ask for users. The user {@code root} must exist, with the role {@code root}.
-   */
+  /** Enables authentication. The {@code root} user must exist and have the {@code root} role. */
   public CompletableFuture<Void> enable() {
     var request = AuthEnableRequest.getDefaultInstance();
     return transport.call(Call.ignoring(Rpc.AUTH_ENABLE, request));
   }
 
-  /** Lets everyone do everything. */
+  /** Disables authentication, which gives all clients full access. */
   public CompletableFuture<Void> disable() {
     var request = AuthDisableRequest.getDefaultInstance();
     return transport.call(Call.ignoring(Rpc.AUTH_DISABLE, request));
@@ -62,7 +61,7 @@ public final class Auth {
     return transport.call(Call.ignoring(Rpc.USER_ADD, request));
   }
 
-  /** Adds a user who proves itself by the common name of a client certificate. */
+  /** Adds a user who authenticates with the common name of a client certificate. */
   public CompletableFuture<Void> addUserWithoutPassword(String name) {
     var request =
         AuthUserAddRequest.newBuilder()
@@ -72,7 +71,9 @@ public final class Auth {
     return transport.call(Call.ignoring(Rpc.USER_ADD, request));
   }
 
-  /** Changes a password. Clients that were built with the old one can no longer log in. */
+  /**
+   * Changes a user's password. Clients configured with the old password can no longer authenticate.
+   */
   public CompletableFuture<Void> changePassword(String name, String password) {
     var request =
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build();
@@ -92,32 +93,32 @@ public final class Auth {
         new Call<>(Rpc.USER_LIST, request, all -> List.copyOf(all.getUsersList())));
   }
 
-  /** Returns the roles of a user. */
+  /** Returns a user's roles. */
   public CompletableFuture<List<String>> rolesOf(String user) {
     var request = AuthUserGetRequest.newBuilder().setName(user).build();
     return transport.call(
         new Call<>(Rpc.USER_GET, request, found -> List.copyOf(found.getRolesList())));
   }
 
-  /** Gives a user a role. */
+  /** Grants a role to a user. */
   public CompletableFuture<Void> grantRole(String user, String role) {
     var request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
     return transport.call(Call.ignoring(Rpc.USER_GRANT_ROLE, request));
   }
 
-  /** Takes a role from a user. */
+  /** Revokes a role from a user. */
   public CompletableFuture<Void> revokeRole(String user, String role) {
     var request = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
     return transport.call(Call.ignoring(Rpc.USER_REVOKE_ROLE, request));
   }
 
-  /** Adds a role without permissions. */
+  /** Adds a role with no permissions. */
   public CompletableFuture<Void> addRole(String name) {
     var request = AuthRoleAddRequest.newBuilder().setName(name).build();
     return transport.call(Call.ignoring(Rpc.ROLE_ADD, request));
   }
 
-  /** Deletes a role, and takes it from its users. */
+  /** Deletes a role and revokes it from its users. */
   public CompletableFuture<Void> deleteRole(String name) {
     var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
     return transport.call(Call.ignoring(Rpc.ROLE_DELETE, request));
@@ -130,7 +131,7 @@ public final class Auth {
         new Call<>(Rpc.ROLE_LIST, request, all -> List.copyOf(all.getRolesList())));
   }
 
-  /** Returns the permissions of a role. */
+  /** Returns a role's permissions. */
   public CompletableFuture<List<Permission>> permissionsOf(String role) {
     var request = AuthRoleGetRequest.newBuilder().setRole(role).build();
     return transport.call(
@@ -140,7 +141,7 @@ public final class Auth {
             found -> found.getPermList().stream().map(Permission::of).toList()));
   }
 
-  /** Gives a role a permission, which replaces one for the same keys. */
+  /** Grants a permission to a role, replacing any existing permission for the same keys. */
   public CompletableFuture<Void> grantPermission(String role, Permission permission) {
     var request =
         AuthRoleGrantPermissionRequest.newBuilder()
@@ -150,7 +151,7 @@ public final class Auth {
     return transport.call(Call.ignoring(Rpc.ROLE_GRANT_PERMISSION, request));
   }
 
-  /** Takes from a role its permission for exactly these keys. */
+  /** Revokes a role's permission for exactly these keys. */
   public CompletableFuture<Void> revokePermission(String role, KeyRange keys) {
     var request =
         AuthRoleRevokePermissionRequest.newBuilder()

@@ -6,11 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The host and the port of a URL. {@link URI} finds neither if the host has an underscore, as the
- * names of containers do.
+ * The host and port of a URL. {@link URI} parses neither if the host contains an underscore, as
+ * container names do.
  *
- * @param host an IPv6 address has its brackets; empty if there is none
- * @param port -1 if there is none
+ * @param host the host, in brackets if it is an IPv6 address; empty if there is none
+ * @param port the port, or -1 if there is none
  */
 record Authority(String host, int port) {
 
@@ -30,7 +30,10 @@ record Authority(String host, int port) {
     return new Authority(parts.group(1), port == null ? -1 : Integer.parseInt(port));
   }
 
-  /** Returns a URL of HTTP or HTTPS with its port spelled out, and any other text as it is. */
+  /**
+   * Adds the default port to an HTTP or HTTPS URL that has none. Any other text is returned
+   * unchanged.
+   */
   static String withDefaultPort(String url) {
     Matcher start = HTTP_WITHOUT_PORT.matcher(url);
     return start.lookingAt()

@@ -22,16 +22,16 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocking form of a {@link MooringClient}, whose methods describe the calls. It holds no
- * monitor while it waits, so it suits virtual threads.
+ * The blocking API of a {@link MooringClient}, whose methods document each call in detail. It holds
+ * no monitor while waiting, so it is suitable for virtual threads.
  *
- * <p>A call of a lock, an election, a hold or a registration takes that object as its first
- * argument. A watch, a cache and a discovery are returned when they are ready. For the
- * administrative calls of {@link Leases}, {@link Cluster} and {@link Auth} there is {@link #await}.
+ * <p>An operation on a lock, election, hold or registration takes that object as its first
+ * argument. Methods that start a watch, cache or discovery return once it is ready. For the
+ * administrative calls in {@link Leases}, {@link Cluster} and {@link Auth}, use {@link #await}.
  *
- * <p>Every method throws {@link MooringException}, and {@link IllegalStateException} on an event
- * loop of Vert.x. An interrupt ends the wait and stays set: a read then fails with {@code
- * INTERRUPTED}, a write with {@code OUTCOME_UNKNOWN}.
+ * <p>Every method throws {@link MooringException} on failure, and {@link IllegalStateException} if
+ * called on a Vert.x event loop. An interrupt ends the wait and leaves the thread's interrupt flag
+ * set. A read then fails with {@code INTERRUPTED}, and a write with {@code OUTCOME_UNKNOWN}.
  */
 public final class BlockingClient {
 
@@ -44,9 +44,9 @@ public final class BlockingClient {
   }
 
   /**
-   * Waits for a future of a client. Unlike {@code join()}, it throws the {@link MooringException}
-   * itself, with the stack of the caller. An interrupt gives {@code INTERRUPTED}, and leaves the
-   * call running: it may still succeed.
+   * Waits for a future returned by a client. Unlike {@code join()}, this throws the {@link
+   * MooringException} unwrapped, with the caller's stack trace. If the thread is interrupted, it
+   * fails with {@code INTERRUPTED} but leaves the call running, so the call may still succeed.
    */
   public static <T> T await(CompletableFuture<T> future) {
     if (!future.isDone()) {
@@ -113,18 +113,18 @@ public final class BlockingClient {
 
   /** Executes an operation. */
   public <R> R execute(Op<R> op) {
-    // Nothing but this thread depends on the future, so the event loop may complete it.
+    // Only this thread depends on the future, so it is safe to complete it on the event loop.
     return run(op, () -> transport.callOnLoop(op.call()));
   }
 
-  /** Executes an operation with a timeout of its own. */
+  /** Executes an operation with the given timeout instead of the client's. */
   public <R> R execute(Op<R> op, Duration timeout) {
     return run(op, () -> transport.callOnLoop(op.call().timeout(timeout)));
   }
 
   /**
-   * Executes an operation {@linkplain Hold#execute if the cluster still grants a hold}, and
-   * otherwise fails with {@code NOT_HELD}.
+   * Executes an operation {@linkplain Hold#execute only if the hold is still valid}, and otherwise
+   * fails with {@code NOT_HELD}.
    */
   public <R> R execute(Hold hold, Op<R> op) {
     return run(op, () -> hold.execute(op));
@@ -135,14 +135,14 @@ public final class BlockingClient {
     return executeOnce(op, transport.timeout());
   }
 
-  /** Executes an operation exactly once, with a timeout of its own. */
+  /** Executes an operation exactly once, with the given timeout instead of the client's. */
   public <R> R executeOnce(Op<R> op, Duration timeout) {
     return run(op, () -> client.executeOnce(op, timeout));
   }
 
   /**
-   * Reads a {@linkplain MooringClient#scan range of any size}, page by page as the stream is
-   * consumed. The stream holds no resources, and need not be closed.
+   * Reads a {@linkplain MooringClient#scan range of any size}, fetching pages as the stream is
+   * consumed. The stream owns no resources and does not need to be closed.
    */
   public Stream<KeyValue> scan(Get get) {
     Pager pager = new Pager(transport, Pager.check(get.proto));
@@ -150,7 +150,10 @@ public final class BlockingClient {
         new Iterator<>() {
           private Iterator<io.mooring.api.mvccpb.KeyValue> page = Collections.emptyIterator();
 
-          /** Outlasts an interrupt, since the pager advances whether or not anyone waits. */
+          /**
+           * The page being fetched. It is kept across an interrupt, because the pager advances
+           * whether or not anyone is waiting.
+           */
           private @Nullable CompletableFuture<List<io.mooring.api.mvccpb.KeyValue>> reading;
 
           @Override
@@ -195,8 +198,8 @@ public final class BlockingClient {
   }
 
   /**
-   * {@linkplain MooringClient#watch Starts a watch}, and waits until it is {@linkplain
-   * Watcher#ready ready}. If that fails, the watch is closed.
+   * {@linkplain MooringClient#watch Starts a watch} and waits until it is {@linkplain Watcher#ready
+   * ready}. If the wait fails, the watch is closed.
    */
   public Watcher watch(Watch watch, WatchListener listener) {
     Loop.checkMayBlock();
@@ -206,8 +209,8 @@ public final class BlockingClient {
   }
 
   /**
-   * {@linkplain MooringClient#cache Starts a cache}, and waits until it is {@linkplain
-   * PrefixCache#ready ready}. If that fails, the cache is closed.
+   * {@linkplain MooringClient#cache Starts a cache} and waits until it is {@linkplain
+   * PrefixCache#ready ready}. If the wait fails, the cache is closed.
    */
   public <T> PrefixCache<T> cache(String prefix, Codec<T> codec) {
     Loop.checkMayBlock();
@@ -221,7 +224,10 @@ public final class BlockingClient {
     return request(client::session);
   }
 
-  /** {@linkplain MooringClient#openSession Opens a session}. An interrupt leaves none open. */
+  /**
+   * {@linkplain MooringClient#openSession Opens a session}. If the thread is interrupted, no
+   * session is left open.
+   */
   public Session openSession(Duration ttl) {
     return request(() -> client.openSession(ttl));
   }
@@ -242,49 +248,57 @@ public final class BlockingClient {
   }
 
   /**
-   * {@linkplain Election#campaign Waits to lead}. An interrupt withdraws the candidate. To lead
-   * again after each loss, see {@link Election#whileLeading}.
+   * {@linkplain Election#campaign Waits to become the leader}. An interrupt withdraws the
+   * candidate. To campaign again whenever leadership is lost, use {@link Election#whileLeading}.
    */
   public Hold campaign(Election election, String value) {
     return request(() -> election.campaign(value));
   }
 
-  /** {@linkplain Election#proclaim Announces another value} without a new election. */
+  /** {@linkplain Election#proclaim Updates the leader's value} without a new election. */
   public PutResult proclaim(Election election, Hold leadership, String value) {
     return write(() -> election.proclaim(leadership, value));
   }
 
-  /** Reads the leader of an election; empty if there is no candidate. */
+  /** Returns the leader of an election, or empty if there are no candidates. */
   public Optional<KeyValue> leader(Election election) {
     return request(election::leader);
   }
 
-  /** {@linkplain Registry#register Publishes an instance}. An interrupt withdraws it. */
+  /**
+   * {@linkplain Registry#register Registers an instance}. An interrupt withdraws the registration.
+   */
   public Registration register(ServiceInstance instance) {
     return request(() -> client.registry().register(instance));
   }
 
-  /** {@linkplain Registration#update Replaces an instance}. An interrupt ends only the wait. */
+  /**
+   * {@linkplain Registration#update Replaces a registered instance}. An interrupt ends the wait but
+   * does not cancel the update.
+   */
   public void update(Registration registration, ServiceInstance instance) {
     write(() -> registration.update(instance));
   }
 
-  /** {@linkplain Registration#setStatus Changes a status}. An interrupt ends only the wait. */
+  /**
+   * {@linkplain Registration#setStatus Changes an instance's status}. An interrupt ends the wait
+   * but does not cancel the change.
+   */
   public void setStatus(Registration registration, ServiceInstance.Status status) {
     write(() -> registration.setStatus(status));
   }
 
   /**
-   * {@linkplain Registry#discover(String) Starts to follow a service}, and waits for its
-   * {@linkplain Discovery#ready first list}. If that fails, the discovery is closed.
+   * {@linkplain Registry#discover(String) Starts tracking a service} and waits for the {@linkplain
+   * Discovery#ready first instance list}. If the wait fails, the discovery is closed.
    */
   public Discovery discover(String name) {
     return discover(name, instances -> {});
   }
 
   /**
-   * {@linkplain #discover(String) Follows a service} with {@linkplain Registry#discover(String,
-   * Consumer) a listener}.
+   * Like {@link #discover(String)}, but with {@linkplain Registry#discover(String, Consumer) a
+   * listener}.
    */
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
     Loop.checkMayBlock();
@@ -298,7 +312,7 @@ public final class BlockingClient {
     return request(client.registry()::services);
   }
 
-  /** Reads the {@linkplain Registry#instances instances of a service}, of any status. */
+  /** Reads the {@linkplain Registry#instances instances of a service}, regardless of status. */
   public List<ServiceInstance> instances(String name) {
     return request(() -> client.registry().instances(name));
   }
@@ -307,14 +321,14 @@ public final class BlockingClient {
     return op.isReadOnly() ? request(call) : write(call);
   }
 
-  /** Makes a call that leaves nothing behind when it is cancelled. */
+  /** Makes a call that has no lasting effect if it is canceled. */
   private static <T> T request(Supplier<CompletableFuture<T>> call) {
     Loop.checkMayBlock();
     CompletableFuture<T> future = call.get();
     try {
       return await(future);
     } catch (MooringException e) {
-      // A result that came together with the interrupt must reach someone who closes it.
+      // If the result raced with the interrupt, return it, because it may need to be closed.
       if (future.cancel(false) || future.isCompletedExceptionally()) {
         throw e;
       }

@@ -3,10 +3,13 @@ package io.mooring.client;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable key or value. Ordered as the store orders keys: by unsigned bytes. */
+/**
+ * An immutable key or value. Instances are ordered like keys in the store, by unsigned byte
+ * comparison.
+ */
 public final class Bytes implements Comparable<Bytes> {
 
-  /** No bytes: a valid value, but not a valid key. */
+  /** The empty byte string, which is a valid value but not a valid key. */
   public static final Bytes EMPTY = new Bytes(ByteString.EMPTY);
 
   final ByteString proto;
@@ -18,7 +21,8 @@ public final class Bytes implements Comparable<Bytes> {
   /**
    * Encodes text as UTF-8.
    *
-   * @throws IllegalArgumentException if it has an unpaired surrogate, which UTF-8 cannot hold
+   * @throws IllegalArgumentException if the text contains an unpaired surrogate, which UTF-8 cannot
+   *     represent
    */
   public static Bytes of(String text) {
     return new Bytes(utf8(text));
@@ -29,7 +33,10 @@ public final class Bytes implements Comparable<Bytes> {
     return new Bytes(ByteString.copyFrom(bytes));
   }
 
-  /** The JDK would write a question mark for an unpaired surrogate, and so address another key. */
+  /**
+   * Rejects unpaired surrogates, which the JDK would encode as question marks, silently addressing
+   * a different key.
+   */
   static ByteString utf8(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))) {
@@ -67,7 +74,7 @@ public final class Bytes implements Comparable<Bytes> {
     return proto.isValidUtf8();
   }
 
-  /** Decodes the bytes as UTF-8. What is not valid UTF-8 becomes U+FFFD. */
+  /** Decodes the bytes as UTF-8, replacing invalid sequences with U+FFFD. */
   @Override
   public String toString() {
     return proto.toStringUtf8();

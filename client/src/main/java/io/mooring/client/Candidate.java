@@ -9,35 +9,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands in an {@link Election} until it is closed, and runs a {@link Task} each time it leads.
- * Made by {@link Election#whileLeading}.
+ * Campaigns in an {@link Election} until it is closed, and runs a {@link Task} each time it becomes
+ * the leader. Created by {@link Election#whileLeading}.
  *
- * <p>Each run has a new daemon thread, and begins only after the one before has returned.
+ * <p>Each run of the task gets a new daemon thread, and starts only after the previous run has
+ * returned.
  *
  * <ul>
- *   <li><b>The task returns</b>, or throws an exception, which is logged: the candidate resigns and
- *       stands again, after those that wait. While runs follow each other quickly, it pauses
- *       between them for up to 2 s.
- *   <li><b>The leadership is lost:</b> its hold ends, and the task is interrupted. The candidate
- *       stands again when the task has returned. Another may lead before that, so write through the
- *       {@link Hold}.
- *   <li><b>The candidate is closed:</b> the hold ends, and the task is interrupted. The candidate
- *       resigns when the task has returned, so the next leader does not overlap with it. Closing
- *       the client does not wait for the task; close the candidate first.
- *   <li><b>The cluster is away or full</b>, or the shared session is lost: the candidate goes on
- *       trying. See {@link #ended} for the failures that end it.
+ *   <li><b>If the task returns</b>, or throws an exception (which is logged), the candidate resigns
+ *       and rejoins at the back of the queue. When runs follow each other quickly, it backs off for
+ *       up to 2 s between them.
+ *   <li><b>If leadership is lost</b>, the hold ends and the task is interrupted. The candidate
+ *       rejoins once the task has returned. Another candidate may become the leader before then, so
+ *       write through the {@link Hold}.
+ *   <li><b>If the candidate is closed</b>, the hold ends and the task is interrupted. The candidate
+ *       resigns only once the task has returned, so the next leader does not overlap with it.
+ *       Closing the client does not wait for the task, so close the candidate first.
+ *   <li><b>If the cluster is unavailable or out of space</b>, or the shared session is lost, the
+ *       candidate keeps retrying. See {@link #ended} for the failures that stop it.
  * </ul>
  */
 public final class Candidate implements AutoCloseable {
 
-  /** The work of a leader. */
+  /** The work that a candidate does while it is the leader. */
   @FunctionalInterface
   public interface Task {
 
     /**
-     * Leads until it returns. It should return soon after an interrupt, or after the hold has
-     * ended. To keep the leadership while other threads work, wait in {@code
-     * leadership.ended().get()}, and stop them in a {@code finally} block.
+     * Runs while the candidate leads; returning resigns the leadership. It should return promptly
+     * after an interrupt or after the hold has ended. To remain the leader while other threads do
+     * the work, wait in {@code leadership.ended().get()} and stop those threads in a {@code
+     * finally} block.
      */
     void run(Hold leadership) throws Exception;
   }
@@ -53,10 +55,10 @@ public final class Candidate implements AutoCloseable {
 
   private volatile boolean closed;
 
-  /** The thread of the task while it runs. */
+  /** The task's thread, or null if the task is not running. */
   private volatile @Nullable Thread runner;
 
-  /** Null between two campaigns. Belongs to the steps, as does the next field. */
+  /** Null between campaigns. This field and the next are confined to {@link #steps}. */
   private @Nullable Claim claim;
 
   private @Nullable Reason lastFailure;
@@ -71,10 +73,11 @@ public final class Candidate implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the candidate or its client is closed, and the task has
-   * returned. It fails, and the cause is logged, if the candidate cannot go on: with the cluster's
-   * refusal, such as {@code PERMISSION_DENIED}; with {@code SESSION_LOST} if the session of {@link
-   * Election#withSession} has ended; or with an {@link Error} of the task.
+   * Returns a future that completes once the candidate or its client has been closed and the task
+   * has returned. If the candidate cannot continue, the cause is logged and the future fails with
+   * it. The cause is a rejection by the cluster, such as {@code PERMISSION_DENIED}; {@code
+   * SESSION_LOST} if the session passed to {@link Election#withSession} has ended; or an {@link
+   * Error} thrown by the task.
    */
   public CompletableFuture<Void> ended() {
     return transport.publish(ended);
@@ -82,7 +85,8 @@ public final class Candidate implements AutoCloseable {
 
   /**
    * Stops the task and leaves the election. The future completes when that is done, or after the
-   * client's timeout, in which case the candidate leaves when the task returns. It never fails.
+   * client's timeout, in which case the candidate leaves once the task returns. The future never
+   * fails.
    */
   public CompletableFuture<Void> closeAsync() {
     closed = true;
@@ -93,8 +97,8 @@ public final class Candidate implements AutoCloseable {
   }
 
   /**
-   * Waits for {@link #closeAsync}. In the task, on an event loop or when interrupted, it only
-   * begins it.
+   * Calls {@link #closeAsync} and waits for it. Does not wait if called from the task, on an event
+   * loop, or by an interrupted thread.
    */
   @Override
   public void close() {
@@ -154,13 +158,13 @@ public final class Candidate implements AutoCloseable {
     }
   }
 
-  /** On the task's thread. No later run uses it, so a late interrupt is harmless. */
+  /** Runs on the task's thread. The thread is never reused, so a late interrupt is harmless. */
   private void run(Claim granted, Hold leadership) {
     var unused = leadership.ended().thenRun(Thread.currentThread()::interrupt);
     try {
       task.run(leadership);
     } catch (Exception e) {
-      // An interrupt surfaces as any kind of exception.
+      // An interrupt can surface as any kind of exception.
       Level level = leadership.isHeld() ? Level.WARNING : Level.DEBUG;
       LOG.log(level, "the leader task failed in election " + name, e);
     } catch (Throwable fatal) {
@@ -170,7 +174,7 @@ public final class Candidate implements AutoCloseable {
     steps.run(() -> resign(granted, null));
   }
 
-  /** Deletes the key of a claim, and then stands again or ends. */
+  /** Deletes the claim's key, and then either campaigns again or ends the candidate. */
   private void resign(Claim last, @Nullable Throwable fatal) {
     runner = null;
     steps.then(

@@ -14,42 +14,50 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One place in the queue of a lock, a semaphore or an election, from the request to the release.
+ * One position in the queue of a lock, semaphore or election, from request to release.
  *
- * <p>The queue is etcd's: each claim is a key below {@code name/}, ordered by create revision. A
- * claim is granted once fewer keys than there are permits are older than its own. Keys only ever
- * join after it, so that stays true for as long as its key exists.
+ * <p>The queue follows etcd's recipe: each claim is a key under {@code name/}, ordered by create
+ * revision. A claim is granted once the number of older keys is less than the number of permits.
+ * New keys always join behind it, so this stays true for as long as its key exists.
  *
  * <ol>
- *   <li><b>Join.</b> One transaction creates the key unless it exists, and reads the keys just
- *       ahead. It can be repeated after a lost response, because no other claim has this key.
- *   <li><b>Wait.</b> One of the {@code permits} keys just ahead must go before this claim can be
- *       granted, so only their deletes make it look again. A release wakes no herd.
- *   <li><b>Hold.</b> The session and a watch of the own key tell when the claim is lost.
- *   <li><b>Leave.</b> The key is deleted, however the claim ends.
+ *   <li><b>Join.</b> One transaction creates the key if it is absent and reads the keys immediately
+ *       ahead. It is safe to retry after a lost response, because no other claim uses this key.
+ *   <li><b>Wait.</b> One of the {@code permits} keys immediately ahead must be deleted before this
+ *       claim can be granted, so only those deletes trigger a recheck. This avoids a thundering
+ *       herd on release.
+ *   <li><b>Hold.</b> The claim detects its loss through its session and a watch on its own key.
+ *   <li><b>Leave.</b> The key is deleted, no matter how the claim ends.
  * </ol>
  *
  * <pre>
- *   PREPARING     has a session, or its backoff has passed     JOINING
+ *   state         event                                        next state
+ *   PREPARING     it has a session, or its backoff elapses     JOINING
  *   JOINING       the key exists                               QUEUED
- *                 no answer, or the shared session has ended   PREPARING
- *                 leaves                                       WITHDRAWING
+ *                 no response, or the shared session ended     PREPARING
+ *                 it leaves                                    WITHDRAWING
  *   QUEUED        fewer keys than permits are ahead            HELD
- *   WITHDRAWING   the join has returned                        ENDED
- *   any other     leaves                                       ENDED
+ *   WITHDRAWING   the join returns                             ENDED
+ *   any other     it leaves                                    ENDED
  * </pre>
  *
- * A claim leaves when it is released or cancelled, its wait runs out, a call is refused, or its
- * session or key is gone. On entering {@code ENDED} it deletes its key.
+ * <p>A claim leaves when it is released or canceled, its wait times out, a call is rejected, or its
+ * session or key is gone. It deletes its key on entering {@code ENDED}.
  *
- * <p>All fields that are not volatile belong to {@link #steps}.
+ * <p>All non-volatile fields are confined to {@link #steps}.
  */
 final class Claim {
 
-  /** Tells the claims of one session apart, which etcd's key of the lease alone would not. */
+  /**
+   * Distinguishes claims on the same session. etcd's key contains only the lease ID, which would
+   * not.
+   */
   private static final AtomicLong SEQUENCE = new AtomicLong();
 
-  /** How much longer than its wait a request that gives up may take, to delete its key first. */
+  /**
+   * The extra time that a timed-out request may take to delete its key before it reports the
+   * timeout.
+   */
   private static final long DELETE_PATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
   private enum State {
@@ -57,7 +65,9 @@ final class Claim {
     JOINING,
     QUEUED,
     HELD,
-    /** The delete waits for the join, which it could otherwise overtake. */
+    /**
+     * The delete is waiting for the join to return, because it could otherwise overtake the join.
+     */
     WITHDRAWING,
     ENDED;
 
@@ -69,7 +79,10 @@ final class Claim {
   private final MooringClient client;
   private final Steps steps;
 
-  /** Null for the shared session, which is replaced if it ends before the key exists. */
+  /**
+   * The caller's session, or null to use the shared session, which is replaced if it ends before
+   * the key exists.
+   */
   private final @Nullable Session given;
 
   private final String prefix;
@@ -77,7 +90,7 @@ final class Claim {
   private final String value;
   private final Consumer<Session.State> sessionListener = this::sessionChanged;
 
-  /** The hold, or nothing if the wait has run out. */
+  /** Completes with the hold, or empty if the wait timed out. */
   private final CompletableFuture<Optional<Hold>> outcome = new CompletableFuture<>();
 
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -86,7 +99,9 @@ final class Claim {
   private volatile State state = State.PREPARING;
   private volatile @Nullable Session session;
 
-  /** Ends the hold for its owner at once, ahead of the step that leaves. */
+  /**
+   * Makes the owner see the hold as ended immediately, before the step that leaves the queue runs.
+   */
   private volatile boolean released;
 
   private String key = "";
@@ -113,18 +128,21 @@ final class Claim {
     return checkText(name);
   }
 
-  /** Throws now what would otherwise be thrown in a step, where no caller hears of it. */
+  /**
+   * Validates text eagerly, because an exception thrown later in a step would never reach the
+   * caller.
+   */
   static String checkText(String text) {
     var unused = Bytes.utf8(text);
     return text;
   }
 
-  /** Joins the queue, and waits for as long as the session lasts. */
+  /** Joins the queue and waits for as long as the session lasts. */
   CompletableFuture<Hold> await() {
     return start(Optional::orElseThrow);
   }
 
-  /** Joins the queue, and waits for a limited time. */
+  /** Joins the queue and waits for at most the given time. */
   CompletableFuture<Optional<Hold>> await(Duration wait) {
     long waitNs = TimeUnit.NANOSECONDS.convert(wait);
     long limitNs = Math.max(waitNs, client.transport().timeout().toNanos());
@@ -142,7 +160,10 @@ final class Claim {
     return client.transport().publish(ended);
   }
 
-  /** Whether it was given a session that has ended, on which no further claim can succeed. */
+  /**
+   * Returns whether the caller supplied a session that has ended, so that no new claim on it can
+   * succeed.
+   */
   boolean isOnEndedSession() {
     return given != null && given.state().isFinal();
   }
@@ -178,7 +199,7 @@ final class Claim {
   private void begin(Session on) {
     if (state == State.PREPARING) {
       session = on;
-      // The server's expiry guard knows the key of a lock by the lease at its end.
+      // The server's expiry guard recognizes a lock key by the lease ID at its end.
       key = prefix + SEQUENCE.incrementAndGet() + "/" + Long.toHexString(on.leaseId());
       on.addListener(sessionListener);
       join(on);
@@ -222,7 +243,7 @@ final class Claim {
         });
   }
 
-  /** The lease has ended, and no renewal has found that out yet. */
+  /** Handles a join that found the lease missing before any renewal noticed. */
   private void leaseIsGone(Session on) {
     on.markLost();
     if (given == null) {
@@ -235,7 +256,10 @@ final class Claim {
     }
   }
 
-  /** Enters the next state, unless the claim has left meanwhile. Returns whether it goes on. */
+  /**
+   * Moves to {@code next} unless the claim has left in the meantime. Returns whether the claim is
+   * still active.
+   */
   private boolean joinReturned(State next) {
     if (state == State.WITHDRAWING) {
       end();
@@ -258,7 +282,10 @@ final class Claim {
     }
   }
 
-  /** A failed watch says nothing about the key, so the claim stays for as long as its session. */
+  /**
+   * A failed watch says nothing about the key, so the claim remains valid for as long as its
+   * session does.
+   */
   private void watchFailed(MooringException error) {
     if (error.reason() == Reason.CLOSED) {
       fail(error);
@@ -268,7 +295,8 @@ final class Claim {
   }
 
   private void ownKeyChanged(WatchUpdate update) {
-    // An empty listing means that nothing has changed, which for the first one means no key.
+    // An empty listing means that nothing has changed. For the first listing, that means the key is
+    // absent.
     for (WatchEvent event : update.events()) {
       ownKeyExists = event.keyValue().createRevision() == token;
     }
@@ -277,7 +305,7 @@ final class Claim {
     }
   }
 
-  /** Reads the keys just ahead, if the own one still exists. */
+  /** Reads the keys immediately ahead in the queue, provided that this claim's key still exists. */
   private void look() {
     if (state != State.QUEUED) {
       return;
@@ -334,7 +362,8 @@ final class Claim {
                 fail(error);
               }
             });
-    // A claim that gets no watcher must still take its turn, or all behind it would wait too.
+    // If the watch never starts, poll instead. A claim that missed its turn would block everyone
+    // behind it.
     keysAhead.unlessStarted(this::wake);
   }
 
@@ -347,7 +376,7 @@ final class Claim {
 
   private void waitRanOut() {
     outOfTime = true;
-    // Before the first answer, the claim has not had its one chance yet.
+    // A claim always gets one attempt, so don't give up before the first response.
     if (state == State.QUEUED && keysAhead != null) {
       giveUp();
     }
@@ -362,7 +391,10 @@ final class Claim {
     }
   }
 
-  /** Reports only after the delete, so that the caller's next attempt does not meet this key. */
+  /**
+   * Reports the timeout only after the delete, so that the caller's next attempt does not queue
+   * behind this key.
+   */
   private void giveUp() {
     leave();
     steps.then(left, done -> outcome.complete(Optional.empty()), outcome::completeExceptionally);
@@ -434,7 +466,7 @@ final class Claim {
 
   private void delete() {
     Session on = session;
-    // The keys of a session that has ended go with its lease.
+    // The keys of a session that has ended are deleted along with its lease.
     if (on == null || on.state().isFinal()) {
       left.complete(null);
       return;

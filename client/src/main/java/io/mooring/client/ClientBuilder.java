@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 
 /**
- * The settings of a {@link MooringClient}. Only the endpoints are required. Each method throws
- * {@link IllegalArgumentException} for a value that it cannot use. Not safe for several threads.
+ * Configures and creates a {@link MooringClient}. Only the endpoints are required. Each method
+ * throws {@link IllegalArgumentException} for an invalid value. Not thread-safe.
  */
 public final class ClientBuilder {
 
@@ -22,17 +22,17 @@ public final class ClientBuilder {
   ClientBuilder() {}
 
   /**
-   * Sets the members to begin with.
+   * Sets the initial endpoints.
    *
-   * @param endpoints each {@code host:port}, a URL with {@code http} or {@code https}, {@code
-   *     unix:///path} or {@code unixs:///path}, or several of those with commas between them.
-   *     Without a scheme, TLS is used if {@link #tls} is set. The default port is 2379.
+   * @param endpoints each is {@code host:port}, an {@code http} or {@code https} URL, {@code
+   *     unix:///path}, {@code unixs:///path}, or a comma-separated list of these. An endpoint
+   *     without a scheme uses TLS if {@link #tls} is set. The default port is 2379.
    */
   public ClientBuilder endpoints(String... endpoints) {
     return endpoints(List.of(endpoints));
   }
 
-  /** Sets the {@linkplain #endpoints(String...) members to begin with}. */
+  /** Sets the {@linkplain #endpoints(String...) initial endpoints}. */
   public ClientBuilder endpoints(Collection<String> endpoints) {
     List<String> each =
         endpoints.stream()
@@ -44,38 +44,42 @@ public final class ClientBuilder {
     return this;
   }
 
-  /** Sets the {@linkplain #endpoints(String...) members to begin with}. */
+  /** Sets the {@linkplain #endpoints(String...) initial endpoints} from URLs. */
   public ClientBuilder urls(Collection<URI> urls) {
     return endpoints(urls.stream().map(URI::toString).toList());
   }
 
   /**
-   * Sets whether the client also uses the URLs that the members advertise, and follows changes of
-   * the cluster. The default is true. Turn it off if the endpoints are a proxy or a tunnel that
-   * must not be bypassed. The given endpoints are never forgotten, and a client that uses TLS never
-   * adds a URL without.
+   * Sets whether the client also uses the members' advertised URLs and follows membership changes.
+   * The default is true. Disable this if the endpoints are a proxy or tunnel that must not be
+   * bypassed. The configured endpoints are never dropped, and a client that uses TLS never adds a
+   * plaintext URL.
    */
   public ClientBuilder discoverMembers(boolean discover) {
     settings.discoverMembers = discover;
     return this;
   }
 
-  /** Sets the time for a call with all its attempts. The default is 10 s. */
+  /** Sets the timeout for a call, including all of its retries. The default is 10 s. */
   public ClientBuilder timeout(Duration timeout) {
     settings.timeoutNs = Settings.nanos("the timeout", timeout);
     return this;
   }
 
   /**
-   * Sets how long a member may be silent before the client leaves it: while it connects, and after
-   * a ping that it sends when answers are overdue. The default is 2 s.
+   * Sets how long a member may be unresponsive before the client fails over. This applies while
+   * connecting, and to the health check that the client sends when responses are overdue. The
+   * default is 2 s.
    */
   public ClientBuilder failoverTimeout(Duration timeout) {
     settings.failoverNs = Settings.nanos("the failover timeout", timeout);
     return this;
   }
 
-  /** Logs in as a user, and again whenever the token has expired or was invalidated. */
+  /**
+   * Sets the credentials. The client authenticates again whenever its token has expired or been
+   * invalidated.
+   */
   public ClientBuilder user(String name, String password) {
     if (name.isEmpty()) {
       throw new IllegalArgumentException("the user name is empty");
@@ -85,33 +89,36 @@ public final class ClientBuilder {
     return this;
   }
 
-  /** Uses TLS. For {@code https} endpoints the default is {@link Tls#systemTrust}. */
+  /** Enables TLS. For {@code https} endpoints, the default is {@link Tls#systemTrust}. */
   public ClientBuilder tls(Tls tls) {
     settings.tls = tls.source();
     return this;
   }
 
   /**
-   * Sets the namespace in which the {@link Registry} registers and discovers. The default is {@code
-   * default}. Any other one has its keys below {@code /namespaces/NAME/}. The keys of other calls,
-   * and the names of locks, are never changed.
+   * Sets the namespace in which the {@link Registry} registers and discovers instances. The default
+   * is {@code default}. Any other namespace keeps its keys under {@code /namespaces/NAME/}. This
+   * never affects the keys passed to other calls, or lock names.
    *
-   * @param name 1 to 63 small letters, digits and inner hyphens
+   * @param name 1 to 63 lowercase letters, digits and hyphens, not starting or ending with a hyphen
    */
   public ClientBuilder namespace(String name) {
     settings.namespace = new NamespaceKeys(name);
     return this;
   }
 
-  /** Sets the TTL of {@link MooringClient#session}, rounded up to seconds. The default is 15 s. */
+  /**
+   * Sets the TTL of {@link MooringClient#session}, rounded up to whole seconds. The default is 15
+   * s.
+   */
   public ClientBuilder sessionTtl(Duration ttl) {
     settings.sessionTtlSeconds = Settings.seconds("the session TTL", ttl);
     return this;
   }
 
   /**
-   * Sets where {@link MooringClient#executeOnce} keeps its keys. The default is {@code
-   * /mooring/clients/}, in a {@link #namespace} below {@code /namespaces/NAME}.
+   * Sets the prefix for the marker keys of {@link MooringClient#executeOnce}. The default is {@code
+   * /mooring/clients/}, which is under {@code /namespaces/NAME} if a {@link #namespace} is set.
    */
   public ClientBuilder exactlyOncePrefix(String prefix) {
     settings.slotPrefix = KeyRange.checkKey(Bytes.utf8(prefix));
@@ -119,24 +126,25 @@ public final class ClientBuilder {
   }
 
   /**
-   * Sets how many calls may be pending. Further ones fail at once with {@code LIMIT_EXCEEDED}. The
-   * default is 65,536.
+   * Sets the maximum number of pending calls. Additional calls fail immediately with {@code
+   * LIMIT_EXCEEDED}. The default is 65,536.
    */
   public ClientBuilder maxPendingCalls(int calls) {
     settings.maxPendingCalls = (int) Op.checkPositive("the number of calls", calls);
     return this;
   }
 
-  /** Sets the size of the largest response that the client accepts. The default is 64 MiB. */
+  /** Sets the maximum response size that the client accepts. The default is 64 MiB. */
   public ClientBuilder maxResponseBytes(int bytes) {
     settings.maxResponseBytes = (int) Op.checkPositive("the size", bytes);
     return this;
   }
 
   /**
-   * Sets where futures complete and listeners run, such as on virtual threads. The client does not
-   * shut the executor down. A callback that waits for a future needs another thread of it. By
-   * default it has a pool that adds a thread whenever callbacks block, up to 1,024.
+   * Sets the executor that completes futures and runs listeners, for example one that uses virtual
+   * threads. The client does not shut it down. A callback that waits for a future needs a second
+   * thread from this executor. By default, the client uses a pool that adds threads whenever
+   * callbacks block, up to 1,024.
    */
   public ClientBuilder executor(Executor executor) {
     settings.executor = Objects.requireNonNull(executor, "executor");
@@ -144,10 +152,10 @@ public final class ClientBuilder {
   }
 
   /**
-   * Returns a new client, whose first call connects.
+   * Returns a new client, which connects on its first call.
    *
-   * @throws IllegalArgumentException if there is no endpoint, if TLS is set and an endpoint asks
-   *     for plaintext, or if a file for TLS is unusable
+   * @throws IllegalArgumentException if there are no endpoints, if TLS is enabled but an endpoint
+   *     specifies plaintext, or if a TLS file is unusable
    */
   public MooringClient build() {
     return new MooringClient(settings.copy());

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The meters of a client, named {@code mooring.client.*}. Only this class needs Micrometer, which
- * the application brings.
+ * Exposes a client's metrics as Micrometer meters named {@code mooring.client.*}. Only this class
+ * needs Micrometer, which the application must provide.
  */
 public final class ClientMetrics implements MeterBinder {
 
@@ -25,7 +25,7 @@ public final class ClientMetrics implements MeterBinder {
   /**
    * Creates the binder.
    *
-   * @param tags keys and values in turn, which tell several clients apart
+   * @param tags alternating keys and values, which distinguish multiple clients
    */
   public ClientMetrics(MooringClient client, String... tags) {
     this.stats = client.transport().stats;

@@ -19,10 +19,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The calls for members, alarms and backups. With users enabled, most need the role {@code root}.
+ * Manages members, alarms and backups. With authentication enabled, most of these calls require the
+ * {@code root} role.
  *
- * <p>A call that names an endpoint asks that member alone, and fails at once if it cannot connect.
- * Endpoints are written as for {@link ClientBuilder#endpoints(String...)}.
+ * <p>A call that takes an endpoint contacts only that member, and fails immediately if it cannot
+ * connect. Endpoints have the same format as in {@link ClientBuilder#endpoints(String...)}.
  */
 public final class Cluster {
 
@@ -41,7 +42,9 @@ public final class Cluster {
             list -> list.getMembersList().stream().map(Member::new).toList()));
   }
 
-  /** Adds a voting member, which counts for the majority at once. A learner is safer. */
+  /**
+   * Adds a voting member, which counts toward the quorum immediately. Adding a learner is safer.
+   */
   public CompletableFuture<Member> addMember(List<String> peerUrls) {
     return add(peerUrls, false);
   }
@@ -58,7 +61,10 @@ public final class Cluster {
         new Call<>(Rpc.MEMBER_ADD, request, added -> new Member(added.getMember())));
   }
 
-  /** Makes a learner vote. Fails with {@code REFUSED} until it has caught up. */
+  /**
+   * Promotes a learner to a voting member. Fails with {@code REFUSED} until the learner has caught
+   * up.
+   */
   public CompletableFuture<Void> promote(long memberId) {
     return transport.call(
         Call.ignoring(
@@ -79,18 +85,21 @@ public final class Cluster {
         Call.ignoring(Rpc.MEMBER_REMOVE, MemberRemoveRequest.newBuilder().setID(memberId).build()));
   }
 
-  /** Asks the leader, at its endpoint, to hand over to a member. Any other says {@code REFUSED}. */
+  /**
+   * Asks the leader, at the given endpoint, to transfer leadership to another member. Fails with
+   * {@code REFUSED} if the member at that endpoint is not the leader.
+   */
   public CompletableFuture<Void> moveLeader(String leaderEndpoint, long toMemberId) {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(toMemberId).build();
     return transport.call(Call.ignoring(Rpc.MOVE_LEADER, request).at(leaderEndpoint));
   }
 
-  /** Returns the status of the member that the client is using. */
+  /** Returns the status of the member that the client is connected to. */
   public CompletableFuture<MemberStatus> status() {
     return transport.call(statusCall());
   }
 
-  /** Returns the status of one member. */
+  /** Returns the status of the member at an endpoint. */
   public CompletableFuture<MemberStatus> status(String endpoint) {
     return transport.call(statusCall().at(endpoint));
   }
@@ -99,7 +108,7 @@ public final class Cluster {
     return new Call<>(Rpc.STATUS, StatusRequest.getDefaultInstance(), MemberStatus::new);
   }
 
-  /** Makes one member return unused space to its file system. That can take minutes. */
+  /** Makes one member return unused space to the file system, which can take minutes. */
   public CompletableFuture<Void> defragment(String endpoint, Duration timeout) {
     return transport.call(
         Call.ignoring(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance())
@@ -116,7 +125,7 @@ public final class Cluster {
             active -> active.getAlarmsList().stream().map(Alarm::new).toList()));
   }
 
-  /** Clears an alarm. It returns if its cause remains. */
+  /** Clears an alarm. The alarm is raised again if its cause persists. */
   public CompletableFuture<Void> disarm(Alarm alarm) {
     AlarmRequest request =
         AlarmRequest.newBuilder()
@@ -128,13 +137,13 @@ public final class Cluster {
   }
 
   /**
-   * Downloads a backup of the whole store, as {@code etcdctl snapshot save} does. The file is
-   * replaced only by a complete backup whose checksum is right, and only its owner may read it.
-   * Cancelling the future stops the download.
+   * Downloads a backup of the whole store, like {@code etcdctl snapshot save}. The file is replaced
+   * only once the backup is complete and its checksum has been verified, and is readable only by
+   * its owner. Canceling the future stops the download.
    *
-   * @param timeout for the whole download
-   * @return the size in bytes; fails with {@link java.io.UncheckedIOException} if the file cannot
-   *     be written
+   * @param timeout the time limit for the whole download
+   * @return a future for the size in bytes, which fails with {@link java.io.UncheckedIOException}
+   *     if the file cannot be written
    */
   public CompletableFuture<Long> saveSnapshot(Path file, Duration timeout) {
     return SnapshotDownload.save(transport, file, timeout);

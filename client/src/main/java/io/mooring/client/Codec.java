@@ -4,15 +4,15 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Converts between objects and stored values. Its functions may be called by several threads at
- * once, and throw an unchecked exception for what they cannot convert.
+ * Converts between objects and stored values. Its functions may be called from several threads
+ * concurrently, and throw an unchecked exception for input that they cannot convert.
  */
 public final class Codec<T> {
 
-  /** Leaves values as they are. */
+  /** Passes values through unchanged. */
   public static final Codec<Bytes> BYTES = of(bytes -> bytes, bytes -> bytes);
 
-  /** UTF-8. Decoding other bytes throws an {@link IllegalArgumentException}. */
+  /** UTF-8 text. Decoding invalid UTF-8 throws {@link IllegalArgumentException}. */
   public static final Codec<String> STRING = text(text -> text, text -> text);
 
   /** Decimal digits, as {@code etcdctl} prints them. */
@@ -45,12 +45,12 @@ public final class Codec<T> {
         });
   }
 
-  /** Returns the stored form of an object. */
+  /** Encodes an object as a stored value. */
   public Bytes encode(T value) {
     return Objects.requireNonNull(encoder.apply(value), "the encoder returned null");
   }
 
-  /** Returns the object for a stored value. */
+  /** Decodes a stored value. */
   public T decode(Bytes bytes) {
     return Objects.requireNonNull(decoder.apply(bytes), "the decoder returned null");
   }

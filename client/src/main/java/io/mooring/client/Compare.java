@@ -5,10 +5,10 @@ import io.mooring.api.etcdserverpb.Compare.CompareTarget;
 import java.util.function.BiConsumer;
 
 /**
- * A condition of a {@link Txn}, such as {@code Compare.modRevision("/a").isEqualTo(7L)}. Immutable.
+ * A condition in a {@link Txn}, such as {@code Compare.modRevision("/a").isEqualTo(7L)}. Immutable.
  *
- * <p>A condition on a range must hold for each key in it. The numbers of an absent key are 0, and
- * every condition on its value is false.
+ * <p>A condition on a range is true only if it is true for every key in the range. For an absent
+ * key, all numeric fields are 0 and every condition on the value is false.
  */
 public final class Compare {
 
@@ -18,17 +18,17 @@ public final class Compare {
     this.proto = proto;
   }
 
-  /** Holds if the key exists. */
+  /** True if the key exists. */
   public static Compare exists(String key) {
     return createRevision(key).isGreaterThan(0);
   }
 
-  /** Holds if the key does not exist. */
+  /** True if the key does not exist. */
   public static Compare absent(String key) {
     return createRevision(key).isEqualTo(0);
   }
 
-  /** Holds if nobody has written or deleted the key since this version of it. */
+  /** True if the key has not been written or deleted since this version. */
   public static Compare unchanged(KeyValue version) {
     return modRevision(KeyRange.key(version.key())).isEqualTo(version.modRevision());
   }
@@ -92,7 +92,7 @@ public final class Compare {
         .setResult(result);
   }
 
-  /** A number of a key, as the left side of a condition. */
+  /** A numeric field of a key, used as the left-hand side of a condition. */
   public static final class NumberField {
 
     private final KeyRange keys;
@@ -108,22 +108,22 @@ public final class Compare {
       this.setter = setter;
     }
 
-    /** Holds if the field equals the number. */
+    /** True if the field equals the number. */
     public Compare isEqualTo(long number) {
       return compare(CompareResult.EQUAL, number);
     }
 
-    /** Holds if the field differs from the number. */
+    /** True if the field does not equal the number. */
     public Compare isNotEqualTo(long number) {
       return compare(CompareResult.NOT_EQUAL, number);
     }
 
-    /** Holds if the field is below the number. */
+    /** True if the field is less than the number. */
     public Compare isLessThan(long number) {
       return compare(CompareResult.LESS, number);
     }
 
-    /** Holds if the field is above the number. */
+    /** True if the field is greater than the number. */
     public Compare isGreaterThan(long number) {
       return compare(CompareResult.GREATER, number);
     }
@@ -135,7 +135,7 @@ public final class Compare {
     }
   }
 
-  /** The value of a key, as the left side of a condition. */
+  /** The value of a key, used as the left-hand side of a condition. */
   public static final class ValueField {
 
     private final KeyRange keys;
@@ -144,42 +144,42 @@ public final class Compare {
       this.keys = keys;
     }
 
-    /** Holds if the value is this text. */
+    /** True if the value equals this text. */
     public Compare isEqualTo(String value) {
       return isEqualTo(Bytes.of(value));
     }
 
-    /** Holds if the value is these bytes. */
+    /** True if the value equals these bytes. */
     public Compare isEqualTo(Bytes value) {
       return compare(CompareResult.EQUAL, value);
     }
 
-    /** Holds if the key exists with another value. */
+    /** True if the key exists and has a different value. */
     public Compare isNotEqualTo(String value) {
       return isNotEqualTo(Bytes.of(value));
     }
 
-    /** Holds if the key exists with another value. */
+    /** True if the key exists and has a different value. */
     public Compare isNotEqualTo(Bytes value) {
       return compare(CompareResult.NOT_EQUAL, value);
     }
 
-    /** Holds if the value sorts before this text, by its bytes in UTF-8. */
+    /** True if the value sorts before the UTF-8 bytes of this text. */
     public Compare isLessThan(String value) {
       return isLessThan(Bytes.of(value));
     }
 
-    /** Holds if the value sorts before these bytes. */
+    /** True if the value sorts before these bytes. */
     public Compare isLessThan(Bytes value) {
       return compare(CompareResult.LESS, value);
     }
 
-    /** Holds if the value sorts after this text, by its bytes in UTF-8. */
+    /** True if the value sorts after the UTF-8 bytes of this text. */
     public Compare isGreaterThan(String value) {
       return isGreaterThan(Bytes.of(value));
     }
 
-    /** Holds if the value sorts after these bytes. */
+    /** True if the value sorts after these bytes. */
     public Compare isGreaterThan(Bytes value) {
       return compare(CompareResult.GREATER, value);
     }

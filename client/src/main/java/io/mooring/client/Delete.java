@@ -6,7 +6,7 @@ import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
 
-/** Deletes keys, all at one revision. */
+/** Deletes keys, all at the same revision. */
 public final class Delete extends Op<DeleteResult> {
 
   private final DeleteRangeRequest proto;
@@ -30,7 +30,7 @@ public final class Delete extends Op<DeleteResult> {
     return new Delete(DeleteRangeRequest.newBuilder().setKey(range.start).setRangeEnd(range.end));
   }
 
-  /** Asks for {@link DeleteResult#previous}. */
+  /** Requests the deleted versions, which {@link DeleteResult#previous} returns. */
   public Delete withPrevious() {
     return new Delete(proto.toBuilder().setPrevKv(true));
   }

@@ -14,7 +14,7 @@ public final class DeleteResult {
     this.revision = revision;
   }
 
-  /** Returns the revision of the store after the delete. */
+  /** Returns the store revision after the delete. */
   public long revision() {
     return revision;
   }
@@ -24,7 +24,7 @@ public final class DeleteResult {
     return proto.getDeleted();
   }
 
-  /** Returns the deleted versions, if {@link Delete#withPrevious} asked for them. */
+  /** Returns the deleted versions if they were requested with {@link Delete#withPrevious}. */
   public List<KeyValue> previous() {
     return KeyValue.listOf(proto.getPrevKvsList());
   }

@@ -17,17 +17,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The instances of one service that are up, kept current by a watch. While the cluster is away, or
- * refuses the watch, it keeps the last known instances and goes on trying.
+ * The instances of one service that are up, kept current by a watch. While the cluster is
+ * unavailable or rejects the watch, the discovery keeps the last known instances and continues to
+ * retry.
  *
- * <p>Drained instances are left out, and weights are those that an operator has set. For instances
- * that another framework registered, this requires permission to read {@code
- * /mooring/registry/control/NAME/}. Without it, the discovery logs one warning and lists them as
- * they are registered.
+ * <p>Operator overrides are applied: drained instances are omitted, and overridden weights replace
+ * the registered ones. For instances registered by another framework, this requires permission to
+ * read {@code /mooring/registry/control/NAME/}. Without it, the discovery logs one warning and
+ * lists those instances as they were registered.
  */
 public final class Discovery implements AutoCloseable {
 
-  /** A role that may not read overrides is valid, so its requests must be rare. */
+  /** A role without read access to overrides is a valid setup, so retry only rarely. */
   private static final long OVERRIDES_RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
   private final MooringClient client;
@@ -35,21 +36,22 @@ public final class Discovery implements AutoCloseable {
   private final Consumer<List<ServiceInstance>> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Completes when the listener has returned from the first list. */
+  /** Completes when the listener's first call has returned. */
   private final CompletableFuture<Void> listed = new CompletableFuture<>();
 
-  /** Guards the replacement of the watchers. */
+  /** Guards replacing the watchers. */
   private final Lock lock = new ReentrantLock();
 
   private volatile Watcher watcher;
 
   /**
-   * Null until the service has another framework's instance. Members store overrides in the keys of
-   * all other instances, so most services need no second watch.
+   * Null until the service has an instance registered by another framework. For all other
+   * instances, members store overrides in the instance's own key, so most services need no second
+   * watch.
    */
   private volatile @Nullable Watcher overridesWatcher;
 
-  /** Serializes the updates of both watches, with their calls of the listener. */
+  /** Serializes updates from the two watches, including their listener calls. */
   private final Lock updates = new ReentrantLock();
 
   // Guarded by updates. The maps are keyed by instance ID.
@@ -60,7 +62,7 @@ public final class Discovery implements AutoCloseable {
 
   private record Entry(Stored stored, ServiceInstance effective) {}
 
-  /** Null before the first list. */
+  /** Null until the first list arrives. */
   private volatile @Nullable List<ServiceInstance> instances;
 
   Discovery(MooringClient client, String name, Consumer<List<ServiceInstance>> listener) {
@@ -76,8 +78,9 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Returns the instances, sorted by id; none before {@link #ready}. The list is immutable, and the
-   * same object until something changes. The call is cheap enough for each request.
+   * Returns the instances sorted by ID, or an empty list before {@link #ready}. The list is
+   * immutable, and the same object is returned until something changes. This is cheap enough to
+   * call for every request.
    */
   public List<ServiceInstance> instances() {
     List<ServiceInstance> known = instances;
@@ -85,9 +88,10 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Returns a future for {@link #instances}, as soon as there has been a first list. Until then it
-   * fails with {@code UNAVAILABLE} after the client's timeout, or with the cluster's refusal. The
-   * discovery keeps trying, and this method may be called again.
+   * Returns a future that completes with {@link #instances} once the first list has arrived. If it
+   * has not, the future fails with {@code UNAVAILABLE} after the client's timeout, or with the
+   * error from the cluster's rejection. The discovery keeps retrying, and this method may be called
+   * again.
    */
   public CompletableFuture<List<ServiceInstance>> ready() {
     return instances != null
@@ -95,7 +99,10 @@ public final class Discovery implements AutoCloseable {
         : watcher.ready().thenCompose(started -> firstList()).thenApply(done -> instances());
   }
 
-  /** Waits for the overrides, if the first list does. Their rejection does not prevent the list. */
+  /**
+   * Waits for the overrides if the first list depends on them. If the overrides watch is rejected,
+   * the list is still delivered.
+   */
   private CompletableFuture<Void> firstList() {
     Watcher second = overridesWatcher;
     if (second == null || listed.isDone()) {
@@ -112,16 +119,16 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes when the discovery is closed, and fails with {@code CLOSED}
-   * when the client is. Nothing else ends a discovery.
+   * Returns a future that completes when the discovery is closed, or fails with {@code CLOSED} when
+   * the client is closed. Nothing else ends a discovery.
    */
   public CompletableFuture<Void> ended() {
     return client.transport().publish(ended);
   }
 
   /**
-   * Stops following the service. The future completes when the last call of the listener has
-   * returned, so the listener must not wait for it. It never fails.
+   * Stops tracking the service. The future completes when the last listener call has returned, so
+   * the listener must not wait for it. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     close();
@@ -132,8 +139,8 @@ public final class Discovery implements AutoCloseable {
   }
 
   /**
-   * Stops following the service, without waiting. The last list stays readable. At most one more
-   * call of the listener may be under way.
+   * Stops tracking the service, without waiting. The last list remains readable. At most one more
+   * listener call may still be in progress.
    */
   @Override
   public void close() {
@@ -179,7 +186,7 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  /** Applies a change, and calls the listener if the list differs. */
+  /** Applies a change, and calls the listener if the list has changed. */
   private void update(Runnable change) {
     updates.lock();
     try {
@@ -216,7 +223,7 @@ public final class Discovery implements AutoCloseable {
     final String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
     private boolean first = true;
 
-    /** Paces the attempts while one watch after the other is refused. */
+    /** Tracks the backoff across consecutive rejected watches. */
     private @Nullable Steps retries;
 
     Follower(@Nullable Steps retries) {
@@ -309,7 +316,7 @@ public final class Discovery implements AutoCloseable {
     private void continueWithout(MooringException error) {
       awaitingOverrides = false;
       if (error.reason() == Reason.PERMISSION_DENIED) {
-        reset(); // the end of a drain could no longer be seen
+        reset(); // we could no longer see a drain being lifted
       }
       if (!warnedOfOverrides) {
         warnedOfOverrides = true;

@@ -7,16 +7,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that processes share, with one permit ({@link MooringClient#lock}) or several ({@link
- * MooringClient#semaphore}). Immutable; it holds no resources.
+ * A lock shared between processes, with one permit ({@link MooringClient#lock}) or several ({@link
+ * MooringClient#semaphore}). Instances are immutable and own no resources.
  *
- * <p>It is fair: permits go out in the order in which the cluster received the requests. It is not
- * reentrant and belongs to no thread, so two acquisitions exclude each other within one client,
- * too. A lock with one permit also excludes {@code etcdctl lock}, the Lock service and Go's {@code
- * concurrency.Mutex} of the same name.
+ * <p>The lock is fair: permits are granted in the order in which the cluster received the requests.
+ * It is not reentrant and is not tied to a thread, so two acquisitions exclude each other even
+ * within one client. A lock with one permit is also mutually exclusive with {@code etcdctl lock},
+ * the Lock service and Go's {@code concurrency.Mutex} for the same name.
  *
- * <p>Each request is a key below {@code name/} on the lease of a {@link Session}. Nothing else may
- * be stored there, not even another lock.
+ * <p>Each request is a key under {@code name/}, attached to the lease of a {@link Session}. Nothing
+ * else may be stored under that prefix, not even another lock.
  */
 public final class DistributedLock {
 
@@ -33,28 +33,29 @@ public final class DistributedLock {
   }
 
   /**
-   * Returns this lock on another session than the {@linkplain MooringClient#session shared one}.
+   * Returns a copy of this lock that uses the given session instead of the {@linkplain
+   * MooringClient#session shared one}.
    */
   public DistributedLock withSession(Session session) {
     return new DistributedLock(client, name, permits, Objects.requireNonNull(session, "session"));
   }
 
   /**
-   * Waits for a permit, for as long as the session lasts; then the future fails with {@code
-   * SESSION_LOST}. Cancelling the future, or completing it as {@code orTimeout} does, withdraws the
-   * request. The blocking form is {@link BlockingClient#acquire}.
+   * Waits for a permit. If the session ends first, the future fails with {@code SESSION_LOST}.
+   * Canceling the future, or completing it as {@code orTimeout} does, withdraws the request. The
+   * blocking form is {@link BlockingClient#acquire}.
    */
   public CompletableFuture<Hold> acquire() {
     return new Claim(client, session, name, permits, "").await();
   }
 
   /**
-   * Waits for a permit like {@link #acquire}, but for a limited time. The result is empty if no
-   * permit came in time, and may take up to a second longer, in which the request is withdrawn. It
-   * asks the cluster once however short the time is, and fails with {@code UNAVAILABLE} if that
-   * takes longer than both the wait and the client's timeout.
+   * Like {@link #acquire}, but waits for a limited time. The result is empty if no permit was
+   * granted in time, and may then take up to one more second while the request is withdrawn.
+   * However short the wait, the client makes one attempt, which fails with {@code UNAVAILABLE} if
+   * it takes longer than both the wait and the client's timeout.
    *
-   * @param wait zero or more
+   * @param wait how long to wait; must not be negative
    */
   public CompletableFuture<Optional<Hold>> tryAcquire(Duration wait) {
     if (wait.isNegative()) {

@@ -10,13 +10,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The choice of one leader among candidates, in the order of their arrival. Immutable; it holds no
- * resources. Candidates of {@code etcdctl elect}, the Election service and Go's {@code
- * concurrency.Election} with the same name take part in it.
+ * Elects one leader from a set of candidates, in arrival order. Instances are immutable and own no
+ * resources. Candidates that use {@code etcdctl elect}, the Election service or Go's {@code
+ * concurrency.Election} with the same name take part in the same election.
  *
- * <p>Each candidate is a key below {@code name/} on the lease of a {@link Session}, and nothing
- * else may be stored there. The leader is reported as its key: the value is what it announces, and
- * the create revision is its {@linkplain Hold#token token}.
+ * <p>Each candidate is a key under {@code name/}, attached to the lease of a {@link Session}.
+ * Nothing else may be stored under that prefix. The leader is reported as a {@link KeyValue}, whose
+ * value is what the leader announces and whose create revision is its {@linkplain Hold#token
+ * fencing token}.
  */
 public final class Election {
 
@@ -31,18 +32,19 @@ public final class Election {
   }
 
   /**
-   * Returns this election on another session than the {@linkplain MooringClient#session shared}.
+   * Returns a copy of this election that uses the given session instead of the {@linkplain
+   * MooringClient#session shared one}.
    */
   public Election withSession(Session session) {
     return new Election(client, name, Objects.requireNonNull(session, "session"));
   }
 
   /**
-   * Stands as a candidate until the result is closed, and runs a task each time it leads. It
-   * returns at once. The task has a thread of its own, which is interrupted when the leadership
-   * ends; {@link Candidate} has the rules.
+   * Campaigns until the returned candidate is closed, and runs a task each time it becomes the
+   * leader. Returns immediately. The task runs on its own thread, which is interrupted when
+   * leadership ends; see {@link Candidate} for details.
    *
-   * @param value what the leader announces, such as its address
+   * @param value the value that the leader announces, such as its address
    */
   public Candidate whileLeading(String value, Candidate.Task task) {
     checkValue(value);
@@ -51,11 +53,11 @@ public final class Election {
   }
 
   /**
-   * Stands as a candidate, once. The future completes when the candidate leads, and otherwise
-   * behaves as that of {@link DistributedLock#acquire}. Closing the hold resigns. The blocking form
-   * is {@link BlockingClient#campaign}.
+   * Campaigns once. The future completes when this candidate becomes the leader, and otherwise
+   * behaves like the one from {@link DistributedLock#acquire}. Closing the hold resigns the
+   * leadership. The blocking form is {@link BlockingClient#campaign}.
    *
-   * @param value what the leader announces, such as its address
+   * @param value the value that the leader announces, such as its address
    */
   public CompletableFuture<Hold> campaign(String value) {
     checkValue(value);
@@ -71,7 +73,8 @@ public final class Election {
   }
 
   /**
-   * Announces another value without a new election. Fails as {@link Hold#execute} does.
+   * Updates the leader's value without a new election. Fails in the same ways as {@link
+   * Hold#execute}.
    *
    * @throws IllegalArgumentException if the hold is not from this election
    */
@@ -82,17 +85,17 @@ public final class Election {
     return leadership.execute(Put.of(leadership.key(), value).keepLease());
   }
 
-  /** Reads the leader; empty if there is no candidate. */
+  /** Reads the current leader. The result is empty if there are no candidates. */
   public CompletableFuture<Optional<KeyValue>> leader() {
     Get oldest = Get.prefix(name + "/").ascending(Get.Sort.CREATE_REVISION).limit(1);
     return client.executeAndMap(oldest, GetResult::first);
   }
 
   /**
-   * Calls a listener with the leader, and again when the leader or its value has changed, one call
-   * at a time. A leader that came and went within one update of the watch is skipped.
+   * Calls a listener with the current leader, and again whenever the leader or its value changes,
+   * one call at a time. A leader that comes and goes within a single watch update is skipped.
    *
-   * @param onError gets the reason if the watch ends, as {@link WatchListener#onError} does
+   * @param onError receives the reason if the watch fails, like {@link WatchListener#onError}
    */
   public Watcher observe(
       Consumer<Optional<KeyValue>> listener, Consumer<MooringException> onError) {

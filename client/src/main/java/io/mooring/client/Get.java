@@ -6,10 +6,10 @@ import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
 
-/** Reads keys, in ascending order and linearizably unless an option says otherwise. */
+/** Reads keys. By default, the read is linearizable and returns the keys in ascending order. */
 public final class Get extends Op<GetResult> {
 
-  /** What a result is sorted by. */
+  /** The field by which results are sorted. */
   public enum Sort {
     /** By {@link KeyValue#key}. */
     KEY,
@@ -39,7 +39,7 @@ public final class Get extends Op<GetResult> {
     return of(KeyRange.prefix(prefix));
   }
 
-  /** Reads a range. For one that may not fit into memory, see {@link MooringClient#scan}. */
+  /** Reads a range. If the range may not fit in memory, use {@link MooringClient#scan}. */
   public static Get of(KeyRange range) {
     return new Get(RangeRequest.newBuilder().setKey(range.start).setRangeEnd(range.end));
   }
@@ -49,17 +49,17 @@ public final class Get extends Op<GetResult> {
     return new Get(proto.toBuilder().setRevision(checkPositive("the revision", revision)));
   }
 
-  /** Returns at most so many keys; the limit must be positive. */
+  /** Limits the number of keys returned. The limit must be positive. */
   public Get limit(long keys) {
     return new Get(proto.toBuilder().setLimit(checkPositive("the limit", keys)));
   }
 
-  /** Sorts the keys, smallest first, before the limit applies. */
+  /** Sorts the results in ascending order, before the limit is applied. */
   public Get ascending(Sort by) {
     return sorted(by, RangeRequest.SortOrder.ASCEND);
   }
 
-  /** Sorts the keys, largest first, before the limit applies. */
+  /** Sorts the results in descending order, before the limit is applied. */
   public Get descending(Sort by) {
     return sorted(by, RangeRequest.SortOrder.DESCEND);
   }
@@ -76,7 +76,7 @@ public final class Get extends Op<GetResult> {
     return new Get(proto.toBuilder().setSortTarget(target).setSortOrder(order));
   }
 
-  /** Leaves the values empty. */
+  /** Omits the values, which are then empty in the result. */
   public Get keysOnly() {
     return new Get(proto.toBuilder().setKeysOnly(true));
   }
@@ -86,18 +86,24 @@ public final class Get extends Op<GetResult> {
     return new Get(proto.toBuilder().setCountOnly(true));
   }
 
-  /** Lets a member answer without asking a majority. The result may be stale. */
+  /** Lets a member serve the read without consulting a quorum. The result may be stale. */
   public Get serializable() {
     return new Get(proto.toBuilder().setSerializable(true));
   }
 
-  /** Keeps the keys whose create revision lies between two inclusive bounds; 0 is no bound. */
+  /**
+   * Returns only keys whose create revision is between two inclusive bounds. A bound of 0 means
+   * unbounded.
+   */
   public Get createdBetween(long min, long max) {
     checkBounds(min, max);
     return new Get(proto.toBuilder().setMinCreateRevision(min).setMaxCreateRevision(max));
   }
 
-  /** Keeps the keys whose mod revision lies between two inclusive bounds; 0 is no bound. */
+  /**
+   * Returns only keys whose mod revision is between two inclusive bounds. A bound of 0 means
+   * unbounded.
+   */
   public Get modifiedBetween(long min, long max) {
     checkBounds(min, max);
     return new Get(proto.toBuilder().setMinModRevision(min).setMaxModRevision(max));

@@ -25,17 +25,20 @@ public final class GetResult {
     return proto.getKvsCount() == 0 ? Optional.empty() : Optional.of(new KeyValue(proto.getKvs(0)));
   }
 
-  /** Returns the number of keys in the range, regardless of the limit and of revision bounds. */
+  /** Returns the number of keys in the range, ignoring the limit and any revision bounds. */
   public long count() {
     return proto.getCount();
   }
 
-  /** Returns whether the limit has left out keys. */
+  /** Returns whether keys were omitted because of the limit. */
   public boolean hasMore() {
     return proto.getMore();
   }
 
-  /** Returns the revision of the store when it answered, also for a read of an older one. */
+  /**
+   * Returns the store revision at the time of the response, even if the read was at an older
+   * revision.
+   */
   public long revision() {
     return revision;
   }

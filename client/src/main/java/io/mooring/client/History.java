@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Walks back through the versions of a key: each lies just before the mod revision of the next. */
+/**
+ * Reads a key's versions from newest to oldest, finding each by reading at the revision just before
+ * the mod revision of its successor.
+ */
 final class History {
 
   private final Transport transport;

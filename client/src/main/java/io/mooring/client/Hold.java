@@ -5,12 +5,12 @@ import io.mooring.client.internal.Loop;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A permit of a {@link DistributedLock}, or the leadership in an {@link Election}. It lasts until
- * it is closed, its session ends, or someone deletes its key.
+ * A permit of a {@link DistributedLock}, or the leadership of an {@link Election}. It lasts until
+ * it is closed, its session ends, or its key is deleted.
  *
- * <p>A process can be paused between any check and its next step, and lose the hold meanwhile. So
- * write to the store through {@link #execute} or {@link #guard}, and give other systems the {@link
- * #token}.
+ * <p>A process can be paused between any check and its next step, and lose the hold in the
+ * meantime. To be safe, write to the store through {@link #execute} or {@link #guard}, and pass the
+ * {@link #token} to other systems.
  */
 public final class Hold implements AutoCloseable {
 
@@ -27,41 +27,43 @@ public final class Hold implements AutoCloseable {
   }
 
   /**
-   * Returns the fencing token: the create revision of {@link #key}. Each holder of a lock with one
-   * permit, and each leader, has a greater token than the one before. A system that refuses tokens
-   * below the greatest that it has seen is therefore safe from former holders.
+   * Returns the fencing token, which is the create revision of {@link #key}. Each holder of a
+   * single-permit lock, and each leader, has a greater token than its predecessor. A system that
+   * rejects tokens lower than the highest it has seen is therefore safe from former holders.
    */
   public long token() {
     return token;
   }
 
-  /** Returns the key that stands for this hold. */
+  /** Returns the key that represents this hold. */
   public String key() {
     return key;
   }
 
   /**
-   * Returns whether the hold lasts, as far as this client knows. It is false no later than the
-   * cluster could let the session expire; of a delete or revoke by others it learns with a delay.
+   * Returns whether the hold is still valid, as far as this client knows. The result turns false no
+   * later than the cluster could expire the session. If someone else deletes the key or revokes the
+   * lease, the client finds out after a delay.
    */
   public boolean isHeld() {
     return claim.isHeld();
   }
 
-  /** Returns a future that completes when the hold is lost or closed. It never fails. */
+  /** Returns a future that completes when the hold is lost or closed. The future never fails. */
   public CompletableFuture<Void> ended() {
     return claim.ended();
   }
 
-  /** Returns a condition for a {@link Txn} that is true only while the cluster grants this hold. */
+  /** Returns a {@link Txn} condition that is true only while this hold is valid in the cluster. */
   public Compare guard() {
     return Compare.createRevision(key).isEqualTo(token);
   }
 
   /**
-   * Executes an operation if the cluster still grants this hold, in one atomic step. Otherwise the
-   * future fails with {@code NOT_HELD}, and nothing is written. Other failures are those of {@link
-   * MooringClient#execute}. The blocking form is {@link BlockingClient#execute(Hold, Op)}.
+   * Atomically checks that this hold is still valid in the cluster and executes an operation. If it
+   * is not, the future fails with {@code NOT_HELD} and nothing is written. Other failures are the
+   * same as for {@link MooringClient#execute}. The blocking form is {@link
+   * BlockingClient#execute(Hold, Op)}.
    */
   public <R> CompletableFuture<R> execute(Op<R> op) {
     return client.executeAndMap(
@@ -75,14 +77,18 @@ public final class Hold implements AutoCloseable {
   }
 
   /**
-   * Gives the hold up. The future completes when its key is deleted, or after the client's timeout,
-   * in which case the client keeps trying for as long as the session lasts. It never fails.
+   * Releases the hold. The future completes when its key has been deleted, or after the client's
+   * timeout, in which case the client keeps retrying for as long as the session lasts. The future
+   * never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     return claim.release();
   }
 
-  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
+  /**
+   * Calls {@link #closeAsync} and waits for it. Does not wait on an event loop or if the thread is
+   * interrupted.
+   */
   @Override
   public void close() {
     Loop.awaitClosed(closeAsync());

@@ -3,10 +3,10 @@ package io.mooring.client;
 import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** One key, or an interval of keys. Immutable. */
+/** A single key or an interval of keys. Immutable. */
 public final class KeyRange {
 
-  /** As a start the smallest key; as an end, no end. */
+  /** As a range start, the smallest possible key; as a range end, no upper bound. */
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   final ByteString start;
@@ -20,18 +20,18 @@ public final class KeyRange {
   }
 
   /**
-   * Returns one key.
+   * Returns the range that contains only this key.
    *
-   * @throws IllegalArgumentException if it is empty
+   * @throws IllegalArgumentException if the key is empty
    */
   public static KeyRange key(String key) {
     return new KeyRange(checkKey(Bytes.utf8(key)), ByteString.EMPTY);
   }
 
   /**
-   * Returns one key.
+   * Returns the range that contains only this key.
    *
-   * @throws IllegalArgumentException if it is empty
+   * @throws IllegalArgumentException if the key is empty
    */
   public static KeyRange key(Bytes key) {
     return new KeyRange(checkKey(key.proto), ByteString.EMPTY);
@@ -40,7 +40,7 @@ public final class KeyRange {
   /**
    * Returns the keys that begin with a prefix.
    *
-   * @throws IllegalArgumentException if it is empty; say {@link #all} to mean every key
+   * @throws IllegalArgumentException if the prefix is empty; use {@link #all} to select every key
    */
   public static KeyRange prefix(String prefix) {
     return prefix(Bytes.of(prefix));
@@ -49,7 +49,7 @@ public final class KeyRange {
   /**
    * Returns the keys that begin with a prefix.
    *
-   * @throws IllegalArgumentException if it is empty; say {@link #all} to mean every key
+   * @throws IllegalArgumentException if the prefix is empty; use {@link #all} to select every key
    */
   public static KeyRange prefix(Bytes prefix) {
     if (prefix.size() == 0) {
@@ -68,7 +68,7 @@ public final class KeyRange {
   /**
    * Returns the keys from {@code start}, inclusive, to {@code end}, exclusive.
    *
-   * @throws IllegalArgumentException unless {@code start} is a key and sorts before {@code end}
+   * @throws IllegalArgumentException if {@code start} is empty or does not sort before {@code end}
    */
   public static KeyRange between(Bytes start, Bytes end) {
     checkKey(start.proto);
@@ -78,7 +78,7 @@ public final class KeyRange {
     return new KeyRange(start.proto, end.proto);
   }
 
-  /** Returns a key and all that sort after it. */
+  /** Returns {@code start} and all keys that sort after it. */
   public static KeyRange from(Bytes start) {
     return new KeyRange(start.size() == 0 ? ZERO : start.proto, ZERO);
   }
@@ -101,7 +101,8 @@ public final class KeyRange {
   }
 
   /**
-   * Returns the exclusive end as etcd writes it: empty for a single key, one zero byte for no end.
+   * Returns the exclusive end in etcd's encoding: empty for a single key, or one zero byte for no
+   * upper bound.
    */
   public Bytes end() {
     return new Bytes(end);

@@ -16,37 +16,40 @@ public final class KeyValue {
     return protos.stream().map(KeyValue::new).toList();
   }
 
-  /** Returns the key; its {@code toString()} is the key as text. */
+  /** Returns the key. Call {@code toString()} on it to get the key as text. */
   public Bytes key() {
     return new Bytes(proto.getKey());
   }
 
-  /** Returns the value; its {@code toString()} is the value as text. */
+  /** Returns the value. Call {@code toString()} on it to get the value as text. */
   public Bytes value() {
     return new Bytes(proto.getValue());
   }
 
-  /** Returns the decoded value, or throws what the codec throws. */
+  /** Returns the decoded value. Any exception from the codec is propagated. */
   public <T> T value(Codec<T> codec) {
     return codec.decode(value());
   }
 
-  /** Returns the revision of the store at which the key was last created. */
+  /** Returns the store revision at which the key was last created. */
   public long createRevision() {
     return proto.getCreateRevision();
   }
 
-  /** Returns the revision of the store at which this version was written. */
+  /** Returns the store revision at which this version was written. */
   public long modRevision() {
     return proto.getModRevision();
   }
 
-  /** Returns the number of puts since the key was created, from 1. */
+  /** Returns the number of puts since the key was created, starting at 1. */
   public long version() {
     return proto.getVersion();
   }
 
-  /** Returns the id of the lease whose end deletes the key, or 0. */
+  /**
+   * Returns the ID of the lease that the key is attached to, or 0 for none. The key is deleted when
+   * that lease expires or is revoked.
+   */
   public long lease() {
     return proto.getLease();
   }
@@ -61,7 +64,7 @@ public final class KeyValue {
     return proto.hashCode();
   }
 
-  /** Names the key and revision. The value may be a secret, and is left out. */
+  /** Returns the key and its mod revision. The value is omitted because it may be a secret. */
   @Override
   public String toString() {
     return key() + "@" + modRevision();

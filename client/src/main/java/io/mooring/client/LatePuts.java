@@ -5,16 +5,19 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Deletes keys that come back after their owner has given them up.
+ * Deletes keys that reappear after their owner has released them.
  *
- * <p>A put that got no response may wait in a paused member, and be applied long after its
- * repetition and the final delete. Its key would then block a lock, or advertise an instance, for
- * as long as the session lives. So such a key stays watched until the session ends, after which the
- * put fails for want of its lease.
+ * <p>A put that got no response may be stuck in a paused member, and be applied long after its
+ * retry and the final delete. Its key would then block a lock, or advertise an instance, for as
+ * long as the session lives. Such a key is therefore watched until the session ends, after which
+ * the late put fails because its lease no longer exists.
  */
 final class LatePuts {
 
-  /** One for each lost response. Beyond this, the oldest is the least likely to arrive. */
+  /**
+   * Each lost response adds a key. Beyond this limit the oldest is dropped, because its put is the
+   * least likely to arrive.
+   */
   private static final int MAX_KEYS = 1024;
 
   private final MooringClient client;
@@ -26,7 +29,7 @@ final class LatePuts {
     this.steps = new Steps(client.transport());
   }
 
-  /** Deletes the key whenever it appears on the lease of this session. */
+  /** Deletes the key whenever it appears attached to this session's lease. */
   void undo(String key, Session session) {
     steps.run(
         () -> {
@@ -38,7 +41,7 @@ final class LatePuts {
         });
   }
 
-  /** Leaves a key alone again, because it has a new owner in this client. */
+  /** Stops watching a key, because it has a new owner in this client. */
   void forget(String key) {
     steps.run(() -> stop(key));
   }

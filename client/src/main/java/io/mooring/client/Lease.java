@@ -3,7 +3,7 @@ package io.mooring.client;
 import java.time.Duration;
 import java.util.List;
 
-/** A lease as the cluster reported it. Immutable. */
+/** A lease, as reported by the cluster. Immutable. */
 public final class Lease {
 
   private final long id;
@@ -18,27 +18,30 @@ public final class Lease {
     this.keys = keys;
   }
 
-  /** Returns the id, for {@link Put#withLease}. */
+  /** Returns the lease ID, for use with {@link Put#withLease}. */
   public long id() {
     return id;
   }
 
-  /** Returns the granted TTL, which may be above the requested one. */
+  /** Returns the granted TTL, which may be longer than the requested one. */
   public Duration ttl() {
     return Duration.ofSeconds(ttlSeconds);
   }
 
-  /** Returns the time that was left, rounded down to seconds. */
+  /** Returns the time that remained when the cluster responded, rounded down to whole seconds. */
   public Duration remaining() {
     return Duration.ofSeconds(remainingSeconds);
   }
 
-  /** Returns the attached keys if it comes from {@link Leases#getWithKeys}, and otherwise none. */
+  /**
+   * Returns the attached keys if this lease came from {@link Leases#getWithKeys}, and an empty list
+   * otherwise.
+   */
   public List<Bytes> keys() {
     return keys;
   }
 
-  /** Returns the id in hexadecimal, as {@code etcdctl} prints it. */
+  /** Returns the ID in hexadecimal, as {@code etcdctl} prints it. */
   @Override
   public String toString() {
     return Long.toHexString(id);

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The calls for leases that nobody renews in the background; for that there is {@link Session}. */
+/**
+ * Manages leases that are not renewed automatically. For automatic renewal, use a {@link Session}.
+ */
 public final class Leases {
 
   private final Transport transport;
@@ -26,9 +28,10 @@ public final class Leases {
   }
 
   /**
-   * Grants a lease. If that fails or is cancelled, an unused one may be left to expire.
+   * Grants a lease. If the call fails or is canceled, it may leave behind an unused lease, which
+   * then expires.
    *
-   * @param ttl rounded up to whole seconds
+   * @param ttl the time to live, rounded up to whole seconds
    */
   public CompletableFuture<Lease> grant(Duration ttl) {
     return transport.start(
@@ -38,7 +41,10 @@ public final class Leases {
                 .thenApply(it -> new Lease(it.id(), it.ttlSeconds(), it.ttlSeconds(), List.of())));
   }
 
-  /** Gives a lease its whole TTL again. Fails with {@code NOT_FOUND} if it has ended. */
+  /**
+   * Resets a lease to its full TTL. Fails with {@code NOT_FOUND} if the lease has expired or been
+   * revoked.
+   */
   public CompletableFuture<Lease> renew(long id) {
     return transport.call(
         LeaseKeeper.renewal(id)
@@ -53,22 +59,25 @@ public final class Leases {
                 }));
   }
 
-  /** Ends a lease and deletes its keys. It is no error if the lease has ended already. */
+  /** Revokes a lease and deletes its keys. Also succeeds if the lease no longer exists. */
   public CompletableFuture<Void> revoke(long id) {
     return transport.start(caller -> keeper.revoke(id, caller));
   }
 
-  /** Looks a lease up; empty if it has ended. */
+  /** Looks up a lease. The result is empty if the lease has expired or been revoked. */
   public CompletableFuture<Optional<Lease>> get(long id) {
     return timeToLive(id, false);
   }
 
-  /** Looks a lease up, with its keys; empty if it has ended. */
+  /**
+   * Looks up a lease and its attached keys. The result is empty if the lease has expired or been
+   * revoked.
+   */
   public CompletableFuture<Optional<Lease>> getWithKeys(long id) {
     return timeToLive(id, true);
   }
 
-  /** Returns the ids of all leases. */
+  /** Returns the IDs of all leases. */
   public CompletableFuture<List<Long>> list() {
     return transport.call(
         new Call<>(

@@ -11,27 +11,30 @@ public final class Member {
     this.proto = proto;
   }
 
-  /** Returns the id, an unsigned number that tools print in hexadecimal. */
+  /** Returns the member ID, an unsigned number that tools print in hexadecimal. */
   public long id() {
     return proto.getID();
   }
 
-  /** Returns the name; empty until the member has started. */
+  /** Returns the name, which is empty until the member has started. */
   public String name() {
     return proto.getName();
   }
 
-  /** Returns the URLs for other members. */
+  /** Returns the URLs at which other members reach this one. */
   public List<String> peerUrls() {
     return List.copyOf(proto.getPeerURLsList());
   }
 
-  /** Returns the URLs for clients; none until the member has started. */
+  /**
+   * Returns the URLs at which clients reach this member. The list is empty until the member has
+   * started.
+   */
   public List<String> clientUrls() {
     return List.copyOf(proto.getClientURLsList());
   }
 
-  /** Returns whether it is a learner, which does not vote. */
+  /** Returns whether the member is a learner, which does not vote. */
   public boolean isLearner() {
     return proto.getIsLearner();
   }

@@ -3,7 +3,7 @@ package io.mooring.client;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import java.util.List;
 
-/** What one member says about itself. Immutable. */
+/** The status that one member reports about itself. Immutable. */
 public final class MemberStatus {
 
   private final StatusResponse proto;
@@ -12,62 +12,62 @@ public final class MemberStatus {
     this.proto = proto;
   }
 
-  /** Returns the id of the cluster. */
+  /** Returns the cluster ID. */
   public long clusterId() {
     return proto.getHeader().getClusterId();
   }
 
-  /** Returns the id of the member. */
+  /** Returns the member ID. */
   public long memberId() {
     return proto.getHeader().getMemberId();
   }
 
-  /** Returns the id of the leader that it knows, or 0. */
+  /** Returns the ID of the leader, or 0 if the member knows of none. */
   public long leaderId() {
     return proto.getLeader();
   }
 
-  /** Returns whether it is a learner. */
+  /** Returns whether the member is a learner. */
   public boolean isLearner() {
     return proto.getIsLearner();
   }
 
-  /** Returns the version of etcd's API that it speaks, such as {@code 3.7.1}. */
+  /** Returns the etcd API version that the member implements, such as {@code 3.7.1}. */
   public String version() {
     return proto.getVersion();
   }
 
-  /** Returns the newest revision that it has applied. */
+  /** Returns the latest revision that the member has applied. */
   public long revision() {
     return proto.getHeader().getRevision();
   }
 
-  /** Returns its Raft term. */
+  /** Returns the member's Raft term. */
   public long raftTerm() {
     return proto.getRaftTerm();
   }
 
-  /** Returns the index of the newest entry that it knows to be committed. */
+  /** Returns the index of the latest entry that the member knows to be committed. */
   public long raftIndex() {
     return proto.getRaftIndex();
   }
 
-  /** Returns the index of the newest entry that it has applied. */
+  /** Returns the index of the latest entry that the member has applied. */
   public long raftAppliedIndex() {
     return proto.getRaftAppliedIndex();
   }
 
-  /** Returns the size of its store in bytes. */
+  /** Returns the size of the member's store in bytes. */
   public long sizeBytes() {
     return proto.getDbSize();
   }
 
-  /** Returns how many of those bytes are in use. */
+  /** Returns how much of {@link #sizeBytes} is in use. */
   public long sizeInUseBytes() {
     return proto.getDbSizeInUse();
   }
 
-  /** Returns its problems in words, such as alarms or a missing leader. */
+  /** Returns descriptions of the member's problems, such as alarms or the lack of a leader. */
   public List<String> errors() {
     return List.copyOf(proto.getErrorsList());
   }

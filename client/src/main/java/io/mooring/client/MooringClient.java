@@ -23,18 +23,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * A client of a Mooring or etcd cluster. One is enough for an application: share it, and close it
- * at the end.
+ * A client for a Mooring or etcd cluster. An application needs only one: share it, and close it at
+ * shutdown.
  *
- * <p><b>Calls</b> return futures and never block; {@link #blocking} has the blocking form. Each has
- * a deadline, and fails with a {@link MooringException}. Until then, reads are repeated on other
- * members. A write is repeated only if it certainly was not applied; otherwise it fails with {@code
- * OUTCOME_UNKNOWN}, unless it was made by {@link #executeOnce}. Calls that overlap may be applied
- * in any order. Cancelling a future, or completing it as {@code orTimeout} does, stops further
- * attempts, but not one that is under way.
+ * <p><b>Calls</b> return futures and never block; see {@link #blocking} for the blocking API. Each
+ * call has a deadline and reports failure as a {@link MooringException}. Until the deadline, reads
+ * are retried on other members. A write is retried only if it definitely was not applied. Otherwise
+ * it fails with {@code OUTCOME_UNKNOWN}, unless it was made with {@link #executeOnce}. Concurrent
+ * calls may be applied in any order. Canceling a future, or completing it as {@code orTimeout}
+ * does, prevents further attempts but does not stop one that is in flight.
  *
- * <p><b>Callbacks</b>, those of futures too, run on threads of the client that do no I/O for it, so
- * they may block. See {@link ClientBuilder#executor}.
+ * <p><b>Callbacks</b>, including those attached to futures, run on client threads that do none of
+ * the client's I/O, so they may block. See {@link ClientBuilder#executor}.
  */
 public final class MooringClient implements AutoCloseable {
 
@@ -58,25 +58,25 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Returns a client with default settings. Its first call connects.
+   * Returns a client with default settings, which connects on its first call.
    *
-   * @param endpoints as for {@link ClientBuilder#endpoints(String...)}
+   * @param endpoints in the same format as for {@link ClientBuilder#endpoints(String...)}
    */
   public static MooringClient connect(String... endpoints) {
     return builder().endpoints(endpoints).build();
   }
 
-  /** Returns a client with default settings, for URLs such as those of the test kit. */
+  /** Returns a client with default settings for the given URLs, such as those from the test kit. */
   public static MooringClient connect(Collection<URI> urls) {
     return builder().urls(urls).build();
   }
 
-  /** Returns a builder, for TLS, users and other settings. */
+  /** Returns a builder for configuring TLS, credentials and other settings. */
   public static ClientBuilder builder() {
     return new ClientBuilder();
   }
 
-  /** Returns the blocking form of this client. */
+  /** Returns the blocking API of this client. */
   public BlockingClient blocking() {
     return new BlockingClient(this);
   }
@@ -91,7 +91,9 @@ public final class MooringClient implements AutoCloseable {
     return executeAndMap(Get.of(KeyRange.key(key)), GetResult::first);
   }
 
-  /** Reads a key and decodes its value. The future fails with what the codec throws. */
+  /**
+   * Reads a key and decodes its value. If the codec throws, the future fails with that exception.
+   */
   public <T> CompletableFuture<Optional<T>> get(String key, Codec<T> codec) {
     Objects.requireNonNull(codec, "codec");
     return executeAndDecode(Get.key(key), found -> found.first().map(it -> it.value(codec)));
@@ -127,22 +129,22 @@ public final class MooringClient implements AutoCloseable {
     return transport.call(op.call());
   }
 
-  /** Executes an operation with a timeout of its own. */
+  /** Executes an operation with the given timeout instead of the client's. */
   public <R> CompletableFuture<R> execute(Op<R> op, Duration timeout) {
     return transport.call(op.call().timeout(timeout));
   }
 
   /**
-   * Executes an operation and converts its result, on the event loop. Unlike a future of {@code
-   * thenApply}, this one passes a cancellation on to the call.
+   * Executes an operation and converts its result on the event loop. Unlike a future from {@code
+   * thenApply}, the returned future propagates cancellation to the call.
    */
   <R, T> CompletableFuture<T> executeAndMap(Op<R> op, Function<R, T> conversion) {
     return transport.call(op.call().map(conversion));
   }
 
   /**
-   * As {@link #executeAndMap}, but converts on a callback thread: for a conversion that is slow, or
-   * is the application's.
+   * Like {@link #executeAndMap}, but converts on a callback thread. Use this if the conversion is
+   * slow or runs application code.
    */
   <R, T> CompletableFuture<T> executeAndDecode(Op<R> op, Function<R, T> conversion) {
     return transport.start(
@@ -152,28 +154,34 @@ public final class MooringClient implements AutoCloseable {
                 .thenApplyAsync(conversion, transport.newMailbox()));
   }
 
-  /** Executes a write that its caller repeats, and so need not wait for a member that hangs. */
+  /**
+   * Executes a write that the caller retries itself, so it fails early instead of waiting for an
+   * unresponsive member.
+   */
   <R> CompletableFuture<R> attempt(Op<R> op) {
     return transport.call(op.call().impatient());
   }
 
   /**
-   * Executes an operation exactly once: when an answer is lost, the client finds out whether the
-   * write was applied, and repeats it only if not. {@code OUTCOME_UNKNOWN} remains for a cluster
-   * that stays away beyond the deadline, or longer than the TTL of {@link #session}.
+   * Executes an operation exactly once. If a response is lost, the client determines whether the
+   * write was applied, and retries only if it was not. The call can still fail with {@code
+   * OUTCOME_UNKNOWN} if the cluster stays unavailable beyond the deadline or for longer than the
+   * TTL of {@link #session}.
    *
-   * <p>Each such write also writes a small key below {@link ClientBuilder#exactlyOncePrefix}, which
-   * the user must be allowed to read and write, and so always makes a revision. It takes up to
-   * three of the operations that a transaction may have.
+   * <p>Each such write also updates a small marker key under {@link
+   * ClientBuilder#exactlyOncePrefix}, so it always creates a revision, and the user needs read and
+   * write permission on that prefix. The marker uses up to three of the operations allowed in a
+   * transaction.
    *
-   * @throws IllegalArgumentException if the operation deletes a range with those keys
+   * @throws IllegalArgumentException if the operation deletes a range that contains the marker keys
    */
   public <R> CompletableFuture<R> executeOnce(Op<R> op) {
     return executeOnce(op, transport.timeout());
   }
 
   /**
-   * Executes an operation {@linkplain #executeOnce(Op) exactly once}, with a timeout of its own.
+   * Executes an operation {@linkplain #executeOnce(Op) exactly once}, with the given timeout
+   * instead of the client's.
    */
   public <R> CompletableFuture<R> executeOnce(Op<R> op, Duration timeout) {
     return op.isReadOnly()
@@ -182,22 +190,22 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Reads a range of any size, at one revision and in ascending order of keys. Each subscriber gets
-   * a read of its own, page by page as it requests more; each page has the client's timeout. It
-   * fails with {@code COMPACTED} if that revision is compacted meanwhile.
+   * Reads a range of any size at a single revision, in ascending key order. Each subscriber gets
+   * its own read, which fetches pages on demand. The client's timeout applies to each page. The
+   * scan fails with {@code COMPACTED} if its revision is compacted before it finishes.
    *
-   * @throws IllegalArgumentException if the read has another order, or only counts
+   * @throws IllegalArgumentException if the read specifies a different order or is count-only
    */
   public Flow.Publisher<KeyValue> scan(Get get) {
     return new ScanPublisher(transport, get);
   }
 
   /**
-   * Reads the versions of a key, newest first, back to its creation or to the last compaction.
-   * Empty if the key does not exist. For deleted keys and for ranges, see {@link
+   * Reads the versions of a key, newest first, back to its creation or the last compaction. The
+   * result is empty if the key does not exist. For deleted keys and for ranges, use {@link
    * Watch#fromRevision}.
    *
-   * @param limit the most versions to return; each costs one read
+   * @param limit the maximum number of versions to return; each costs one read
    */
   public CompletableFuture<List<KeyValue>> history(String key, int limit) {
     return history(Bytes.of(key), limit);
@@ -209,8 +217,8 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Discards the history before a revision, in the whole store. Fails with {@code COMPACTED} if
-   * that has been done already.
+   * Discards the whole store's history before a revision. Fails with {@code COMPACTED} if that
+   * history has already been discarded.
    */
   public CompletableFuture<Void> compact(long revision) {
     Op.checkPositive("the revision", revision);
@@ -219,8 +227,8 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Starts a watch. It survives the loss of members and connections, and ends only by {@link
-   * Watcher#close} or with a call of {@link WatchListener#onError}. All watches share one stream.
+   * Starts a watch. It survives member failures and lost connections, and ends only through {@link
+   * Watcher#close} or with a call to {@link WatchListener#onError}. All watches share one stream.
    */
   public Watcher watch(Watch watch, WatchListener listener) {
     Objects.requireNonNull(listener, "listener");
@@ -242,14 +250,14 @@ public final class MooringClient implements AutoCloseable {
             range.start, range.end, watch.revision, watch.previous, watch.listing, sink));
   }
 
-  /** Starts a cache of the keys with a prefix, which must not be empty. */
+  /** Starts a cache of the keys under a prefix, which must not be empty. */
   public <T> PrefixCache<T> cache(String prefix, Codec<T> codec) {
     return new PrefixCache<>(this, prefix, codec);
   }
 
   /**
-   * Returns the session that the users of this client share. It is opened by the first call, and by
-   * the first after it has ended. Leave closing it to the client.
+   * Returns this client's shared session. The first call opens it, and the first call after it has
+   * ended opens a new one. Leave it to the client to close this session.
    *
    * @see ClientBuilder#sessionTtl
    */
@@ -267,15 +275,15 @@ public final class MooringClient implements AutoCloseable {
   }
 
   /**
-   * Opens a session of its own, which ends at the latest with the client.
+   * Opens a separate session, which ends no later than when the client is closed.
    *
-   * @param ttl rounded up to whole seconds
+   * @param ttl the time to live, rounded up to whole seconds
    */
   public CompletableFuture<Session> openSession(Duration ttl) {
     CompletableFuture<Session> opened =
         keeper.open(Settings.seconds("the TTL", ttl)).thenApply(Session::new);
     CompletableFuture<Session> published = transport.publish(opened);
-    // A caller that has cancelled the future, or timed it out, could never close the session.
+    // If the future was canceled or timed out, the caller has no way to close the session.
     var unused =
         published.whenComplete(
             (session, error) -> {
@@ -286,22 +294,25 @@ public final class MooringClient implements AutoCloseable {
     return published;
   }
 
-  /** Returns the calls for leases that the application renews itself, or lets expire. */
+  /** Returns the API for leases that the application renews itself or lets expire. */
   public Leases leases() {
     return new Leases(transport, keeper);
   }
 
-  /** Returns the calls for members, alarms and backups. */
+  /** Returns the API for members, alarms and backups. */
   public Cluster cluster() {
     return new Cluster(transport);
   }
 
-  /** Returns the calls for users and roles. */
+  /** Returns the API for users and roles. */
   public Auth auth() {
     return new Auth(transport);
   }
 
-  /** Returns the lock with a name, such as {@code /locks/report}, which must not be empty. */
+  /**
+   * Returns the lock with the given name, such as {@code /locks/report}. The name must not be
+   * empty.
+   */
   public DistributedLock lock(String name) {
     return semaphore(name, 1);
   }
@@ -309,40 +320,44 @@ public final class MooringClient implements AutoCloseable {
   /**
    * Returns a lock that admits several holders.
    *
-   * @param permits at least 1. The number is not stored: each user waits by its own.
+   * @param permits the number of holders, at least 1. It is not stored, so each client applies its
+   *     own number when it waits.
    */
   public DistributedLock semaphore(String name, int permits) {
     return new DistributedLock(this, name, permits, null);
   }
 
-  /** Returns the election with a name, such as {@code /elections/cron}, which must not be empty. */
+  /**
+   * Returns the election with the given name, such as {@code /elections/cron}. The name must not be
+   * empty.
+   */
   public Election election(String name) {
     return new Election(this, name, null);
   }
 
-  /** Returns the registry of services. */
+  /** Returns the service registry. */
   public Registry registry() {
     return registry;
   }
 
   /**
-   * Returns a future that completes when the client has closed, also with the Vert.x that it runs
-   * on. It never fails.
+   * Returns a future that completes when the client has closed, which also happens when the Vert.x
+   * instance that it runs on is closed. The future never fails.
    */
   public CompletableFuture<Void> ended() {
     return transport.ended();
   }
 
   /**
-   * Ends all watches, revokes the leases of all sessions, waiting at most 2 s for that, and closes
-   * the connections. Pending calls fail with {@code CLOSED}, or {@code OUTCOME_UNKNOWN} if they are
-   * writes that have been sent. The future never fails.
+   * Ends all watches, revokes all session leases (waiting at most 2 s for that), and closes the
+   * connections. Pending calls fail with {@code CLOSED}, except that writes that have already been
+   * sent fail with {@code OUTCOME_UNKNOWN}. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     return transport.close();
   }
 
-  /** Waits for {@link #closeAsync}, except on an event loop, where it only begins it. */
+  /** Calls {@link #closeAsync} and waits for it. Does not wait on an event loop. */
   @Override
   public void close() {
     transport.closeAndWait();

@@ -5,19 +5,20 @@ import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.client.internal.Call;
 
 /**
- * An operation on keys, to give to {@link MooringClient#execute} or to a {@link Txn}. Operations
- * are immutable: each option returns a new one, and one may be executed many times.
+ * An operation on keys, which can be passed to {@link MooringClient#execute} or added to a {@link
+ * Txn}. Operations are immutable: each option method returns a new one, and an operation can be
+ * executed any number of times.
  *
- * @param <R> its result
+ * @param <R> the result type
  */
 public abstract sealed class Op<R> permits Get, Put, Delete, Txn {
 
   Op() {}
 
-  /** The operation as a call of its own. */
+  /** Returns the operation as a standalone call. */
   abstract Call<?, ?, R> call();
 
-  /** The operation as a part of a transaction. */
+  /** Returns the operation as part of a transaction. */
   abstract RequestOp request();
 
   abstract R result(ResponseOp response, long revision);

@@ -3,16 +3,16 @@ package io.mooring.client;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What a role may do with some keys. Immutable. */
+/** The access that a role has to a range of keys. Immutable. */
 public final class Permission {
 
   /** The kind of access. */
   public enum Access {
-    /** Gets, comparisons and watches. */
+    /** Allows gets, comparisons and watches. */
     READ,
-    /** Puts and deletes. */
+    /** Allows puts and deletes. */
     WRITE,
-    /** Both. */
+    /** Allows both reads and writes. */
     READ_WRITE
   }
 
@@ -24,7 +24,7 @@ public final class Permission {
     this.keys = Objects.requireNonNull(keys, "keys");
   }
 
-  /** Returns a permission. */
+  /** Returns a permission that grants the given access to the given keys. */
   public static Permission of(Access access, KeyRange keys) {
     return new Permission(access, keys);
   }
@@ -57,7 +57,7 @@ public final class Permission {
     return access;
   }
 
-  /** Returns the keys. */
+  /** Returns the keys that the permission covers. */
   public KeyRange keys() {
     return keys;
   }

@@ -17,11 +17,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decoded values of all keys with a prefix, kept current by a watch. It always shows the prefix
- * as it was at one revision, and keeps that state while the cluster is away. It is empty until
- * {@link #ready}. Its keys are whole keys, with the prefix.
+ * The decoded values of all keys under a prefix, kept current by a watch. The cache always reflects
+ * the prefix at a single revision, and keeps its last state while the cluster is unavailable. It is
+ * empty until {@link #ready}. Its keys are full keys, including the prefix.
  *
- * <p>A key that is not UTF-8, or whose value the codec refuses, is logged and counts as absent.
+ * <p>A key that is not valid UTF-8, or whose value the codec rejects, is logged and treated as
+ * absent.
  */
 public final class PrefixCache<T> implements AutoCloseable {
 
@@ -35,7 +36,7 @@ public final class PrefixCache<T> implements AutoCloseable {
   private final Lock lock = new ReentrantLock();
   private final TreeMap<String, T> values = new TreeMap<>();
 
-  /** A copy of the values, made when the first reader after a change asks for it. */
+  /** A copy of the values, created lazily by the first reader after a change. */
   private volatile @Nullable SortedMap<String, T> snapshot;
 
   private volatile long revision;
@@ -47,14 +48,18 @@ public final class PrefixCache<T> implements AutoCloseable {
     this.watcher = client.watch(Watch.prefix(prefix).withListing(), this::apply);
   }
 
-  /** Returns a future for the first listing; it fails as that of {@link Watcher#ready} does. */
+  /**
+   * Returns a future that completes once the first listing has been loaded. It fails in the same
+   * ways as {@link Watcher#ready}.
+   */
   public CompletableFuture<Void> ready() {
     return watcher.ready();
   }
 
   /**
-   * Returns a future that completes when the cache is closed, and fails when it stops following the
-   * store for a reason of {@link WatchListener#onError}. The cache then keeps its last state.
+   * Returns a future that completes when the cache is closed, or fails if the cache stops following
+   * the store for one of the reasons listed in {@link WatchListener#onError}. The cache then keeps
+   * its last state.
    */
   public CompletableFuture<Void> ended() {
     return watcher.ended();
@@ -70,7 +75,9 @@ public final class PrefixCache<T> implements AutoCloseable {
     }
   }
 
-  /** Returns an immutable copy of all entries. It is the same object until something changes. */
+  /**
+   * Returns an immutable copy of all entries. The same object is returned until something changes.
+   */
   public SortedMap<String, T> snapshot() {
     SortedMap<String, T> copy = snapshot;
     if (copy != null) {
@@ -90,17 +97,18 @@ public final class PrefixCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the revision of the last change or listing that the cache shows; 0 before the first. It
-   * goes back when the store does.
+   * Returns the revision of the last change or listing that the cache reflects, or 0 before the
+   * first. It decreases if the store is restored to an earlier revision.
    */
   public long revision() {
     return revision;
   }
 
   /**
-   * Calls a listener with the {@link #snapshot} as soon as the cache is ready, and after changes,
-   * one call at a time. A slow listener skips states, but always gets the newest. It delays neither
-   * the cache nor other listeners; what it throws is logged.
+   * Calls a listener with the {@link #snapshot} as soon as the cache is ready, and again after
+   * changes, one call at a time. A slow listener may skip intermediate states but always receives
+   * the latest, and it delays neither the cache nor other listeners. Exceptions from the listener
+   * are logged.
    */
   public void addListener(Consumer<? super SortedMap<String, T>> listener) {
     Listener added = new Listener(Objects.requireNonNull(listener, "listener"));
@@ -110,14 +118,14 @@ public final class PrefixCache<T> implements AutoCloseable {
     }
   }
 
-  /** Removes a listener. At most one more call of it may be under way. */
+  /** Removes a listener. At most one more call to it may still be in progress. */
   public void removeListener(Consumer<? super SortedMap<String, T>> listener) {
     listeners.removeIf(each -> each.consumer.equals(listener));
   }
 
   /**
-   * Stops following the store. The future completes when the last calls of the codec and of the
-   * listeners have returned, so those must not wait for it. It never fails.
+   * Stops following the store. The future completes when the last codec and listener calls have
+   * returned, so they must not wait for it. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     close();
@@ -129,7 +137,7 @@ public final class PrefixCache<T> implements AutoCloseable {
     return listeners.stream().map(it -> it.mailbox.drained()).toArray(CompletableFuture<?>[]::new);
   }
 
-  /** Stops following the store, without waiting. The last state stays readable. */
+  /** Stops following the store, without waiting. The last state remains readable. */
   @Override
   public void close() {
     closed = true;
@@ -137,7 +145,7 @@ public final class PrefixCache<T> implements AutoCloseable {
   }
 
   private void apply(WatchUpdate update) {
-    // The codec is the application's, so it runs before the lock is taken.
+    // The codec is application code, so run it before taking the lock.
     List<WatchEvent> events = update.events().stream().filter(this::hasTextKey).toList();
     List<Optional<T>> decoded = events.stream().map(this::decode).toList();
     lock.lock();
@@ -168,7 +176,7 @@ public final class PrefixCache<T> implements AutoCloseable {
     try {
       return Optional.of(event.keyValue().value(codec));
     } catch (RuntimeException e) {
-      // The message of a parser quotes its input, which may be a secret.
+      // Omit the exception's message: parsers quote their input, which may be a secret.
       String text =
           "prefix cache: cannot decode " + event.keyValue() + ": " + e.getClass().getName();
       LOG.log(System.Logger.Level.WARNING, text.replaceAll("\\p{Cntrl}", "?"));

@@ -12,31 +12,33 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the two keys of one instance, serving and standby, match what its {@link Registration}
- * wants: one of them while it is open, and neither afterwards or while a newer process has the id.
+ * Reconciles an instance's two keys, serving and standby, with the desired state of its {@link
+ * Registration}. Exactly one of the keys exists while the registration is open. Neither is ours
+ * after it is closed, or while a newer process owns the ID.
  *
- * <p>Each write is conditional on the mod revisions of both keys, and reads them if they differ. So
- * a write can be repeated after a lost response, and one that arrives late overwrites nothing
- * newer. A put is also conditional on the control key, so it never undoes a drain. One write is
- * under way at a time; changes that come meanwhile go into the next.
+ * <p>Each write is conditional on the mod revisions of both keys, and reads the keys if the
+ * condition fails. A write is therefore safe to retry after a lost response, and one that arrives
+ * late cannot overwrite anything newer. A put is also conditional on the override key, so it never
+ * undoes a drain. Only one write is in flight at a time, and changes made in the meantime go into
+ * the next one.
  *
  * <pre>
  *   state     event                                                    next state
  *   DUE       the registrar has a lease and capacity for a write       WRITING
  *   WRITING   a change (*)                                             OUTDATED
- *             the keys are as wanted                                   SETTLED, or GONE if closed
- *             the condition has failed, and the keys are not as wanted DUE
+ *             the keys are as desired                                  SETTLED, or GONE if closed
+ *             the condition failed, and the keys are not as desired    DUE
  *             an error                                                 PAUSED, or GONE (**)
  *   OUTDATED  a response                                               DUE
  *             an error                                                 PAUSED, or GONE (**)
- *   PAUSED    the backoff is over                                      DUE
+ *   PAUSED    the backoff elapses                                      DUE
  *   SETTLED   a change (*), or the key is deleted or changes its lease DUE
  *
- *   (*)  of the registration, its control key, or the client's lease
+ *   (*)  to the registration, its override, or the client's lease
  *   (**) the client is closed, or the registration is closed and was never stored
  * </pre>
  *
- * <p>It runs on the steps of its {@link Registrar}.
+ * <p>Confined to the {@link Steps} of its {@link Registrar}.
  */
 final class Publication {
 
@@ -52,27 +54,32 @@ final class Publication {
   }
 
   /**
-   * What the last response showed of a key.
+   * The state of a key according to the last response.
    *
-   * @param ours whether it is on a lease of this client
-   * @param since as in {@link Seniority}
+   * @param ours whether the key is attached to one of this client's leases
+   * @param since see {@link Seniority}
    */
   private record Seen(long modRevision, long lease, boolean ours, long since) {
     static final Seen ABSENT = new Seen(0, 0, false, 0);
 
-    /** A key without a lease belongs to no process. */
+    /** Returns whether another process owns the key. A key without a lease has no owner. */
     boolean isForeign() {
       return lease != 0 && !ours;
     }
   }
 
-  /** Who waits for a write; {@code status} is that of a call that changes nothing else. */
+  /**
+   * A caller that is waiting for a write. {@code status} is non-null if the call changes only the
+   * status.
+   */
   private record Caller(CompletableFuture<Void> future, @Nullable Status status) {}
 
-  /** One attempt to store {@code asked}, which the control key has turned into {@code value}. */
+  /**
+   * One attempt to store {@code asked}. {@code value} is the record after applying the override.
+   */
   private record Offer(ServiceInstance asked, InstanceRecord value, Session session) {}
 
-  /** What a write does if its condition fails. */
+  /** The reads that a write performs if its condition fails. */
   private record Reads(Get serving, Get standby, Get control) {}
 
   private final Registrar registrar;
@@ -83,20 +90,21 @@ final class Publication {
   private State state = State.DUE;
   private @Nullable Registration owner;
 
-  /** The future through which the application gets the {@link #owner}. */
+  /** The future that delivers the {@link #owner} to the application. */
   private CompletableFuture<Registration> ownerResult = new CompletableFuture<>();
 
   private Seniority seniority = new Seniority();
   private ServiceInstance wanted;
 
   /**
-   * Replaces a {@link #wanted} that can never be stored: the last stored one, and any new status.
+   * Replaces {@link #wanted} if that can never be stored: the last stored instance, with any later
+   * status change.
    */
   private ServiceInstance fallback;
 
   private volatile ServiceInstance published;
 
-  /** The callers whose change is in no write yet, or in one that failed. */
+  /** The callers whose changes have not been sent yet, or were part of a write that failed. */
   private List<Caller> waiting = new ArrayList<>();
 
   private Seen serving = Seen.ABSENT;
@@ -104,16 +112,19 @@ final class Publication {
   private ControlValue control = ControlValue.NONE;
   private long controlRevision;
 
-  /** The checks in the last own value that a read has shown; the members write their results. */
+  /**
+   * The health checks in our value as last read. The members write the check results into that
+   * value.
+   */
   private List<InstanceRecord.Check> results = List.of();
 
-  /** Whether the log says that a health check keeps the instance down. */
+  /** Whether we have logged that a health check is keeping the instance down. */
   private boolean failedCheckLogged;
 
-  /** While {@link State#SETTLED}, follows the key of whichever process has the id. */
+  /** While {@link State#SETTLED}, watches the key of whichever process owns the ID. */
   private Steps.@Nullable Watching holder;
 
-  /** The session of a put that got no response, and may still be applied. */
+  /** The session of a put that got no response and may still be applied. */
   private @Nullable Session latePut;
 
   Publication(Registrar registrar, MooringClient client, Steps steps, ServiceInstance instance) {
@@ -143,14 +154,15 @@ final class Publication {
   }
 
   /**
-   * Whether another registration must be refused. An owner whose future has failed or was cancelled
-   * does not count: the application knows of that some steps before the owner is closed.
+   * Returns whether a second registration for this ID must be rejected. An owner whose future has
+   * failed or been canceled does not count, because the application learns of that a few steps
+   * before the owner is closed.
    */
   boolean isTaken() {
     return isOwned() && !ownerResult.isCompletedExceptionally();
   }
 
-  // What the registration wants.
+  // Changes to the desired state.
 
   void open(
       Registration by,
@@ -209,7 +221,7 @@ final class Publication {
     rewrite();
   }
 
-  /** Has the keys written after a change. */
+  /** Schedules a write after a change. */
   void rewrite() {
     switch (state) {
       case DUE, SETTLED -> becomeDue();
@@ -227,7 +239,10 @@ final class Publication {
     registrar.schedule(this);
   }
 
-  /** Tells the callers and the log why the instance cannot be written now. It stays wanted. */
+  /**
+   * Fails the waiting callers and logs why the instance cannot be written now. The desired state is
+   * kept for a retry.
+   */
   void refused(MooringException error) {
     if (error.reason() != Reason.CLOSED && seniority.isEstablished()) {
       registrar.warnRefused(key(keys.serving()), error);
@@ -237,7 +252,7 @@ final class Publication {
 
   // Writes.
 
-  /** Begins to store the instance, unless a newer process has its id. */
+  /** Starts storing the instance, unless a newer process owns its ID. */
   void put(Session session) {
     if (isOutranked()) {
       delete();
@@ -261,7 +276,7 @@ final class Publication {
     send(txn, offer);
   }
 
-  /** Begins to delete the keys that are ours. */
+  /** Starts deleting the keys that this client owns. */
   void delete() {
     Txn txn = ifUnchanged();
     if (serving.ours()) {
@@ -285,7 +300,7 @@ final class Publication {
     return Txn.when(all.toArray(Compare[]::new));
   }
 
-  /** Sends a put, or without an offer a delete. */
+  /** Sends a put, or a delete if {@code offer} is null. */
   private void send(Txn write, @Nullable Offer offer) {
     state = State.WRITING;
     List<Caller> callers = takeWaiting();
@@ -322,7 +337,7 @@ final class Publication {
         error -> failed(error, offer, callers));
   }
 
-  /** Takes in the response to a delete, and returns whether the keys are as wanted. */
+  /** Processes the response to a delete, and returns whether the keys are in the desired state. */
   private boolean deleted(TxnResult done) {
     if (done.succeeded()) {
       serving = serving.ours() ? Seen.ABSENT : serving;
@@ -331,7 +346,7 @@ final class Publication {
     return !hasKey() && (owner == null || isOutranked());
   }
 
-  /** Takes in the response to a put, and returns whether the keys are as wanted. */
+  /** Processes the response to a put, and returns whether the keys are in the desired state. */
   private boolean stored(TxnResult done, Reads reads, Offer offer) {
     InstanceRecord value = offer.value();
     long lease = offer.session().leaseId();
@@ -341,7 +356,7 @@ final class Publication {
       standby = value.isServing() ? Seen.ABSENT : written;
     } else {
       seeControl(done.result(reads.control()).first());
-      // An earlier attempt, or a member that applies the control key, may have done the work.
+      // An earlier attempt, or a member applying the override, may already have written this value.
       value = offer(offer.asked(), offer.session()).value();
       Bytes json = Bytes.of(value.encode());
       if ((value.isServing() ? standby : serving).modRevision() != 0
@@ -362,8 +377,9 @@ final class Publication {
   }
 
   /**
-   * Tells the log when a health check takes out an instance that is up by its own status, and when
-   * that ends. Both move the instance to its other key, which makes this class read the result.
+   * Logs when a health check marks down an instance whose own status is up, and when the instance
+   * recovers. Both events move the instance to its other key, which causes this class to read the
+   * check result.
    */
   private void logCheck(ServiceInstance asked, InstanceRecord value) {
     Optional<InstanceRecord.Check> failed =
@@ -405,14 +421,15 @@ final class Publication {
         return;
       }
     }
-    // The pause counts as a part of the write, which paces the other publications, too.
+    // The backoff keeps this write's slot in the registrar, which also throttles the other
+    // publications.
     state = State.PAUSED;
     steps.retry(this::resume);
   }
 
   /**
-   * Gives up an update that is too large, but not the changes around it. Returns whether something
-   * else is wanted now.
+   * Drops an update that is too large, but keeps the changes made before and after it. Returns
+   * whether the desired state now differs from the rejected one.
    */
   private boolean dropUpdate(ServiceInstance asked, List<Caller> callers, MooringException error) {
     if (with(asked.status(), wanted).equals(asked)) {
@@ -464,7 +481,10 @@ final class Publication {
             });
   }
 
-  /** Writes the instance if neither key exists, and otherwise learns what they hold. */
+  /**
+   * Schedules a write that stores the instance if neither key exists, and otherwise reads their
+   * contents.
+   */
   private void restore() {
     if (state == State.SETTLED) {
       serving = Seen.ABSENT;
@@ -482,7 +502,7 @@ final class Publication {
     }
   }
 
-  // What the store holds.
+  // The observed state of the store.
 
   private boolean hasKey() {
     return serving.ours() || standby.ours();

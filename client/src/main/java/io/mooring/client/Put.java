@@ -7,7 +7,7 @@ import io.mooring.api.etcdserverpb.ResponseOp;
 import io.mooring.client.internal.Call;
 import io.mooring.client.internal.Rpc;
 
-/** Writes a key, which must not be empty. It has no lease unless an option says otherwise. */
+/** Writes a key, which must not be empty. By default, the key is not attached to a lease. */
 public final class Put extends Op<PutResult> {
 
   private final PutRequest proto;
@@ -26,7 +26,7 @@ public final class Put extends Op<PutResult> {
     return of(key.proto, value.proto);
   }
 
-  /** Writes an object, which is encoded at once. */
+  /** Writes an object, which is encoded immediately. */
   public static <T> Put of(String key, T value, Codec<T> codec) {
     return of(Bytes.utf8(key), codec.encode(value).proto);
   }
@@ -35,22 +35,22 @@ public final class Put extends Op<PutResult> {
     return new Put(PutRequest.newBuilder().setKey(KeyRange.checkKey(key)).setValue(value));
   }
 
-  /** Attaches the key to a lease, such as {@link Session#leaseId}; 0 is none. */
+  /** Attaches the key to a lease, such as {@link Session#leaseId}. 0 means no lease. */
   public Put withLease(long leaseId) {
     return new Put(proto.toBuilder().setLease(leaseId).setIgnoreLease(false));
   }
 
-  /** Leaves the key on the lease that it has. The key must exist. */
+  /** Keeps the key's current lease. The key must exist. */
   public Put keepLease() {
     return new Put(proto.toBuilder().clearLease().setIgnoreLease(true));
   }
 
-  /** Writes the value that the key has instead of the given one. The key must exist. */
+  /** Keeps the key's current value and ignores the given one. The key must exist. */
   public Put keepValue() {
     return new Put(proto.toBuilder().clearValue().setIgnoreValue(true));
   }
 
-  /** Asks for {@link PutResult#previous}. */
+  /** Requests the replaced version, which {@link PutResult#previous} returns. */
   public Put withPrevious() {
     return new Put(proto.toBuilder().setPrevKv(true));
   }

@@ -19,7 +19,10 @@ public final class PutResult {
     return revision;
   }
 
-  /** Returns the replaced version, if there was one and {@link Put#withPrevious} asked for it. */
+  /**
+   * Returns the replaced version, if there was one and it was requested with {@link
+   * Put#withPrevious}.
+   */
   public Optional<KeyValue> previous() {
     return proto.hasPrevKv() ? Optional.of(new KeyValue(proto.getPrevKv())) : Optional.empty();
   }

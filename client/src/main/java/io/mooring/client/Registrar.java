@@ -18,22 +18,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the registrations of one client in the store. It owns what they share: the lease, a watch
- * of the control keys for each service, and the queue of {@link Publication}s that are due to be
- * written.
+ * Keeps one client's registrations in the store. It owns what they share: the lease, one override
+ * watch per service, and the queue of {@link Publication}s that are due to be written.
  *
- * <p>The lease is not the client's shared one, which is revoked as soon as it counts as lost. After
- * an outage the cluster still has the lease, and a revoke would take every instance away just as
- * the consumers reconnect. Here the keys move to a new lease, and the old one expires empty.
+ * <p>It does not use the client's shared lease, because that is revoked as soon as it is considered
+ * lost. After an outage the cluster still has the lease, and revoking it would remove every
+ * instance just as the consumers reconnect. Instead, the keys move to a new lease, and the old one
+ * expires with no keys attached.
  *
- * <p>All fields belong to {@link #steps}.
+ * <p>All fields are confined to {@link #steps}.
  */
 final class Registrar {
 
-  /** Thousands of instances that return at once must not crowd out the application's calls. */
+  /**
+   * Limits concurrent writes, so that re-registering thousands of instances does not crowd out the
+   * application's calls.
+   */
   private static final int MAX_WRITES = 64;
 
-  /** A key is on an older lease only if all writes have failed since. */
+  /**
+   * How many recent leases count as ours. A key stays on an older lease only if all writes since
+   * have failed.
+   */
   private static final int REMEMBERED_LEASES = 16;
 
   private final MooringClient client;
@@ -101,7 +107,7 @@ final class Registrar {
     var unused = unwanted.closeAsync();
   }
 
-  /** Runs a change of a publication, which completes the future that it is given. */
+  /** Runs a change to a publication as a step. The change must complete the future passed to it. */
   CompletableFuture<Void> change(Consumer<CompletableFuture<Void>> change) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     steps.run(() -> change.accept(stored));
@@ -111,7 +117,10 @@ final class Registrar {
         .publish(stored.exceptionallyCompose(e -> CompletableFuture.failedFuture(asPending(e))));
   }
 
-  /** A refused change is repeated, and only one reason says that a write may yet be applied. */
+  /**
+   * Reports a rejected change as {@code OUTCOME_UNKNOWN}. The change will be retried, and that is
+   * the only reason that tells the caller a write may still be applied.
+   */
   private static Throwable asPending(Throwable error) {
     if (!(error instanceof MooringException refusal)) {
       return error;
@@ -170,7 +179,9 @@ final class Registrar {
     }
   }
 
-  /** Logs at most once a minute, since one cause hits all instances at each attempt. */
+  /**
+   * Logs at most once per minute, because a single cause affects every instance on every attempt.
+   */
   void warnRefused(String key, MooringException error) {
     long nowNs = System.nanoTime();
     if (nowNs - quietUntilNs >= 0) {
@@ -197,8 +208,8 @@ final class Registrar {
   }
 
   /**
-   * Begins a write, unless the lease or the watch of the control keys is missing. Their arrival
-   * repeats it.
+   * Starts a write and returns true, unless the lease or the override watch is not ready yet. In
+   * that case the write is rescheduled when they become ready.
    */
   private boolean start(Publication publication) {
     if (!publication.isOwned()) {
@@ -258,13 +269,13 @@ final class Registrar {
     closed |= state == Session.State.CLOSED;
     session = null;
     if (closed) {
-      all().forEach(Publication::rewrite); // tells those who wait
+      all().forEach(Publication::rewrite); // fails the waiting callers
     } else if (!services.isEmpty()) {
-      open(); // the new lease rewrites every instance
+      open(); // every instance is rewritten on the new lease
     }
   }
 
-  /** A put has found that the lease is gone, before the next renewal would. */
+  /** Handles a put that found the lease missing before the next renewal could. */
   void leaseIsGone(Session gone) {
     gone.markLost();
     sessionEnded(gone, Session.State.LOST);
@@ -274,7 +285,7 @@ final class Registrar {
     return services.values().stream().flatMap(it -> it.publications.values().stream()).toList();
   }
 
-  /** This client's instances of one service, and the watch of their control keys. */
+  /** This client's instances of one service, and the watch on their overrides. */
   private final class Service {
     final String name;
     final Map<String, Publication> publications = new HashMap<>(2);

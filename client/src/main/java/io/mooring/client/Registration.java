@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An instance that this client keeps in the {@link Registry}. It returns by itself when its lease
- * has expired or its key was deleted, and it follows the drain and the weight in its control key.
+ * An instance that this client keeps in the {@link Registry}. The client registers it again
+ * automatically if its lease expires or its key is deleted, and applies any drain or weight
+ * override that an operator sets.
  */
 public final class Registration implements AutoCloseable {
 
@@ -23,23 +24,27 @@ public final class Registration implements AutoCloseable {
     this.id = instance.id();
   }
 
-  /** Returns the instance as it was last stored, with the operator's drain and weight. */
+  /**
+   * Returns the instance as it was last stored, including the operator's drain and weight
+   * overrides.
+   */
   public ServiceInstance instance() {
     return publication.published();
   }
 
   /**
-   * Replaces the instance. Changes apply in the order of the calls, and the future completes when
-   * this one or a later one is stored. While a newer process has the id, the change is only
-   * remembered, and the future completes.
+   * Replaces the instance. Changes are applied in call order, and the future completes when this
+   * change or a later one has been stored. While a newer process owns the ID, the change is only
+   * recorded locally, and the future completes.
    *
-   * <p>The client repeats a change until it is stored. The future does not wait that long: it fails
-   * with {@code OUTCOME_UNKNOWN} after the client's timeout, or as soon as the cluster refuses, as
-   * for lack of space; the refusal is then its cause. Only with {@code INVALID_REQUEST}, for an
-   * instance that is too large, and with {@code CLOSED} is the change dropped.
+   * <p>The client retries a change until it is stored, but the future does not wait that long. It
+   * fails with {@code OUTCOME_UNKNOWN} after the client's timeout, or as soon as the cluster
+   * rejects the write, for example for lack of space, in which case the rejection is the
+   * exception's cause. The change is dropped only if the future fails with {@code INVALID_REQUEST},
+   * because the instance is too large, or with {@code CLOSED}.
    *
-   * @throws IllegalArgumentException if the name or the id differs, or a text has an unpaired
-   *     surrogate
+   * @throws IllegalArgumentException if the name or ID differs, or any text in the instance
+   *     contains an unpaired surrogate
    */
   public CompletableFuture<Void> update(ServiceInstance instance) {
     if (!instance.name().equals(name) || !instance.id().equals(id)) {
@@ -50,7 +55,10 @@ public final class Registration implements AutoCloseable {
     return registrar.change(stored -> publication.update(this, checked, stored));
   }
 
-  /** Changes the status alone, as {@link #update} does. An operator's drain overrides it. */
+  /**
+   * Like {@link #update}, but changes only the status. An operator's drain takes precedence over
+   * it.
+   */
   public CompletableFuture<Void> setStatus(ServiceInstance.Status status) {
     Objects.requireNonNull(status, "status");
     return registrar.change(stored -> publication.setStatus(this, status, stored));
@@ -58,15 +66,16 @@ public final class Registration implements AutoCloseable {
 
   /**
    * Returns a future that completes when the registration or the client is closed. Nothing else
-   * ends a registration. It never fails.
+   * ends a registration. The future never fails.
    */
   public CompletableFuture<Void> ended() {
     return registrar.endedWith(closed);
   }
 
   /**
-   * Takes the instance out of the registry. The future completes when that is done, or else after
-   * the client's timeout or a refusal, in which case the client goes on trying. It never fails.
+   * Removes the instance from the registry. The future completes when that is done. It also
+   * completes after the client's timeout or a rejection by the cluster, in which case the client
+   * keeps retrying. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     CompletableFuture<Void> removed = registrar.deregister(this, publication);
@@ -74,12 +83,15 @@ public final class Registration implements AutoCloseable {
     return removed;
   }
 
-  /** Another name for {@link #closeAsync}. */
+  /** An alias for {@link #closeAsync}. */
   public CompletableFuture<Void> deregister() {
     return closeAsync();
   }
 
-  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
+  /**
+   * Calls {@link #closeAsync} and waits for it. Does not wait on an event loop or if the thread is
+   * interrupted.
+   */
   @Override
   public void close() {
     Loop.awaitClosed(closeAsync());

@@ -17,17 +17,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Registers the instances of services, and finds them. Each client has one, which ends with it.
+ * Registers and discovers service instances. Each client has one registry, which is closed with the
+ * client.
  *
- * <p>An instance that takes traffic is the key {@code /services/NAME/ID}, in a format that Kratos
- * and etcd's Go resolver read and write. That resolver must be of etcd 3.5.27, 3.6.8 or later:
- * earlier ones panic on the metadata. To register, a user must be allowed to read and write {@code
- * /services/NAME/} and {@code /mooring/registry/standby/NAME/}, and to read {@code
- * /mooring/registry/control/NAME/}. To discover, reading the first is enough, but the drains and
- * weights of other frameworks' instances apply only if the user may also read the last.
+ * <p>An instance that takes traffic is stored as the key {@code /services/NAME/ID}, in a format
+ * that Kratos and etcd's Go resolver read and write. The Go resolver must be from etcd 3.5.27,
+ * 3.6.8 or later, because earlier versions panic on the metadata.
  *
- * <p>A method that takes the name of a service throws {@link IllegalArgumentException} if it is
- * empty, or contains {@code /} or a control character.
+ * <p>To register, a user needs read and write permission on {@code /services/NAME/} and {@code
+ * /mooring/registry/standby/NAME/}, and read permission on {@code /mooring/registry/control/NAME/}.
+ * To discover, read permission on {@code /services/NAME/} is enough, but drains and weights apply
+ * to other frameworks' instances only if the user can also read {@code
+ * /mooring/registry/control/NAME/}.
+ *
+ * <p>Methods that take a service name throw {@link IllegalArgumentException} if it is empty or
+ * contains {@code /} or a control character.
  */
 public final class Registry {
 
@@ -41,43 +45,48 @@ public final class Registry {
     this.keys = client.namespace();
   }
 
-  /** Returns the name of its {@linkplain ClientBuilder#namespace namespace}. */
+  /** Returns the name of this registry's {@linkplain ClientBuilder#namespace namespace}. */
   public String namespace() {
     return keys.name();
   }
 
   /**
-   * Publishes an instance until the registration or the client is closed. If the process dies, the
-   * instance expires after {@link ClientBuilder#sessionTtl}; all instances of a client share one
-   * lease. An instance that another process has registered under the same id is replaced, and
-   * returns only when this one has left.
+   * Registers an instance until the registration or the client is closed. If the process dies, the
+   * instance expires after {@link ClientBuilder#sessionTtl}. All of a client's instances share one
+   * lease. If another process has registered an instance with the same ID, that instance is
+   * replaced, and comes back only after this one is gone.
    *
-   * <p>The future completes when the instance is stored. If it fails or is cancelled, the instance
-   * is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open registration with
-   * the same name and id.
+   * <p>The future completes when the instance has been stored. If it fails or is canceled, the
+   * instance is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open
+   * registration with the same name and ID.
    *
-   * @throws IllegalArgumentException if a text of the instance has an unpaired surrogate
+   * @throws IllegalArgumentException if any text in the instance contains an unpaired surrogate
    */
   public CompletableFuture<Registration> register(ServiceInstance instance) {
     return registrar.register(
         RegistryFormat.checkStorable(Objects.requireNonNull(instance, "instance")));
   }
 
-  /** Starts to follow the instances of a service that are up. The service need not exist yet. */
+  /**
+   * Starts tracking the instances of a service that are up. The service does not need to exist yet.
+   */
   public Discovery discover(String name) {
     return discover(name, instances -> {});
   }
 
   /**
-   * Starts to follow a service, and calls a listener with the first list, even if it is empty, and
-   * with each changed one, one call at a time. While it blocks, this discovery does not advance.
-   * What it throws is logged.
+   * Starts tracking a service, and calls a listener with the first list (even if it is empty) and
+   * with every changed list, one call at a time. While the listener blocks, this discovery is not
+   * updated. Exceptions from the listener are logged.
    */
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
     return new Discovery(client, checkName(name), Objects.requireNonNull(listener, "listener"));
   }
 
-  /** Reads the sorted names of all services that have an instance, of any status. */
+  /**
+   * Reads the sorted names of all services that have at least one instance, regardless of its
+   * status.
+   */
   public CompletableFuture<List<String>> services() {
     Get serving = Get.prefix(keys.serving()).keysOnly();
     Get standby = Get.prefix(keys.standby()).keysOnly();
@@ -92,8 +101,8 @@ public final class Registry {
   }
 
   /**
-   * Reads the instances of a service, of any status, sorted by id. A key that holds no instance is
-   * logged and left out.
+   * Reads the instances of a service, regardless of status, sorted by ID. A key that does not
+   * contain a valid instance is logged and skipped.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
     Get serving = Get.prefix(NamespaceKeys.prefix(keys.serving(), checkName(name)));
@@ -113,7 +122,10 @@ public final class Registry {
                     transport.newMailbox()));
   }
 
-  /** The overrides are a separate read, because the user may not be allowed to read them. */
+  /**
+   * Applies the overrides, which are read separately because the user may not have permission to
+   * read them.
+   */
   private CompletableFuture<List<ServiceInstance>> withOverrides(
       String name, List<Stored> found, CompletableFuture<?> caller) {
     if (found.stream().allMatch(stored -> stored.foreign() == null)) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts between a {@link ServiceInstance} and its {@link InstanceRecord}. {@link NamespaceKeys}
- * has the keys.
+ * defines the key layout.
  */
 final class RegistryFormat {
 
@@ -24,7 +24,8 @@ final class RegistryFormat {
   }
 
   /**
-   * Throws now what would otherwise be thrown in the middle of a write, and leave it unfinished.
+   * Validates the instance eagerly, because an exception in the middle of a write would leave the
+   * write unfinished.
    */
   static ServiceInstance checkStorable(ServiceInstance instance) {
     var unused = Bytes.utf8(toRecord(instance, 0).encode());
@@ -32,12 +33,12 @@ final class RegistryFormat {
   }
 
   /**
-   * Returns the own form of an instance.
+   * Returns the instance's record in its own form; see {@link InstanceRecord}.
    *
-   * @param since as in {@link Seniority}
+   * @param since see {@link Seniority}
    */
   static InstanceRecord toRecord(ServiceInstance instance, long since) {
-    // It passes until a member finds otherwise: the instance must not depend on being probed.
+    // The check starts out passing, so that the instance is available even if no member probes it.
     List<InstanceRecord.Check> checks =
         instance.healthCheck().stream()
             .map(
@@ -55,7 +56,10 @@ final class RegistryFormat {
         .setStatus(InstanceRecord.Status.valueOf(instance.status().name()));
   }
 
-  /** Returns the record in a key, for its fields alone; an empty one if the value is malformed. */
+  /**
+   * Parses a key's value in order to read individual fields. Returns an empty record if the value
+   * is malformed.
+   */
   static InstanceRecord fieldsOf(KeyValue found) {
     try {
       return InstanceRecord.parse(found.value().toString(), false);
@@ -64,7 +68,7 @@ final class RegistryFormat {
     }
   }
 
-  /** Returns the name of the service to which a key belongs, if it is the key of an instance. */
+  /** Returns the service name in an instance key, or empty for any other key. */
   static Optional<String> serviceOf(String directory, Bytes key) {
     String[] parts = key.toString().substring(directory.length()).split("/", -1);
     return key.isText()
@@ -77,11 +81,12 @@ final class RegistryFormat {
   /**
    * An instance as it is stored.
    *
-   * @param foreign its record if that is another framework's, which contains no overrides
+   * @param foreign its record if another framework wrote it, in which case it does not include
+   *     overrides; otherwise null
    */
   record Stored(ServiceInstance instance, @Nullable InstanceRecord foreign) {
 
-    /** Returns the instance as callers must see it under a control key. */
+    /** Returns the instance as callers should see it, with the override applied. */
     ServiceInstance under(@Nullable ControlValue control) {
       return foreign == null || control == null
           ? instance
@@ -89,7 +94,10 @@ final class RegistryFormat {
     }
   }
 
-  /** Returns the instance in a key, or logs why there is none: one bad key must hide no other. */
+  /**
+   * Decodes the instance in a key. An invalid key is logged and skipped, so that it cannot hide the
+   * valid ones.
+   */
   static Optional<Stored> read(String directory, KeyValue found) {
     try {
       return Optional.of(decode(directory, found.key().toString(), found.value().toString()));
@@ -100,10 +108,10 @@ final class RegistryFormat {
   }
 
   /**
-   * Reads an instance that this client, Kratos or etcd's endpoint manager wrote. The key decides on
-   * name and id, and on whether the instance is up.
+   * Decodes an instance written by this client, Kratos or etcd's endpoint manager. The key
+   * determines the name, the ID and whether the instance is up.
    *
-   * @throws IllegalArgumentException if the key or the value is not that of an instance
+   * @throws IllegalArgumentException if the key or value does not describe an instance
    */
   static Stored decode(String directory, String key, String value) {
     int slash = key.indexOf('/', directory.length());
@@ -119,9 +127,9 @@ final class RegistryFormat {
   }
 
   /**
-   * Returns the instance in a record.
+   * Converts a record to an instance.
    *
-   * @throws IllegalArgumentException if it has no endpoint that can be called
+   * @throws IllegalArgumentException if it has no usable endpoint
    */
   static ServiceInstance toInstance(String name, String id, InstanceRecord record) {
     ServiceInstance.Builder builder =
@@ -140,7 +148,7 @@ final class RegistryFormat {
     return builder.status(Status.valueOf(record.status().name())).build();
   }
 
-  /** An endpoint that cannot be called, such as a Unix socket, does not hide the others. */
+  /** Skips unusable endpoints, such as Unix sockets, and keeps the others. */
   private static ServiceInstance.Builder withEndpoints(String name, List<String> urls) {
     ServiceInstance.Builder builder = null;
     String refusal = "the value has neither \"endpoints\" nor \"Addr\"";

@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A range as a reactive stream. It holds one page, and reads the next when there is demand. */
+/**
+ * Publishes a range as a reactive stream. Each subscription buffers one page and fetches the next
+ * when there is demand.
+ */
 final class ScanPublisher implements Flow.Publisher<KeyValue> {
 
   private final Transport transport;
@@ -27,7 +30,7 @@ final class ScanPublisher implements Flow.Publisher<KeyValue> {
     scan.mailbox.execute(() -> subscriber.onSubscribe(scan));
   }
 
-  /** All signals run in the mailbox. */
+  /** Delivers all signals to the subscriber through one mailbox. */
   private final class Scan implements Flow.Subscription {
     final Mailbox mailbox = transport.newMailbox();
     final Pager pager = new Pager(transport, request);

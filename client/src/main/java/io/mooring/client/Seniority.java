@@ -1,12 +1,14 @@
 package io.mooring.client;
 
 /**
- * Decides which of two processes with one id is the newer, for one registration.
+ * Decides, on behalf of one registration, which of two processes with the same instance ID is
+ * newer.
  *
- * <p>Until it is first stored, a registration is newer than any that it finds. It then has a fixed
- * {@link #since} in its value: the time at which it began, or one more than that of the instance
- * which it replaced. So clocks matter only between processes that never saw each other's key, and
- * those began at least a lease's TTL apart. A revision would not survive the restore of a backup.
+ * <p>Until it is first stored, a registration is considered newer than any that it finds. After
+ * that, its value contains a fixed {@link #since}: its start time, or one more than the {@code
+ * since} of the instance that it replaced. Clocks therefore matter only between processes that
+ * never saw each other's key, and those started at least one lease TTL apart. A revision is not
+ * used because it would not survive a restore.
  */
 final class Seniority {
 
@@ -19,7 +21,7 @@ final class Seniority {
   private State state = State.NEW;
   private long since = System.currentTimeMillis();
 
-  /** Identifies the replaced process, if that writes no {@code since}. */
+  /** Identifies the replaced process if it does not write a {@code since}. */
   private long displacedLease;
 
   long since() {
@@ -35,7 +37,7 @@ final class Seniority {
     state = State.HOLDING;
   }
 
-  /** Records that a newer process has the id, and returns whether that is news. */
+  /** Records that a newer process owns the ID, and returns whether this is a change of state. */
   boolean yieldId() {
     boolean news = state != State.YIELDING;
     state = State.YIELDING;
@@ -43,15 +45,15 @@ final class Seniority {
   }
 
   /**
-   * Returns whether the key of another process must stay.
+   * Returns whether another process's key takes precedence and must be left in place.
    *
-   * @param otherSince 0 if its value has none
+   * @param otherSince the other key's {@code since}, or 0 if it has none
    */
   boolean yieldsTo(long lease, long otherSince) {
     return isEstablished() && (otherSince == 0 ? lease != displacedLease : otherSince >= since);
   }
 
-  /** Records that the key of another process is about to be replaced. */
+  /** Records that another process's key is about to be replaced. */
   void displace(long lease, long otherSince) {
     if (state == State.NEW) {
       displacedLease = lease;

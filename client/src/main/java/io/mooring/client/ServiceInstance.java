@@ -17,22 +17,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One running copy of a service, as the {@link Registry} stores it. Immutable.
+ * One running copy of a service, as stored in the {@link Registry}. Immutable.
  *
  * <pre>{@code
  * ServiceInstance.builder("pay", "http://10.0.0.7:8080").zone("eu-1").build()
  * }</pre>
  */
 public final class ServiceInstance {
-  /** Whether an instance takes traffic. Only those that are {@link #UP} are discovered. */
+  /** Whether an instance takes traffic. Only instances that are {@link #UP} are discovered. */
   public enum Status {
     /** Takes traffic. */
     UP,
-    /** Runs, but is not ready yet. */
+    /** Running, but not ready yet. */
     STARTING,
-    /** Runs, but is not healthy. */
+    /** Running, but unhealthy. */
     DOWN,
-    /** Was taken out of service on purpose. */
+    /** Deliberately taken out of service. */
     DRAINED
   }
 
@@ -53,7 +53,7 @@ public final class ServiceInstance {
   private final @Nullable String healthCheck;
   private final long checkIntervalMs;
 
-  /** Parsed when first asked for: a URI takes several times the heap of its text. */
+  /** Parsed lazily, because a URI uses several times as much heap as its text. */
   private volatile @Nullable List<URI> endpoints;
 
   private ServiceInstance(Builder builder) {
@@ -69,18 +69,19 @@ public final class ServiceInstance {
   }
 
   /**
-   * Begins an instance that is {@link Status#UP} and has weight 100.
+   * Returns a builder for an instance that is {@link Status#UP} and has weight 100.
    *
-   * @param name the name of the service: not empty, without {@code /} or control characters
-   * @param endpoint the main endpoint, a URL with scheme, host and port, such as {@code
+   * @param name the service name, which must not be empty or contain {@code /} or control
+   *     characters
+   * @param endpoint the main endpoint: a URL with a scheme, host and port, such as {@code
    *     grpc://10.0.0.7:9000}
-   * @throws IllegalArgumentException if either is malformed
+   * @throws IllegalArgumentException if either argument is malformed
    */
   public static Builder builder(String name, String endpoint) {
     return new Builder(name).endpoint(endpoint);
   }
 
-  /** Begins a changed copy of this instance. */
+  /** Returns a builder initialized with this instance's fields. */
   public Builder toBuilder() {
     Builder builder = new Builder(name);
     builder.id = id;
@@ -93,22 +94,28 @@ public final class ServiceInstance {
     return builder;
   }
 
-  /** The name of the service. */
+  /** Returns the service name. */
   public String name() {
     return name;
   }
 
-  /** What tells this instance from the others of its service; by default {@code host:port}. */
+  /**
+   * Returns the ID that distinguishes this instance from others of the same service. The default is
+   * {@code host:port}.
+   */
   public String id() {
     return id;
   }
 
-  /** The version of the service's software; empty if none was given. */
+  /** Returns the service's software version, or an empty string if none was set. */
   public String version() {
     return version;
   }
 
-  /** One URL for each port, the main one first. Never empty. See {@link #hostOf}. */
+  /**
+   * Returns one URL per port, starting with the main endpoint. The list is never empty. To extract
+   * a host, use {@link #hostOf}.
+   */
   public List<URI> endpoints() {
     List<URI> parsed = endpoints;
     if (parsed == null) {
@@ -122,56 +129,63 @@ public final class ServiceInstance {
     return urls;
   }
 
-  /** The first endpoint with this scheme, such as {@code grpc}, whatever its case. */
+  /** Returns the first endpoint with the given scheme, such as {@code grpc}, ignoring case. */
   public Optional<URI> endpoint(String scheme) {
     return endpoints().stream().filter(url -> url.getScheme().equalsIgnoreCase(scheme)).findFirst();
   }
 
-  /** The host of the main endpoint; an IPv6 address comes without brackets. */
+  /** Returns the host of the main endpoint. An IPv6 address is returned without brackets. */
   public String host() {
     return hostOf(endpoints().get(0));
   }
 
-  /** The port of the main endpoint. */
+  /** Returns the port of the main endpoint. */
   public int port() {
     return portOf(endpoints().get(0));
   }
 
   /**
-   * The host of one of the {@link #endpoints}; an IPv6 address comes without brackets. Unlike
-   * {@link URI#getHost}, this also finds a name with an underscore, such as {@code shop_app_1}.
+   * Returns the host of one of the {@link #endpoints}. An IPv6 address is returned without
+   * brackets. Unlike {@link URI#getHost}, this supports names that contain an underscore, such as
+   * {@code shop_app_1}.
    */
   public static String hostOf(URI endpoint) {
     String host = Authority.of(endpoint).host();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
-  /** The port of one of the {@link #endpoints}, also if its host has an underscore. */
+  /** Returns the port of one of the {@link #endpoints}, even if its host contains an underscore. */
   public static int portOf(URI endpoint) {
     return Authority.of(endpoint).port();
   }
 
-  /** All metadata, sorted by key. It includes {@code weight}, and {@code zone} if there is one. */
+  /**
+   * Returns all metadata, sorted by key. This includes {@code weight}, and {@code zone} if one is
+   * set.
+   */
   public Map<String, String> metadata() {
     return metadata;
   }
 
-  /** This instance's share of the traffic, relative to the other weights. At least 1. */
+  /**
+   * Returns this instance's share of the traffic, relative to the other instances' weights. At
+   * least 1.
+   */
   public int weight() {
     return weight;
   }
 
-  /** The zone, such as a data centre, in which the instance runs. */
+  /** Returns the zone in which the instance runs, such as a data center. */
   public Optional<String> zone() {
     return Optional.ofNullable(metadata.get(ZONE));
   }
 
-  /** Whether the instance takes traffic. */
+  /** Returns the status, which determines whether the instance takes traffic. */
   public Status status() {
     return status;
   }
 
-  /** The URL that the members {@linkplain Builder#healthCheck probe}. */
+  /** Returns the URL that the members {@linkplain Builder#healthCheck probe}, if any. */
   public Optional<String> healthCheck() {
     return Optional.ofNullable(healthCheck);
   }
@@ -186,7 +200,7 @@ public final class ServiceInstance {
         && intervalMs <= Duration.ofDays(1).toMillis();
   }
 
-  /** The main endpoint as {@code host:port}. */
+  /** Returns the main endpoint as {@code host:port}. */
   String address() {
     Authority main = Authority.of(URI.create(urls.get(0)));
     return main.host() + ":" + main.port();
@@ -215,7 +229,7 @@ public final class ServiceInstance {
     return name + "/" + id + " " + status + " " + urls + " " + metadata;
   }
 
-  /** Returns {@code text} if it can be one segment of a key. */
+  /** Checks that {@code text} is valid as one segment of a key, and returns it. */
   static String checkSegment(String what, String text) {
     if (!isSegment(text)) {
       throw new IllegalArgumentException(
@@ -229,7 +243,7 @@ public final class ServiceInstance {
   }
 
   /**
-   * Collects the fields of an instance. Not thread-safe. Each method throws {@link
+   * Builds a {@link ServiceInstance}. Not thread-safe. Each method throws {@link
    * IllegalArgumentException} for a malformed argument.
    */
   public static final class Builder {
@@ -244,29 +258,29 @@ public final class ServiceInstance {
 
     private Builder(String name) {
       this.name = checkSegment("a service name", name);
-      // Always stored, because frameworks differ in the weight that they assume for none.
+      // Always store a weight, because frameworks assume different defaults.
       metadata.put(WEIGHT, DEFAULT_WEIGHT);
     }
 
-    /** Sets the id: not empty, without {@code /} or control characters. */
+    /** Sets the instance ID, which must not be empty or contain {@code /} or control characters. */
     public Builder id(String id) {
       this.id = checkSegment("an instance ID", id);
       return this;
     }
 
-    /** Sets the version of the service's software. */
+    /** Sets the service's software version. */
     public Builder version(String version) {
       this.version = Objects.requireNonNull(version, "version");
       return this;
     }
 
-    /** Adds a further endpoint: a URL with scheme, host and port. */
+    /** Adds another endpoint, which must be a URL with a scheme, host and port. */
     public Builder endpoint(String url) {
       URI parsed;
       try {
         parsed = new URI(url);
       } catch (URISyntaxException e) {
-        // The message of the cause has the whole URL.
+        // Not chained: the cause's message contains the whole URL.
         throw new IllegalArgumentException(e.getReason() + ": " + Secrets.plainPart(url));
       }
       if (parsed.getScheme() == null || !Authority.of(parsed).isComplete()) {
@@ -281,8 +295,8 @@ public final class ServiceInstance {
     }
 
     /**
-     * Sets one entry of the metadata. The keys {@code weight} and {@code zone} are those of {@link
-     * #weight} and {@link #zone}; {@code tags} is reserved for a comma-separated list.
+     * Sets one metadata entry. The keys {@code weight} and {@code zone} are the ones that {@link
+     * #weight} and {@link #zone} set, and {@code tags} is reserved for a comma-separated list.
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");
@@ -293,13 +307,16 @@ public final class ServiceInstance {
       return this;
     }
 
-    /** Sets these entries of the metadata, and keeps the others. */
+    /** Sets the given metadata entries and keeps all others. */
     public Builder metadata(Map<String, String> entries) {
       entries.forEach(this::metadata);
       return this;
     }
 
-    /** Sets the relative share of the traffic, at least 1. For no traffic, set a status. */
+    /**
+     * Sets the relative share of the traffic, which must be at least 1. To receive no traffic,
+     * change the status instead.
+     */
     public Builder weight(int weight) {
       return metadata(WEIGHT, Integer.toString(weight));
     }
@@ -316,14 +333,14 @@ public final class ServiceInstance {
     }
 
     /**
-     * Lets the members probe the instance. While the probe fails, it is {@link Status#DOWN},
-     * although its process renews the lease. This has no effect on etcd, or unless the members'
-     * {@code --health-check-networks} has the address.
+     * Asks the members to probe the instance. While the probe fails, the instance is {@link
+     * Status#DOWN} even though its process still renews the lease. This takes effect only if the
+     * members' {@code --health-check-networks} includes the address, and has no effect on etcd.
      *
-     * @param url an {@code http} or {@code https} URL that answers with a status of success; {@code
-     *     tcp://host:port}; or {@code grpc://host:port/service} for gRPC's health service, with TLS
-     *     {@code grpcs}
-     * @param interval from one second to one day
+     * @param url an {@code http} or {@code https} URL that responds with a success status; {@code
+     *     tcp://host:port}; or {@code grpc://host:port/service} for the gRPC health service ({@code
+     *     grpcs} for TLS)
+     * @param interval the time between probes, from one second to one day
      */
     public Builder healthCheck(String url, Duration interval) {
       long ms = TimeUnit.MILLISECONDS.convert(interval);
@@ -337,7 +354,7 @@ public final class ServiceInstance {
       return this;
     }
 
-    /** Makes the instance. The builder can be used again. */
+    /** Builds the instance. The builder can be reused. */
     public ServiceInstance build() {
       return new ServiceInstance(this);
     }

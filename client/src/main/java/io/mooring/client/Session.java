@@ -8,12 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A lease that the client renews, at a third of its TTL. Keys that are {@linkplain Put#withLease
- * put on it} are deleted when the session ends or the process dies.
+ * A lease that the client renews automatically, three times per TTL. Keys that are {@linkplain
+ * Put#withLease attached to it} are deleted when the session ends or the process dies.
  *
- * <p>A session is lost one TTL after its last acknowledged renewal was <em>sent</em>, which is no
- * later than the cluster could have ended it. A lost session never comes back, and the client
- * revokes its lease as soon as it can.
+ * <p>A session is considered lost one TTL after its last acknowledged renewal was <em>sent</em>,
+ * which is no later than the cluster could have expired it. A lost session never recovers, and the
+ * client revokes its lease as soon as it can.
  */
 public final class Session implements AutoCloseable {
 
@@ -21,13 +21,14 @@ public final class Session implements AutoCloseable {
   public enum State {
     /** Renewals are being acknowledged. */
     ACTIVE,
-    /** A renewal is overdue. The lease has not expired; next comes any other state. */
+    /** A renewal is overdue, but the lease has not expired. Any other state may follow. */
     SUSPENDED,
     /**
-     * The lease may have expired, someone else has revoked it, or the store was restored. Final.
+     * The lease may have expired, someone else has revoked it, or the store was restored. This
+     * state is final.
      */
     LOST,
-    /** The application has closed the session or the client. Final. */
+    /** The application has closed the session or the client. This state is final. */
     CLOSED;
 
     /** Returns whether the state is {@link #LOST} or {@link #CLOSED}. */
@@ -45,7 +46,9 @@ public final class Session implements AutoCloseable {
     }
   }
 
-  /** A record, so that it is found again by the listener that it wraps. */
+  /**
+   * A record, so that two wrappers of the same listener are equal and the listener can be removed.
+   */
   private record LeaseListener(Consumer<State> listener) implements Consumer<KeptLease.State> {
     @Override
     public void accept(KeptLease.State state) {
@@ -59,54 +62,63 @@ public final class Session implements AutoCloseable {
     this.lease = lease;
   }
 
-  /** Returns the id of the lease. */
+  /** Returns the lease ID. */
   public long leaseId() {
     return lease.id();
   }
 
-  /** Returns the TTL that the cluster granted, which may be above the requested one. */
+  /** Returns the TTL that the cluster granted, which may be longer than the requested one. */
   public Duration ttl() {
     return Duration.ofSeconds(lease.ttlSeconds());
   }
 
-  /** Returns the state. It reads the clock, so it is right even just after a pause of the JVM. */
+  /**
+   * Returns the current state. This checks the clock, so it is accurate even immediately after a
+   * JVM pause.
+   */
   public State state() {
     return State.of(lease.state());
   }
 
   /**
    * Calls a listener with the current state and then with each change, one call at a time. A
-   * listener that lags skips to the newest state. What it throws is logged.
+   * listener that falls behind skips to the latest state. Exceptions from the listener are logged.
    */
   public void addListener(Consumer<State> listener) {
     lease.addListener(new LeaseListener(Objects.requireNonNull(listener, "listener")));
   }
 
-  /** Removes a listener. At most one more call of it may be under way. */
+  /** Removes a listener. At most one more call to it may still be in progress. */
   public void removeListener(Consumer<State> listener) {
     lease.removeListener(new LeaseListener(listener));
   }
 
-  /** Returns a future for the final state. It never fails. */
+  /** Returns a future that completes with the final state. The future never fails. */
   public CompletableFuture<State> ended() {
     return lease.ended().thenApply(State::of);
   }
 
   /**
    * Ends the session and revokes its lease, which deletes its keys. The future completes when that
-   * is done, or after the client's timeout, in which case the lease expires. It never fails.
+   * is done, or after the client's timeout, in which case the lease expires instead. The future
+   * never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     return lease.close();
   }
 
-  /** Waits for {@link #closeAsync}. On an event loop or when interrupted, it only begins it. */
+  /**
+   * Calls {@link #closeAsync} and waits for it. Does not wait on an event loop or if the thread is
+   * interrupted.
+   */
   @Override
   public void close() {
     Loop.awaitClosed(closeAsync());
   }
 
-  /** A call has found that the lease does not exist, before the next renewal would. */
+  /**
+   * Marks the session as lost because a call found its lease missing before the next renewal could.
+   */
   void markLost() {
     lease.markLost();
   }

@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the steps of one recipe in order and one at a time, so that its state needs no lock:
- * responses, events of watches and timers all arrive as steps. No step blocks, and no code of the
- * application runs in one.
+ * A serial executor for one recipe, such as a lock or a registration. Responses, watch events and
+ * timers all arrive as steps, which run in order and one at a time, so the recipe's state needs no
+ * lock. Steps must not block or run application code.
  */
 final class Steps {
 
   private static final System.Logger LOG = System.getLogger(Steps.class.getPackageName());
 
-  /** After so long without a retry, the backoff begins anew. It exceeds the longest backoff. */
+  /** The backoff resets after this long without a retry. This exceeds the longest backoff delay. */
   private static final long CALM_NS = TimeUnit.SECONDS.toNanos(5);
 
   private final Transport transport;
@@ -31,7 +31,10 @@ final class Steps {
     this.mailbox = transport.newMailbox();
   }
 
-  /** Whether a call that may be repeated should be: it was unanswered, or the client was busy. */
+  /**
+   * Returns whether a call that is safe to retry should be retried: it got no response, or it hit a
+   * client-side limit.
+   */
   static boolean isTransient(MooringException error) {
     return error.reason() == Reason.UNAVAILABLE
         || error.reason() == Reason.OUTCOME_UNKNOWN
@@ -42,7 +45,7 @@ final class Steps {
     warn(what + ": " + why.getMessage());
   }
 
-  /** Logs one line, with control characters replaced, since keys are untrusted. */
+  /** Logs one line, replacing control characters because keys are untrusted. */
   static void warn(String line) {
     LOG.log(System.Logger.Level.WARNING, line.replaceAll("\\p{Cntrl}", "?"));
   }
@@ -51,7 +54,7 @@ final class Steps {
     mailbox.execute(step);
   }
 
-  /** Runs one of two steps when a future is done. */
+  /** Runs {@code onResult} or {@code onError} as a step when a future completes. */
   <T extends @Nullable Object> void then(
       CompletableFuture<T> future, Consumer<T> onResult, Consumer<MooringException> onError) {
     var unused =
@@ -69,7 +72,10 @@ final class Steps {
                     }));
   }
 
-  /** Runs a step after a delay. If {@code unless} is done first, the timer is dropped at once. */
+  /**
+   * Runs a step after a delay. If {@code unless} completes first, the timer is canceled
+   * immediately.
+   */
   void after(long delayNs, CompletableFuture<?> unless, Runnable step) {
     CompletableFuture<Boolean> due =
         new CompletableFuture<Boolean>().completeOnTimeout(true, delayNs, TimeUnit.NANOSECONDS);
@@ -83,7 +89,7 @@ final class Steps {
             });
   }
 
-  /** Runs a step after a backoff that grows while retries follow each other. */
+  /** Runs a step after a backoff that grows with consecutive retries. */
   void retry(Runnable step) {
     long nowNs = System.nanoTime();
     retries = retries == 0 || nowNs - lastRetryNs > CALM_NS ? 1 : Math.min(retries + 1, 100);
@@ -92,9 +98,10 @@ final class Steps {
   }
 
   /**
-   * Returns the application's future for something that it must close.
+   * Returns the future to give to the application for a resource that it must close.
    *
-   * @param abandon runs, perhaps twice, if the application ends the future before it has the result
+   * @param abandon runs, possibly twice, if the application cancels or completes the future before
+   *     the result is delivered
    */
   <T> CompletableFuture<T> handOver(CompletableFuture<T> source, Runnable abandon) {
     CompletableFuture<T> handed = new CompletableFuture<>();
@@ -121,7 +128,7 @@ final class Steps {
     return handed;
   }
 
-  /** Starts a watch whose updates and end are steps. Call it in a step. */
+  /** Starts a watch whose updates and error are delivered as steps. Must be called from a step. */
   Watching watch(
       MooringClient client,
       Watch watch,
@@ -130,7 +137,7 @@ final class Steps {
     return new Watching(client, watch, onUpdate, onError);
   }
 
-  /** A watch of which no step runs after the one that closes it. */
+  /** A watch that delivers no more steps after the step that closes it. */
   final class Watching implements WatchListener {
     private final Consumer<WatchUpdate> onUpdate;
     private final Consumer<MooringException> onError;

@@ -9,11 +9,12 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a client trusts, and how it proves itself. Immutable.
+ * A client's TLS settings: the CAs that it trusts and the certificate that it presents. Immutable.
  *
- * <p>PEM files are read again for each new connection, so renewed certificates need no restart.
- * While they are unusable, the last good ones serve. A member's certificate must name the host of
- * its endpoint, or {@code localhost} for a Unix socket.
+ * <p>PEM files are reloaded for each new connection, so renewing a certificate needs no restart.
+ * While the files are unusable, the client keeps using the last good ones. A member's certificate
+ * must be valid for the host of its endpoint, or for {@code localhost} in the case of a Unix
+ * socket.
  */
 public final class Tls {
 
@@ -33,17 +34,17 @@ public final class Tls {
     return new Tls(new TlsSource(null, Objects.requireNonNull(caFile, "caFile"), null, null, true));
   }
 
-  /** Uses the application's context, for both trust and the client's certificate. */
+  /** Uses the application's SSL context for both trust and the client certificate. */
   public static Tls of(SSLContext context) {
     return new Tls(
         new TlsSource(Objects.requireNonNull(context, "context"), null, null, null, true));
   }
 
   /**
-   * Uses the application's managers, as {@link SSLContext#init} does.
+   * Uses the application's key and trust managers, as in {@link SSLContext#init}.
    *
-   * @param keys null for no client certificate
-   * @param trust null for the CAs of the JVM
+   * @param keys the key managers, or null for no client certificate
+   * @param trust the trust managers, or null for the JVM's default CAs
    */
   public static Tls of(KeyManager @Nullable [] keys, TrustManager @Nullable [] trust) {
     return of(TlsSource.newContext(keys, trust));
@@ -52,9 +53,10 @@ public final class Tls {
   /**
    * Adds a client certificate.
    *
-   * @param certFile PEM: the certificate, then its intermediate CAs
-   * @param keyFile PEM, unencrypted: an RSA or EC key as PKCS #8, PKCS #1 or SEC 1
-   * @throws IllegalStateException if the application's context or managers are in use
+   * @param certFile a PEM file with the certificate, followed by its intermediate CAs
+   * @param keyFile an unencrypted PEM file with an RSA or EC key in PKCS #8, PKCS #1 or SEC 1
+   *     format
+   * @throws IllegalStateException if these settings use the application's SSL context or managers
    */
   public Tls withCertificate(Path certFile, Path keyFile) {
     if (source.context() != null) {
@@ -71,7 +73,10 @@ public final class Tls {
             source.verifyHost()));
   }
 
-  /** Accepts a trusted certificate for any host. Whoever has one can then pose as a member. */
+  /**
+   * Accepts a trusted certificate for any host. Anyone who has such a certificate can then
+   * impersonate a member.
+   */
   public Tls withoutHostnameVerification() {
     return new Tls(
         new TlsSource(

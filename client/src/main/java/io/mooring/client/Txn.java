@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An atomic if/then/else: {@code Txn.when(comparisons).then(ops).otherwise(ops)}. All its writes
- * get one revision. A branch may hold further transactions, and may write each key once. Servers
- * allow 128 operations by default.
+ * An atomic if/then/else: {@code Txn.when(comparisons).then(ops).otherwise(ops)}. All of its writes
+ * share one revision. A branch may contain nested transactions, and may write each key at most
+ * once. Servers allow 128 operations by default.
  */
 public final class Txn extends Op<TxnResult> {
 
@@ -26,7 +26,10 @@ public final class Txn extends Op<TxnResult> {
     this.failure = failure;
   }
 
-  /** Begins a transaction that succeeds if all conditions hold; without any it always does. */
+  /**
+   * Starts a transaction that succeeds if all conditions are true. With no conditions, it always
+   * succeeds.
+   */
   public static Txn when(Compare... conditions) {
     return new Txn(List.of(conditions), List.of(), List.of());
   }
@@ -41,12 +44,12 @@ public final class Txn extends Op<TxnResult> {
     return new Txn(concat(conditions, more), success, failure);
   }
 
-  /** Adds operations that run, in order, if all conditions hold. */
+  /** Adds operations that run, in order, if all conditions are true. */
   public Txn then(Op<?>... ops) {
     return new Txn(conditions, concat(success, ops), failure);
   }
 
-  /** Adds operations that run, in order, if a condition does not hold. */
+  /** Adds operations that run, in order, if any condition is false. */
   public Txn otherwise(Op<?>... ops) {
     return new Txn(conditions, success, concat(failure, ops));
   }

@@ -15,21 +15,21 @@ public final class TxnResult {
     this.revision = revision;
   }
 
-  /** Returns whether all conditions held. */
+  /** Returns whether all conditions were true. */
   public boolean succeeded() {
     return proto.getSucceeded();
   }
 
-  /** Returns the revision of the store after the transaction. */
+  /** Returns the store revision after the transaction. */
   public long revision() {
     return revision;
   }
 
   /**
-   * Returns the result of an operation of the branch that ran.
+   * Returns the result of an operation in the branch that ran.
    *
-   * @param op the very object that was given to {@link Txn#then} or {@link Txn#otherwise}
-   * @throws IllegalArgumentException if it is not in that branch
+   * @param op the same object that was passed to {@link Txn#then} or {@link Txn#otherwise}
+   * @throws IllegalArgumentException if the operation is not in that branch
    */
   public <R> R result(Op<R> op) {
     int index = txn.branch(succeeded()).indexOf(op);

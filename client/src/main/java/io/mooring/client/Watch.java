@@ -2,7 +2,10 @@ package io.mooring.client;
 
 import java.util.Objects;
 
-/** What {@link MooringClient#watch} observes. Immutable: each option returns a new one. */
+/**
+ * Specifies what {@link MooringClient#watch} watches. Immutable: each option method returns a new
+ * instance.
+ */
 public final class Watch {
 
   final KeyRange range;
@@ -21,36 +24,39 @@ public final class Watch {
     this.listing = listing;
   }
 
-  /** Observes one key. */
+  /** Watches one key. */
   public static Watch key(String key) {
     return of(KeyRange.key(key));
   }
 
-  /** Observes the keys that begin with a prefix. */
+  /** Watches the keys that begin with a prefix. */
   public static Watch prefix(String prefix) {
     return of(KeyRange.prefix(prefix));
   }
 
-  /** Observes a range, from the moment of {@link Watcher#ready} unless an option says otherwise. */
+  /**
+   * Watches a range. By default, the watch starts at the moment it becomes {@linkplain
+   * Watcher#ready ready}.
+   */
   public static Watch of(KeyRange range) {
     return new Watch(Objects.requireNonNull(range, "range"), 0, false, false);
   }
 
-  /** Starts with the events of a revision, inclusive. It must be positive. */
+  /** Starts at the given revision, inclusive. The revision must be positive. */
   public Watch fromRevision(long first) {
     return new Watch(range, Op.checkPositive("the revision", first), previous, listing);
   }
 
-  /** Asks for {@link WatchEvent#previous}. */
+  /** Requests the version before each change, which {@link WatchEvent#previous} returns. */
   public Watch withPrevious() {
     return new Watch(range, revision, true, listing);
   }
 
   /**
-   * Starts with one update that holds a put for each existing key, even if there is none. When
-   * events that the watch has not seen are compacted or too large, or the store was restored, it
-   * lists again and delivers the difference instead of failing. For that it keeps all keys of the
-   * range in memory, but no values.
+   * Starts with a listing: one update that contains a put for each existing key, delivered even if
+   * the range is empty. If events that the watch has not yet seen are compacted or too large, or
+   * the store is restored, the watch lists the range again and delivers the difference instead of
+   * failing. To do so, it keeps all of the range's keys in memory, but not their values.
    */
   public Watch withListing() {
     return new Watch(range, revision, previous, true);

@@ -3,14 +3,14 @@ package io.mooring.client;
 import io.mooring.api.mvccpb.Event;
 import java.util.Optional;
 
-/** A change of one key. Immutable. */
+/** A change to one key. Immutable. */
 public final class WatchEvent {
 
   /** The kind of change. */
   public enum Type {
     /** The key was written. */
     PUT,
-    /** The key was deleted, or its lease has ended. */
+    /** The key was deleted, either directly or because its lease expired or was revoked. */
     DELETE
   }
 
@@ -30,19 +30,22 @@ public final class WatchEvent {
     return new Bytes(proto.getKv().getKey());
   }
 
-  /** Returns the revision of the change; for a delete that a listing found, that of the listing. */
+  /**
+   * Returns the revision of the change. For a delete detected by a listing, this is the listing's
+   * revision.
+   */
   public long revision() {
     return proto.getKv().getModRevision();
   }
 
-  /** Returns the new version. That of a delete has only a key and a mod revision. */
+  /** Returns the new version. For a delete, it contains only the key and the mod revision. */
   public KeyValue keyValue() {
     return new KeyValue(proto.getKv());
   }
 
   /**
-   * Returns the version before the change, if {@link Watch#withPrevious} asked for it. Empty for a
-   * new key, when that version has been compacted, and in a listing.
+   * Returns the version before the change, if it was requested with {@link Watch#withPrevious}. The
+   * result is empty for a new key, in a listing, or if that version has been compacted.
    */
   public Optional<KeyValue> previous() {
     return proto.hasPrevKv() ? Optional.of(new KeyValue(proto.getPrevKv())) : Optional.empty();

@@ -1,23 +1,32 @@
 package io.mooring.client;
 
 /**
- * Receives the events of a watch: each once, in order, and one call at a time.
+ * Receives a watch's events exactly once, in order, and one call at a time.
  *
- * <p>It may block. The watch then stops when its buffer is full, and resumes from history when the
- * listener has caught up. What it throws is logged, and the watch goes on with the next update.
+ * <p>A listener may block. The watch then pauses when its buffer is full, and resumes from history
+ * once the listener has caught up. If the listener throws, the exception is logged and the watch
+ * continues with the next update.
  */
 @FunctionalInterface
 public interface WatchListener {
 
-  /** Receives the next events. */
+  /** Receives the next batch of events. */
   void onUpdate(WatchUpdate update);
 
   /**
-   * Receives the reason why the watch has ended, after its last update: {@code COMPACTED}, also for
-   * a restored store, {@code LIMIT_EXCEEDED} for a revision above {@link
-   * ClientBuilder#maxResponseBytes}, {@code INVALID_REQUEST}, {@code PERMISSION_DENIED}, {@code
-   * UNAUTHENTICATED}, or {@code CLOSED} with the client. An unreachable cluster ends no watch. Not
-   * called after {@link Watcher#close}. By default it logs the reason.
+   * Called after the last update with the reason why the watch has ended. The default
+   * implementation logs it. The reason is one of:
+   *
+   * <ul>
+   *   <li>{@code COMPACTED}, which also covers a restored store
+   *   <li>{@code LIMIT_EXCEEDED}, if the events of one revision exceed {@link
+   *       ClientBuilder#maxResponseBytes}
+   *   <li>{@code INVALID_REQUEST}, {@code PERMISSION_DENIED} or {@code UNAUTHENTICATED}
+   *   <li>{@code CLOSED}, if the client was closed
+   * </ul>
+   *
+   * <p>An unreachable cluster never ends a watch. This method is not called after {@link
+   * Watcher#close}.
    */
   default void onError(MooringException error) {
     System.getLogger(WatchListener.class.getName())

@@ -3,7 +3,9 @@ package io.mooring.client;
 import io.mooring.api.mvccpb.Event;
 import java.util.List;
 
-/** Events of a watch. Those of one revision are never split between updates. Immutable. */
+/**
+ * A batch of watch events. The events of one revision are never split across updates. Immutable.
+ */
 public final class WatchUpdate {
 
   private final List<WatchEvent> events;
@@ -16,18 +18,18 @@ public final class WatchUpdate {
     this.listing = listing;
   }
 
-  /** Returns the events in the order of their revisions. Only a listing can be empty. */
+  /** Returns the events in revision order. Only a listing can be empty. */
   public List<WatchEvent> events() {
     return events;
   }
 
-  /** Returns the revision up to which the listener has seen the range, with this update. */
+  /** Returns the revision up to which the listener has seen the range, including this update. */
   public long revision() {
     return revision;
   }
 
   /**
-   * Returns whether the events come from a {@linkplain Watch#withListing listing}. They are then
+   * Returns whether the events come from a {@linkplain Watch#withListing listing}. If so, they are
    * the difference between what the listener has seen and the range at {@link #revision}.
    */
   public boolean isListing() {

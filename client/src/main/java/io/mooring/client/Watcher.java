@@ -13,11 +13,12 @@ public final class Watcher implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes once a member has accepted the watch, or the listener has
-   * returned from the first listing. The watch sees every write that begins after that.
+   * Returns a future that completes once a member has accepted the watch or, for a watch with a
+   * listing, once the listener has processed the first listing. The watch sees every write that
+   * starts after that.
    *
    * <p>The future fails if the watch ends first, or with {@code UNAVAILABLE} after the client's
-   * timeout. In the second case the watch keeps trying, and this method may be called again.
+   * timeout. After a timeout the watch keeps retrying, and this method may be called again.
    */
   public CompletableFuture<Void> ready() {
     return subscription.ready();
@@ -25,29 +26,29 @@ public final class Watcher implements AutoCloseable {
 
   /**
    * Returns the revision up to which the listener has seen the range, or 0 before the watch has
-   * started. Another watch continues this one from the next revision.
+   * started. To continue with another watch, start it at the next revision.
    */
   public long revision() {
     return subscription.revision();
   }
 
   /**
-   * Returns a future that completes when the watch is closed, and fails when it ends for a reason
-   * of {@link WatchListener#onError}, after that call.
+   * Returns a future that completes when the watch is closed. If the watch fails instead, the
+   * future fails with the same error after {@link WatchListener#onError} has been called.
    */
   public CompletableFuture<Void> ended() {
     return subscription.ended();
   }
 
   /**
-   * Ends the watch. The future completes when the last call of the listener has returned, so the
-   * listener must not wait for it. It never fails.
+   * Ends the watch. The future completes when the last listener call has returned, so the listener
+   * must not wait for it. The future never fails.
    */
   public CompletableFuture<Void> closeAsync() {
     return subscription.closeAsync();
   }
 
-  /** Ends the watch, without waiting. At most one more call of the listener may be under way. */
+  /** Ends the watch, without waiting. At most one more listener call may still be in progress. */
   @Override
   public void close() {
     subscription.close();

@@ -3,7 +3,7 @@ package io.mooring.client.internal;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Exponential backoff with jitter, so that clients that failed together do not return together. */
+/** Exponential backoff with jitter, so that clients that failed together do not retry together. */
 public final class Backoff {
 
   private static final long FIRST_NS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -11,7 +11,10 @@ public final class Backoff {
 
   private Backoff() {}
 
-  /** Returns the delay after so many failures in a row: half to all of 25 ms, 50 ms, up to 2 s. */
+  /**
+   * Returns the delay after this many consecutive failures: 50% to 100% of a ceiling that starts at
+   * 25 ms and doubles up to 2 s.
+   */
   public static long delayNs(int failures) {
     long ceiling = Math.min(MAX_NS, FIRST_NS << Math.min(Math.max(failures - 1, 0), 16));
     return ThreadLocalRandom.current().nextLong(ceiling / 2, ceiling + 1);

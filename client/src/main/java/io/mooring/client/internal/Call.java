@@ -12,12 +12,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request with all its attempts. It is submitted once, to {@link Transport#call}.
+ * One unary request and all of its attempts. It is submitted once, to {@link Transport#call}.
  *
- * <p>When an answer is overdue, the client looks for another member. A call that may be repeated is
- * then sent there too, and the first answer counts.
+ * <p>When a response is overdue, the client looks for another member. A call that is safe to retry
+ * is then sent there as well, and the first response wins.
  *
- * @param <T> what the caller gets for the response
+ * @param <T> the result type to which the response is mapped
  */
 public final class Call<Q extends MessageLite, R extends MessageLite, T extends @Nullable Object>
     extends Operation {
@@ -27,16 +27,19 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** Whether the future completes on the event loop instead of a callback thread. */
   boolean onLoop;
 
-  /** Whether it counts against {@link Settings#maxPendingCalls}. */
+  /** Whether the call counts against {@link Settings#maxPendingCalls}. */
   boolean counted;
 
-  /** The future of whoever waits for this call; null for the client's own calls. */
+  /**
+   * The future of the caller that is waiting for this call, or null for the client's internal
+   * calls.
+   */
   @Nullable CompletableFuture<?> caller;
 
-  /** The member that has answered. */
+  /** The member that responded. */
   @Nullable Endpoint answeredBy;
 
-  /** The start of the attempt that got the answer, by {@link System#nanoTime}. */
+  /** When the successful attempt started, in {@link System#nanoTime} terms. */
   long answeredAttemptNs;
 
   private final Rpc<Q, R> method;
@@ -56,7 +59,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /**
    * Creates a call.
    *
-   * @param mapper runs on the event loop
+   * @param mapper converts the response; runs on the event loop
    */
   public Call(Rpc<Q, R> rpc, Q request, Function<R, T> mapper) {
     super(rpc);
@@ -65,37 +68,43 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     this.mapper = mapper;
   }
 
-  /** Returns a call for the response itself. */
+  /** Returns a call whose result is the raw response. */
   public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, R> of(
       Rpc<Q, R> rpc, Q request) {
     return new Call<>(rpc, request, response -> response);
   }
 
-  /** Returns a call whose response says nothing. */
+  /** Returns a call that discards its response. */
   @SuppressWarnings("NullAway") // null is the only Void
   public static <Q extends MessageLite, R extends MessageLite> Call<Q, R, Void> ignoring(
       Rpc<Q, R> rpc, Q request) {
     return new Call<>(rpc, request, response -> null);
   }
 
-  /** Returns a new call of the same request, without the options, and with a converted result. */
+  /** Returns a new call for the same request with a converted result. Options are not copied. */
   public <U> Call<Q, R, U> map(Function<T, U> conversion) {
     return new Call<>(method, request, mapper.andThen(conversion));
   }
 
-  /** Replaces the client's timeout. */
+  /** Overrides the client's timeout. */
   public Call<Q, R, T> timeout(Duration timeout) {
     timeoutNs = Settings.nanos("the timeout", timeout);
     return this;
   }
 
-  /** Ends a write with an unknown outcome when its member is silent, not only at the deadline. */
+  /**
+   * Makes a write fail with an unknown outcome as soon as its member is unresponsive, instead of at
+   * the deadline.
+   */
   public Call<Q, R, T> impatient() {
     impatient = true;
     return this;
   }
 
-  /** Asks one member, on a connection of its own, and fails at once if that cannot be opened. */
+  /**
+   * Sends the call to one specific member on a dedicated connection, and fails immediately if that
+   * cannot be opened.
+   */
   public Call<Q, R, T> at(String endpoint) {
     Endpoint.parse(endpoint, false);
     target = endpoint;
@@ -103,35 +112,41 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   }
 
   /**
-   * Makes no further attempt once a future is done, be it by a cancellation or by {@code
-   * orTimeout}. For {@link Transport#call} the default is the call's own.
+   * Stops making attempts once the given future is done, whether through cancellation or {@code
+   * orTimeout}. With {@link Transport#call}, the default is the call's own future.
    *
-   * @param future null for none
+   * @param future the caller's future, or null for none
    */
   public Call<Q, R, T> onBehalfOf(@Nullable CompletableFuture<?> future) {
     caller = future;
     return this;
   }
 
-  /** Sets the deadline, by {@link System#nanoTime}. */
+  /** Sets the deadline, in {@link System#nanoTime} terms. */
   Call<Q, R, T> until(long deadline) {
     timeoutNs = Math.max(1, deadline - System.nanoTime());
     return this;
   }
 
-  /** Sends the request again after this time even to the same member, whose leader may be gone. */
+  /**
+   * Resends the request after this delay, even to the same member, because that member's leader may
+   * be gone.
+   */
   Call<Q, R, T> resendAfter(long delayNs) {
     patienceNs = delayNs;
     resendToSameMember = true;
     return this;
   }
 
-  /** Returns the error as it was before an unclear attempt made the outcome unknown. */
+  /** Returns the original error, before any conversion to {@code OUTCOME_UNKNOWN}. */
   @Nullable MooringException error() {
     return error;
   }
 
-  /** Whether an attempt of a write has had no clear answer. Final once the call has ended. */
+  /**
+   * Returns whether any attempt of this write ended without a definite outcome. Does not change
+   * once the call has ended.
+   */
   boolean mayBeApplied() {
     return mayBeApplied;
   }
@@ -156,7 +171,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     attempt.exchange = connection.start(method, request, token, attempt);
   }
 
-  /** A cancelled call must not use up {@link Settings#maxPendingCalls} until its deadline. */
+  /**
+   * Withdraws the call on cancellation, so that it does not count against {@link
+   * Settings#maxPendingCalls} until its deadline.
+   */
   @Override
   void onWaiting() {
     if (caller != null && caller.isDone()) {
@@ -278,7 +296,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
     completion.run();
   }
 
-  /** Says which member has the request, for the message of a timeout. */
+  /** Returns the member whose response is pending, for the timeout message. */
   @Nullable Endpoint awaited() {
     return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1).connection.endpoint;
   }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Runs the application's callbacks, which may block.
  *
  * <p>A cached thread pool would wake a thread for each callback, which costs more than the call
- * itself, and a fixed pool is stopped by a few callbacks that block. Here one worker drains the
- * queue. A supervisor looks at it every few milliseconds while it is in use, and adds workers when
- * a task has waited since the last look. All threads exit when they are idle.
+ * itself, and a fixed pool would stall once a few callbacks block. Here a single worker drains the
+ * queue. While the pool is in use, a supervisor checks the queue every few milliseconds and adds
+ * workers if a task has been waiting since the previous check. All threads exit when idle.
  */
 final class CallbackPool implements Executor {
 
@@ -63,7 +63,7 @@ final class CallbackPool implements Executor {
     }
   }
 
-  /** Makes idle threads exit at once. Tasks still run, also later ones. */
+  /** Makes idle threads exit immediately. Tasks still run, including those submitted later. */
   void close() {
     lock.lock();
     try {
@@ -75,7 +75,7 @@ final class CallbackPool implements Executor {
     }
   }
 
-  /** Runs a callback, and logs what it throws. */
+  /** Runs a callback and logs anything it throws. */
   static void runSafely(Runnable callback) {
     try {
       callback.run();
@@ -141,7 +141,10 @@ final class CallbackPool implements Executor {
     return !queue.isEmpty();
   }
 
-  /** Doubles the blocked workers. Where they only compute, more than the cores would not help. */
+  /**
+   * Adds as many workers as are blocked, and at least one. Does nothing if there is already a
+   * running worker for every core.
+   */
   private void addWorkers() {
     int blocked = (int) active.stream().filter(Worker::isBlocked).count();
     if (active.size() - blocked < CORES) {
@@ -179,7 +182,7 @@ final class CallbackPool implements Executor {
     public void run() {
       for (Runnable task = next(); task != null; task = next()) {
         runSafely(task);
-        var unused = Thread.interrupted(); // it must not reach the next callback
+        var unused = Thread.interrupted(); // don't leak an interrupt into the next callback
       }
     }
 

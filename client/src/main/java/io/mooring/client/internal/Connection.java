@@ -18,13 +18,15 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/2 connection to a member. On the event loop.
+ * An HTTP/2 connection to a member. Confined to the event loop.
  *
- * <p>A paused process or a vanished machine closes nothing, so the connection probes a member that
- * has been silent. The probe is a health check, since etcd disconnects clients that send pings
- * often. Silence is counted in ticks of a timer, so that a pause of this JVM is not taken for the
- * member's. These probes also keep the connection alive through NAT while a stream is open. Without
- * one, the periodic member list request of the {@link Transport} does both jobs.
+ * <p>A paused process or a vanished machine does not close its sockets, so the connection probes a
+ * member from which it has received nothing for a while. The probe is a health check rather than an
+ * HTTP/2 ping, because etcd disconnects clients that ping often. Idle time is counted in timer
+ * ticks, so that a pause of this JVM is not mistaken for an unresponsive member.
+ *
+ * <p>The probes also keep the connection alive through NAT while a stream is open. With no open
+ * stream, the {@link Transport}'s periodic member list request serves both purposes.
  */
 final class Connection {
 
@@ -32,10 +34,10 @@ final class Connection {
   private static final int TICKS_TO_PROBE_BUSY = 2;
   private static final int TICKS_TO_PROBE_IDLE = 10;
 
-  /** Far above the window of a stream, so that a paused one holds up no other. */
+  /** Much larger than a stream's window, so that a paused stream does not stall the others. */
   private static final int WINDOW_BYTES = 64 << 20;
 
-  /** A client has 2^30 stream ids. */
+  /** An HTTP/2 client has only 2^30 stream IDs per connection. */
   private static final int MAX_EXCHANGES = 1 << 29;
 
   /** A watch that every member rejects, because its range is empty. */
@@ -50,7 +52,7 @@ final class Connection {
   final Endpoint endpoint;
   final Loop loop;
 
-  /** When the member last answered a call that needs a leader. */
+  /** When the member last served a call that needs a leader. */
   long servedNs;
 
   private final long tickNs;
@@ -88,7 +90,7 @@ final class Connection {
         () -> loop.execute(() -> abort(closeCause())));
   }
 
-  /** Completes with the cause when the connection takes no more calls. */
+  /** Returns a future that completes with the cause when the connection stops accepting calls. */
   Future<Throwable> retired() {
     return retired.future();
   }
@@ -97,14 +99,14 @@ final class Connection {
     return closed.future();
   }
 
-  /** Why the connection has closed, as far as it is known. */
+  /** Returns why the connection closed, as far as is known. */
   Throwable closeCause() {
     return lastError == null ? new IOException("the connection was closed") : lastError;
   }
 
   /**
-   * Asks for the {@link #clusterId}. A rejected watch reveals it without credentials or a leader,
-   * so a different cluster receives neither a write nor the password.
+   * Fetches the {@link #clusterId}. A rejected watch reveals it without needing credentials or a
+   * leader, so a different cluster never receives a write or the password.
    */
   Future<Void> identify() {
     Promise<Void> identified = Promise.promise();
@@ -129,16 +131,16 @@ final class Connection {
     return identified.future().andThen(done -> exchange.cancel());
   }
 
-  /** Returns 0 before {@link #identify} has succeeded, and behind etcd's gRPC proxy. */
+  /** Returns 0 until {@link #identify} has succeeded, and always behind etcd's gRPC proxy. */
   long clusterId() {
     return clusterId;
   }
 
   /**
-   * Begins an exchange. The observer may be called before this returns.
+   * Starts an exchange. The observer may be called before this method returns.
    *
-   * @param request the only one; null for a stream of requests
-   * @param token empty for none
+   * @param request the single request, or null for a stream of requests
+   * @param token the auth token, or empty for none
    */
   <Q extends MessageLite, R extends MessageLite> Exchange<Q, R> start(
       Rpc<Q, R> rpc, @Nullable Q request, String token, Exchange.Observer<R> observer) {
@@ -162,7 +164,7 @@ final class Connection {
     }
   }
 
-  /** Takes no more calls, and closes when those under way have ended. */
+  /** Stops accepting calls, and closes the connection once those in flight have ended. */
   void retire(Throwable cause) {
     if (retired.tryComplete(cause)) {
       abortEach(cause, Exchange.Leaves.WHEN_RETIRED);
@@ -172,7 +174,7 @@ final class Connection {
     }
   }
 
-  /** Closes the connection, and fails all its exchanges. */
+  /** Closes the connection and fails all of its exchanges. */
   void abort(Throwable cause) {
     if (closed.tryComplete()) {
       cancelTick.run();

@@ -9,18 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator wants of an instance: the value of its control key.
+ * An operator's override for an instance: the value of its key under {@code control/}.
  *
- * <p>The instance's client and the members both apply it, in {@link InstanceRecord#stored}.
+ * <p>Both the instance's client and the members apply it, through {@link InstanceRecord#stored}.
  *
- * @param weight replaces the registered weight; 0 for none
- * @param by who has drained the instance; may be empty
- * @param reason why; may be empty
- * @param time when, in RFC 3339; may be empty
+ * @param weight replaces the registered weight, or 0 to keep it
+ * @param by who drained the instance; may be empty
+ * @param reason why it was drained; may be empty
+ * @param time when it was drained, in RFC 3339 format; may be empty
  */
 public record ControlValue(boolean drain, int weight, String by, String reason, String time) {
 
-  /** Stands for an absent control key, and for a malformed one. */
+  /** Represents an absent or malformed override. */
   public static final ControlValue NONE = new ControlValue(false, 0, "", "", "");
 
   private static final String DRAIN = "drain";
@@ -28,9 +28,9 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
   private static final String ORPHANED_SINCE = "orphanedSince";
 
   /**
-   * Reads the value of a control key. One bad field voids the whole of it.
+   * Parses an override. A single bad field invalidates the whole value.
    *
-   * @throws IllegalArgumentException if it is malformed
+   * @throws IllegalArgumentException if the value is malformed
    */
   public static ControlValue parse(String value) {
     JsonObject json = object(value);
@@ -53,7 +53,7 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
   /** Like {@link #parse}, but returns {@link #NONE} for a malformed or empty value. */
   public static ControlValue parseOrNone(String value) {
     if (value.isEmpty()) {
-      return NONE; // most instances have no control key, and the parser's exception is costly
+      return NONE; // most instances have no override, and the parser's exception is expensive
     }
     try {
       return parse(value);
@@ -62,7 +62,7 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
     }
   }
 
-  /** Returns the weight that a text names, or 0 if it names none. */
+  /** Parses a weight, and returns 0 if the text is not a positive integer. */
   public static int parseWeight(String text) {
     try {
       return Math.max(0, Integer.parseInt(text));
@@ -72,8 +72,9 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
   }
 
   /**
-   * Adds a drain to the value of a control key; an empty text stands for no key. A weight, and the
-   * fields of other tools, stay. A malformed value, which has no effect, is replaced.
+   * Adds a drain to an override value, where an empty string means that the key is absent. Any
+   * weight and any fields written by other tools are kept. A malformed value has no effect, so it
+   * is replaced.
    */
   public static String drained(String value, String by, String reason, String time) {
     return keptFields(value)
@@ -84,7 +85,7 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
         .encode();
   }
 
-  /** Like {@link #drained}, for a weight; 0 removes it. */
+  /** Like {@link #drained}, but sets the weight. A weight of 0 removes it. */
   public static String weighted(String value, int weight) {
     JsonObject json = keptFields(value).put(WEIGHT, weight);
     if (weight == 0) {
@@ -103,14 +104,17 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
     }
   }
 
-  /** Returns the fields that an edit keeps. An edit starts the time of an orphan again. */
+  /**
+   * Returns the fields that an edit keeps. The orphan timestamp is dropped, so an edit restarts an
+   * orphan's expiry.
+   */
   private static JsonObject keptFields(String value) {
     JsonObject json = isWellFormed(value) ? object(value) : new JsonObject();
     json.remove(ORPHANED_SINCE);
     return json;
   }
 
-  /** Reverses {@link #drained}. A value that drains nothing is returned as it is. */
+  /** Reverses {@link #drained}. A value without a drain is returned unchanged. */
   public static String undrained(String value) {
     if (!parseOrNone(value).drain()) {
       return value;
@@ -120,17 +124,17 @@ public record ControlValue(boolean drain, int weight, String by, String reason, 
     return json.isEmpty() ? "" : json.encode();
   }
 
-  /** Marks a well-formed value with the time from which on its instance has been gone. */
+  /** Marks a well-formed value with the time since which its instance has been gone. */
   public static String orphaned(String value, Instant since) {
     return keptFields(value).put(ORPHANED_SINCE, since.toString()).encode();
   }
 
-  /** Reverses {@link #orphaned}. A value without the mark is returned as it is. */
+  /** Reverses {@link #orphaned}. A value without the mark is returned unchanged. */
   public static String adopted(String value) {
     return orphanedSince(value) == null ? value : keptFields(value).encode();
   }
 
-  /** Returns the time of {@link #orphaned}; null if the value has none, or is malformed. */
+  /** Returns the time set by {@link #orphaned}, or null if the value has none or is malformed. */
   public static @Nullable Instant orphanedSince(String value) {
     if (!value.contains(ORPHANED_SINCE) || !isWellFormed(value)) {
       return null;

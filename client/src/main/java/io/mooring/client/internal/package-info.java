@@ -1,8 +1,12 @@
 /**
- * The client's machinery, in terms of etcd's messages. Not an API: any release may change it.
+ * The client's implementation, which works with etcd's protobuf messages. Start with {@link
+ * io.mooring.client.internal.Transport}.
  *
- * <p>One event loop ({@link io.mooring.client.internal.Loop}) owns all state of a client. Code of
- * the application never runs there, but on {@link io.mooring.client.internal.CallbackPool}.
+ * <p>All of a client's state is confined to one event loop ({@link
+ * io.mooring.client.internal.Loop}). Application code never runs there; it runs on the {@link
+ * io.mooring.client.internal.CallbackPool}.
+ *
+ * <p>Internal: not a supported API, and may change in any release.
  */
 @NullMarked
 package io.mooring.client.internal;

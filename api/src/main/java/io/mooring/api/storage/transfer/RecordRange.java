@@ -14,32 +14,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive records of a stream, and the position up to which they have been read. The ranges of
- * a stream are independent, so different threads may read them at the same time.
+ * A run of consecutive records in a stream, together with the position up to which it has been
+ * read. A stream's ranges are independent, so different threads may read them concurrently.
  *
  * <pre>
  *   | state, rows | seeds a..f | seeds f..p | seeds p.. | changes 70..89 | changes 90..104 |
  * </pre>
  *
- * <p>A range keeps no cursor open between two reads. Small tables have no revisions, so the first
- * range must be read from the snapshot that was divided. All others may be read from any later
- * snapshot while a pin holds their {@link #oldestRevision}.
+ * <p>A range keeps no cursor open between reads. Tables are not versioned, so the first range must
+ * be read from the snapshot that was passed to {@link #all}. The other ranges may be read from any
+ * later snapshot, as long as their {@link #oldestRevision} is pinned.
  */
 public abstract sealed class RecordRange {
 
   private static final byte[] FIRST = {};
 
-  /** Limit of the ranges of changes; a longer history has longer ranges. */
+  /** The maximum number of change ranges. A longer history gets longer ranges instead. */
   private static final int MAX_CHANGE_RANGES = 1 << 15;
 
   private RecordRange() {}
 
   /**
-   * Divides the content of a snapshot, without reading the disk.
+   * Splits the contents of a snapshot into ranges, without reading from disk.
    *
-   * @param rangeBytes size at which a range should end, above 0. The division is an estimate, and
-   *     an engine without {@link Snapshot#splitKeys} has one range for all seeds
-   * @return the ranges in the order of the stream
+   * @param rangeBytes the target size of a range; must be positive. The split is an estimate, and
+   *     an engine that does not implement {@link Snapshot#splitKeys} gets a single range for all
+   *     seeds
+   * @return the ranges in stream order
    */
   public static List<RecordRange> all(Snapshot snapshot, long rangeBytes) {
     EngineState state = snapshot.state();
@@ -66,16 +67,17 @@ public abstract sealed class RecordRange {
   }
 
   /**
-   * Reads the next records until the buffer is full. The cost is limited: a call ends early, even
-   * without a record, where many keys in a row are newer than the compact revision.
+   * Reads the next records until the buffer is full. The work per call is bounded: a call returns
+   * early, possibly without adding a record, after skipping many keys that are newer than the
+   * compact revision.
    *
-   * @return whether the range has been read to its end; it must not be read again then
+   * @return whether the range is exhausted, in which case it must not be read again
    */
   public abstract boolean read(Snapshot snapshot, RecordBuffer into);
 
   /**
-   * Returns the revision from which this range and all later ones need the history; 0 for the
-   * compact revision of the snapshot that was divided. Any thread.
+   * Returns the oldest revision that this range and all later ones need, or 0 for the compact
+   * revision of the snapshot that was split. May be called on any thread.
    */
   public long oldestRevision() {
     return 0;
@@ -95,7 +97,7 @@ public abstract sealed class RecordRange {
     return true;
   }
 
-  /** The state, and the rows of all small tables. */
+  /** The engine state and the rows of all tables. */
   private static final class Tables extends RecordRange {
 
     private static final Table[] TABLES = Table.values();
@@ -151,10 +153,14 @@ public abstract sealed class RecordRange {
     }
   }
 
-  /** The versions of a key range that are older than the compact revision and readable at it. */
+  /**
+   * The versions in a key range that are older than the compact revision but still readable at it.
+   */
   private static final class Seeds extends RecordRange {
 
-    /** Keys that one read may pass in search of seeds; this takes some milliseconds. */
+    /**
+     * The maximum number of non-seed keys that one read may skip, which takes a few milliseconds.
+     */
     private static final int MAX_SKIPPED_KEYS = 4_096;
 
     private byte[] from;
@@ -189,7 +195,7 @@ public abstract sealed class RecordRange {
     }
   }
 
-  /** The changes of some revisions. */
+  /** The changes in a range of revisions. */
   private static final class Changes extends RecordRange {
 
     private volatile Revision from;

@@ -7,12 +7,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
- * Layout of a transfer stream. Integers are big-endian.
+ * The layout of a transfer stream. Integers are big-endian.
  *
  * <pre>
  *   stream   header chunk chunk ... chunk
  *   header   | magic 8 | format version 4 | crc32c of those 12 bytes 4 |
- *            magic: "MOORXFER" digested, "MOORFILE" not
+ *            magic: "MOORXFER" with a digest, "MOORFILE" without
  *   chunk    | length of the records 4 | sequence from 1 4 | records | crc32c of all before 4 |
  *
  *   records, in this order:
@@ -25,17 +25,17 @@ import java.util.zip.CRC32C;
  *   END        | 6 | records before this one 8 | SHA-256 of their bytes 32 if digested |
  * </pre>
  *
- * <p>Rows ascend by table id and key. Seeds are the versions below the compact revision that are
- * still readable at it; they ascend by key. Puts and tombstones are all changes from the compact
- * revision on; they ascend by revision. Equal content therefore produces equal records, with any
- * engine and any chunk size, and the digest in END identifies the content.
+ * <p>Rows are sorted by table ID and key. Seeds are the versions below the compact revision that
+ * are still readable at it, sorted by key. Puts and tombstones are all the changes from the compact
+ * revision onward, sorted by revision. Equal content therefore produces identical records
+ * regardless of engine and chunk size, and the digest in END identifies the content.
  *
- * <p>The files of the memory engine have no digest: chunks are numbered and have checksums, records
- * are counted, and these files are never compared by content.
+ * <p>The {@code memory} engine's checkpoints have no digest. Sequence numbers, chunk checksums and
+ * the record count protect them, and they are never compared by content.
  */
 final class TransferFormat {
 
-  /** The version that is written. This version and older ones are read. */
+  /** The format version that this release writes. It can also read older versions. */
   static final int VERSION = 1;
 
   static final long DIGESTED_MAGIC = 0x4d4f4f5258464552L; // "MOORXFER"

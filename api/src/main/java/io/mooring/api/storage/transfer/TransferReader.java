@@ -12,17 +12,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the chunks of a stream in order. It refuses the stream at the first deviation from {@link
- * TransferFormat}, with an exception that names it. The owner then deletes the engine into which
- * the stream was being loaded.
+ * Reads and validates the chunks of a stream in order. At the first deviation from {@link
+ * TransferFormat}, it rejects the stream with an exception that describes the problem. The caller
+ * must then delete the engine into which the stream was being loaded.
  *
- * <p>One thread; when the reader loads an engine, it is the apply thread of that engine.
+ * <p>Not thread-safe. A reader that loads an engine runs on that engine's apply thread.
  */
 public final class TransferReader implements AutoCloseable {
 
   private final TransferSink sink;
 
-  /** Null unless the stream ends with a digest, or the caller wants one. */
+  /** Null unless the stream ends with a digest or the caller asked for one. */
   private @Nullable MessageDigest digest;
 
   private boolean endsWithDigest;
@@ -43,17 +43,20 @@ public final class TransferReader implements AutoCloseable {
     this.sink = sink;
   }
 
-  /** A reader that loads the stream into an empty engine. */
+  /** Returns a reader that loads the stream into an empty engine. */
   public static TransferReader into(MvccEngine engine) {
     return new TransferReader(new EngineLoader(engine));
   }
 
-  /** A reader that only checks the stream. */
+  /** Returns a reader that only validates the stream. */
   public static TransferReader verifying() {
     return new TransferReader(TransferSink.NOTHING);
   }
 
-  /** A reader that checks the stream, and computes the digest that a file does not have. */
+  /**
+   * Returns a reader that validates the stream and computes its digest, even for a checkpoint file,
+   * which does not contain one.
+   */
   public static TransferReader digesting() {
     TransferReader reader = verifying();
     reader.digest = TransferFormat.newDigest();
@@ -61,13 +64,14 @@ public final class TransferReader implements AutoCloseable {
   }
 
   /**
-   * The length of the next chunk, for a caller that cuts chunks out of a file or a connection. The
-   * value is not verified yet: check it against a limit before allocating memory.
+   * Returns the length of the next chunk, for callers that split a file or a connection's bytes
+   * into chunks. The value has not been verified yet, so check it against a limit before allocating
+   * memory.
    *
    * @param first whether this is the first chunk of the stream
    * @param front the first 4 bytes of the chunk
-   * @return the length of the whole chunk, including these bytes; above {@link Integer#MAX_VALUE}
-   *     when damaged
+   * @return the length of the whole chunk, including those bytes; may exceed {@link
+   *     Integer#MAX_VALUE} if the stream is corrupt
    */
   public static long chunkBytes(boolean first, int front) {
     return first
@@ -75,7 +79,7 @@ public final class TransferReader implements AutoCloseable {
         : Integer.toUnsignedLong(front) + TransferFormat.CHUNK_OVERHEAD_BYTES;
   }
 
-  /** Reads the next chunk. The array is not kept. */
+  /** Reads the next chunk. The array is not retained. */
   public void accept(byte[] chunk) {
     if (over) {
       throw refuse(TransferFormat.damaged("unexpected trailing bytes"));
@@ -94,15 +98,15 @@ public final class TransferReader implements AutoCloseable {
     }
   }
 
-  /** Whether the last chunk was read and the whole stream is valid. */
+  /** Returns whether the last chunk has been read and the whole stream is valid. */
   public boolean complete() {
     return complete;
   }
 
   /**
-   * Ends the stream.
+   * Checks that the stream is complete, and throws if it was truncated.
    *
-   * @return the state that the stream carried
+   * @return the engine state recorded in the stream
    */
   public EngineState finish() {
     EngineState carried = state;
@@ -115,8 +119,9 @@ public final class TransferReader implements AutoCloseable {
   }
 
   /**
-   * SHA-256 of the content; equal content has equal digests. Available when {@link #complete()} is
-   * true; for a file of the memory engine, only from {@link #digesting}.
+   * Returns the SHA-256 of the content, which is the same for equal content. Available once {@link
+   * #complete()} is true. For a {@code memory} engine checkpoint, it is available only from a
+   * {@link #digesting} reader.
    */
   public byte[] contentDigest() {
     byte[] known = contentDigest;
@@ -126,12 +131,12 @@ public final class TransferReader implements AutoCloseable {
     return known.clone();
   }
 
-  /** Returns the number of records so far. */
+  /** Returns the number of records read so far. */
   public long recordCount() {
     return records;
   }
 
-  /** Gives up a stream that is not complete. */
+  /** Abandons the stream if it is incomplete. */
   @Override
   public void close() {
     if (!over) {
@@ -346,7 +351,7 @@ public final class TransferReader implements AutoCloseable {
   }
 
   /**
-   * Reads bytes from the chunk. The length is checked against the chunk before memory is allocated.
+   * Reads bytes from the chunk, checking the length against what remains before allocating memory.
    */
   private static byte[] bytes(ByteBuffer in, int length) {
     if (length < 0 || length > in.remaining()) {

@@ -5,12 +5,12 @@ import io.mooring.api.storage.Revision;
 import io.mooring.api.storage.Table;
 
 /**
- * Receives the records of a stream that is valid so far, and owns the arrays that it receives. The
- * records take effect only with {@link #end}.
+ * Receives the records of a stream that is valid so far, and takes ownership of their arrays. The
+ * records do not take effect until {@link #end}.
  */
 interface TransferSink {
 
-  /** The state that the stream announces; its byte count is unknown. */
+  /** Receives the state that the stream declares. Its byte count is unknown. */
   void begin(EngineState state);
 
   void row(Table table, byte[] key, byte[] value);
@@ -21,13 +21,13 @@ interface TransferSink {
 
   void tombstone(Revision at, byte[] key);
 
-  /** The stream is complete and valid. */
+  /** Called when the stream is complete and valid. */
   void end(EngineState state);
 
-  /** The stream is damaged or was given up. */
+  /** Called when the stream is corrupt or has been abandoned. */
   void abandon();
 
-  /** Ignores all records: for a stream that is only checked. */
+  /** Discards all records, for a stream that is only being validated. */
   TransferSink NOTHING =
       new TransferSink() {
         @Override

@@ -7,30 +7,39 @@ import io.mooring.api.storage.Snapshot;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A whole store that can be read in the transfer format: an open engine, or a file. Blocks. */
+/**
+ * An entire store that can be read in the transfer format: either an open engine or a file. Its
+ * methods block.
+ */
 public interface TransferSource extends AutoCloseable {
 
-  /** Takes the chunks of a stream. */
+  /** Receives the chunks of a stream. */
   interface Receiver {
     void accept(byte[] chunk) throws IOException;
   }
 
-  /** The provider of an engine that keeps its store on the heap, and saves it as a stream. */
+  /**
+   * Implemented by the provider of an engine that keeps its store on the heap and persists it as a
+   * transfer stream.
+   */
   interface Provider {
-    /** Returns the verified file of a store that exceeds its limit of heap; null for any other. */
+    /**
+     * Returns the verified file of a store that exceeds the heap limit, or null for any other
+     * store.
+     */
     @Nullable TransferSource oversizedStore(EngineConfig config);
   }
 
-  /** Returns the state of the store. Its count of bytes may be an estimate. */
+  /** Returns the store's state. Its byte count may be an estimate. */
   EngineState state();
 
-  /** Passes on all chunks, and returns the digest of the content. */
+  /** Passes every chunk to {@code receiver} and returns the content digest. */
   byte[] read(Receiver receiver) throws IOException;
 
   @Override
   default void close() {}
 
-  /** Returns the source of an engine, which it closes with itself. */
+  /** Returns a source that reads from an engine. Closing the source closes the engine. */
   static TransferSource of(MvccEngine engine, int chunkBytes) {
     return new TransferSource() {
       @Override

@@ -6,11 +6,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the content of one engine snapshot as a stream, on the thread of that snapshot. The caller
- * pulls one chunk after the other. {@link TransferFormat} describes the layout.
+ * Encodes one engine snapshot as a stream, on the thread that uses that snapshot. The caller pulls
+ * the chunks one at a time. {@link TransferFormat} describes the layout.
  *
- * <p>A transfer that takes too long for one snapshot, or needs more than one thread, uses {@link
- * RecordRange} and {@link ChunkEncoder} directly.
+ * <p>A transfer that takes too long for a single snapshot, or needs more than one thread, uses
+ * {@link RecordRange} and {@link ChunkEncoder} directly.
  */
 public final class TransferWriter {
 
@@ -22,9 +22,10 @@ public final class TransferWriter {
   private boolean ended;
 
   /**
-   * Creates a writer of a stream with a digest at its end.
+   * Creates a writer for a stream that ends with a digest.
    *
-   * @param maxChunkBytes limit of the chunk size; a single longer record still makes a chunk
+   * @param maxChunkBytes the chunk size limit; a single record that exceeds it gets a chunk of its
+   *     own
    */
   public TransferWriter(Snapshot snapshot, int maxChunkBytes) {
     this(snapshot, maxChunkBytes, new ChunkEncoder());
@@ -38,14 +39,13 @@ public final class TransferWriter {
   }
 
   /**
-   * Creates a writer for a file of this member: without a digest, which would cost more than
-   * everything else.
+   * Creates a writer for one of this member's local files. It omits the digest, which would cost
+   * more than all the other work.
    */
   public static TransferWriter ofFile(Snapshot snapshot, int maxChunkBytes) {
     return new TransferWriter(snapshot, maxChunkBytes, new ChunkEncoder(false));
   }
 
-  /** Returns the state that the stream carries. */
   public EngineState state() {
     return snapshot.state();
   }
@@ -69,7 +69,10 @@ public final class TransferWriter {
     return null;
   }
 
-  /** Returns the SHA-256 of the content, after the last chunk of a stream with a digest. */
+  /**
+   * Returns the SHA-256 of the content. Available only after the last chunk, and only for a stream
+   * with a digest.
+   */
   public byte[] contentDigest() {
     return encoder.contentDigest();
   }

@@ -26,8 +26,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one service for one channel. The state belongs to the channel's synchronization context;
- * host names are looked up on its offload executor, one list at a time.
+ * Tracks one service for one channel. Its state is confined to the channel's synchronization
+ * context. Host names are resolved on the channel's offload executor, one instance list at a time.
  */
 final class MooringNameResolver extends NameResolver {
   private final Registry registry;
@@ -59,14 +59,14 @@ final class MooringNameResolver extends NameResolver {
     refresh();
   }
 
-  /** The channel asks when a connection fails, and after an error, with a backoff. */
+  /** The channel calls this when a connection fails, and with backoff after a resolution error. */
   @Override
   public void refresh() {
     if (listener == null) {
       return;
     }
     if (instances != null) {
-      // The list is current, but a host name in it may have another address.
+      // The list is current, but one of its host names may now resolve to a different address.
       resolve();
       return;
     }
@@ -137,7 +137,10 @@ final class MooringNameResolver extends NameResolver {
         });
   }
 
-  /** Blocks. An instance whose host is unknown is left out, so that it cannot hide the others. */
+  /**
+   * Resolves the instances' host names. Blocks. An instance whose host is unknown is skipped, so
+   * that the others remain usable.
+   */
   private StatusOr<List<EquivalentAddressGroup>> lookUp(List<ServiceInstance> list) {
     List<EquivalentAddressGroup> groups = new ArrayList<>();
     UnknownHostException unknown = null;

@@ -10,7 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets grpc-java channels find the instances of a service by the target {@code mooring:///service}.
+ * Lets grpc-java channels discover the instances of a service through the target {@code
+ * mooring:///service}.
  *
  * <pre>{@code
  * NameResolverRegistry.getDefaultRegistry()
@@ -20,12 +21,16 @@ import org.jspecify.annotations.Nullable;
  *     .build();
  * }</pre>
  *
- * <p>Of each instance the endpoint with the scheme {@code grpc} or {@code grpcs} is used, and the
- * main one if it has neither. The channel's authority, which TLS verifies, is the service's name.
- * Changes are pushed to the channel, which keeps the last list while Mooring is away. Thread-safe.
+ * <p>For each instance, the resolver uses the {@code grpc} or {@code grpcs} endpoint, or the main
+ * endpoint if there is neither. The channel's authority, which TLS verifies, is the service name.
+ * Changes are pushed to the channel, which keeps the last list while Mooring is unavailable.
+ * Thread-safe.
  */
 public final class MooringNameResolverProvider extends NameResolverProvider {
-  /** The instance behind each address group, for load balancers that read weights or zones. */
+  /**
+   * The attribute that contains each address group's instance, for load balancers that use weights
+   * or zones.
+   */
   public static final Attributes.Key<ServiceInstance> INSTANCE =
       Attributes.Key.create("io.mooring.instance");
 
@@ -37,7 +42,7 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
     this.registry = Objects.requireNonNull(registry, "registry");
   }
 
-  /** A provider over the services in {@code registry}. */
+  /** Returns a provider that resolves the services in {@code registry}. */
   public static MooringNameResolverProvider create(Registry registry) {
     return new MooringNameResolverProvider(registry);
   }
@@ -45,7 +50,7 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
   /**
    * Called by gRPC for each channel.
    *
-   * @return null if the target has another scheme
+   * @return the resolver, or null if the target has a different scheme
    * @throws IllegalArgumentException if the target is not of the form {@code mooring:///service}
    */
   @Override
@@ -75,7 +80,9 @@ public final class MooringNameResolverProvider extends NameResolverProvider {
     return true;
   }
 
-  /** Below the 5 of DNS, which so remains the resolver of targets without a scheme. */
+  /**
+   * Lower than the DNS resolver's 5, so that DNS remains the default for targets without a scheme.
+   */
   @Override
   protected int priority() {
     return 4;

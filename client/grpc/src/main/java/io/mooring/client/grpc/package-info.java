@@ -1,4 +1,7 @@
-/** A grpc-java name resolver for targets of the form {@code mooring:///service}. */
+/**
+ * A grpc-java name resolver for targets of the form {@code mooring:///service}. Start with {@link
+ * io.mooring.client.grpc.MooringNameResolverProvider}.
+ */
 @NullMarked
 package io.mooring.client.grpc;
 
