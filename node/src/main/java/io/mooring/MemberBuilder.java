@@ -19,13 +19,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the settings of a {@link MooringMember}. {@link #flag} takes every flag of the server by
- * its name; the other methods stand for the common ones, and name them. Of two values for a flag
- * the last counts; those of {@code engine-option} add up. Values are checked together, by {@link
- * #build} or a start.
+ * Configures a {@link MooringMember}. {@link #flag} sets any server flag by name. The other methods
+ * are shortcuts for common flags, and their documentation says which. If a flag is set twice, the
+ * last value wins, except that {@code engine-option} values accumulate. Values are validated
+ * together, by {@link #build} or when the member is started.
  *
- * <p>The defaults are those of the server, except for the data directory, the URLs, the memory and
- * the threads. One thread at a time.
+ * <p>The defaults are the same as the server's, except for the data directory, URLs, memory and
+ * threads. Not thread-safe.
  */
 public final class MemberBuilder {
 
@@ -40,27 +40,27 @@ public final class MemberBuilder {
   MemberBuilder() {}
 
   /**
-   * Sets any setting of the server. Those of its log output have no effect.
+   * Sets any server flag. The logging flags have no effect.
    *
-   * @param name as on the command line, with or without the leading dashes, such as {@code
-   *     quota-backend-bytes}
-   * @param value as on the command line
+   * @param name the flag's name as on the command line, with or without the leading dashes, such as
+   *     {@code quota-backend-bytes}
+   * @param value the value as on the command line
    * @return this builder
-   * @throws IllegalArgumentException if there is no such flag; the message names the most similar
-   *     one
+   * @throws IllegalArgumentException if there is no such flag; the message suggests the closest
+   *     match
    */
   public MemberBuilder flag(String name, String value) {
     return set(Objects.requireNonNull(name, "name").replaceFirst("^--?", ""), value);
   }
 
   /**
-   * Another name for {@link #flag}.
+   * An alias for {@link #flag} that takes the name without leading dashes.
    *
-   * @param flag the name of a flag without dashes
-   * @param value as on the command line
+   * @param flag the flag's name, without leading dashes
+   * @param value the value as on the command line
    * @return this builder
-   * @throws IllegalArgumentException if there is no such flag; the message names the most similar
-   *     one
+   * @throws IllegalArgumentException if there is no such flag; the message suggests the closest
+   *     match
    */
   public MemberBuilder set(String flag, String value) {
     Objects.requireNonNull(value, checkName(flag));
@@ -69,11 +69,12 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets the settings of a command line of the server.
+   * Sets flags from a server command line.
    *
-   * @param arguments such as {@code "--name=a", "--max-txn-ops", "256"}
+   * @param arguments the command line, such as {@code "--name=a", "--max-txn-ops", "256"}
    * @return this builder
-   * @throws IllegalArgumentException for an unknown flag, or a word that belongs to none
+   * @throws IllegalArgumentException if a flag is unknown, or an argument does not belong to any
+   *     flag
    */
   public MemberBuilder flags(String... arguments) {
     CommandLineParser.Parsed parsed;
@@ -90,9 +91,9 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code config-file}. What is set on this builder wins over the file.
+   * Sets {@code config-file}. Values set on this builder take precedence over the file.
    *
-   * @param file a configuration file of the server
+   * @param file a server configuration file
    * @return this builder
    */
   public MemberBuilder configFile(Path file) {
@@ -102,7 +103,7 @@ public final class MemberBuilder {
   /**
    * Sets {@code name}.
    *
-   * @param name unique in the cluster; {@code default} by default
+   * @param name a name that is unique in the cluster; defaults to {@code default}
    * @return this builder
    */
   public MemberBuilder name(String name) {
@@ -110,10 +111,11 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code data-dir}. Without it the member has a temporary directory, which it does not sync,
-   * and deletes when it stops.
+   * Sets {@code data-dir}. If it is not set, the member uses a temporary directory, which is not
+   * synced and is deleted at shutdown.
    *
-   * @param directory created if it is absent; one member at a time can use it
+   * @param directory the data directory, which is created if it does not exist. Only one member can
+   *     use it at a time
    * @return this builder
    */
   public MemberBuilder dataDir(Path directory) {
@@ -121,11 +123,12 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code storage-engine}. By default a data directory keeps its engine, and a new one gets
-   * the first that is on the class path of {@code lmdb}, {@code memory} and any others. If the
-   * directory holds another engine than this one, the start converts its store.
+   * Sets {@code storage-engine}. By default, an existing data directory keeps its engine, and a new
+   * one uses the first engine on the class path, preferring {@code lmdb} and then {@code memory}.
+   * If the directory was written by a different engine than the one set here, its store is
+   * converted at startup.
    *
-   * @param name {@code memory}, {@code lmdb}, {@code rocksdb}, or that of another engine on the
+   * @param name {@code memory}, {@code lmdb}, {@code rocksdb}, or the name of another engine on the
    *     class path
    * @return this builder
    */
@@ -134,10 +137,10 @@ public final class MemberBuilder {
   }
 
   /**
-   * Adds to {@code engine-option}.
+   * Adds an {@code engine-option}.
    *
    * @param name an option of the member's engine, such as {@code cache-bytes}
-   * @param value as on the command line
+   * @param value the value as on the command line
    * @return this builder
    */
   public MemberBuilder engineOption(String name, String value) {
@@ -147,59 +150,61 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code listen-client-urls}, which the member also advertises unless {@code
-   * advertise-client-urls} is set. The default is a free port of 127.0.0.1.
+   * Sets {@code listen-client-urls}. The member also advertises these URLs unless {@code
+   * advertise-client-urls} is set. The default is a free port on 127.0.0.1.
    *
-   * @param urls one or more, such as {@code http://0.0.0.0:2379}; port 0 stands for a free port
+   * @param urls one or more URLs, such as {@code http://0.0.0.0:2379}; port 0 selects a free port
    * @return this builder
-   * @throws IllegalArgumentException if there is none
+   * @throws IllegalArgumentException if no URL is given
    */
   public MemberBuilder clientUrls(String... urls) {
     return setUrls("listen-client-urls", urls);
   }
 
   /**
-   * Sets {@code listen-peer-urls}, which the member also advertises unless it has an entry in its
+   * Sets {@code listen-peer-urls}. The member also advertises these URLs unless it has an entry in
    * {@link #initialCluster} or {@code initial-advertise-peer-urls} is set. The default is that
-   * entry, or else a free port of 127.0.0.1.
+   * entry, or else a free port on 127.0.0.1.
    *
-   * @param urls one or more, such as {@code http://0.0.0.0:2380}; for a member that starts alone,
-   *     port 0 stands for a free port
+   * @param urls one or more URLs, such as {@code http://0.0.0.0:2380}; for a member that starts
+   *     alone, port 0 selects a free port
    * @return this builder
-   * @throws IllegalArgumentException if there is none
+   * @throws IllegalArgumentException if no URL is given
    */
   public MemberBuilder peerUrls(String... urls) {
     return setUrls("listen-peer-urls", urls);
   }
 
   /**
-   * Makes the first start found a cluster with others: sets {@code initial-cluster}, and {@code
-   * initial-cluster-state} to {@code new}. Later starts take the members from the data directory.
+   * Makes the member bootstrap a new cluster with others on its first startup. Sets {@code
+   * initial-cluster}, and sets {@code initial-cluster-state} to {@code new}. After a restart, the
+   * membership comes from the data directory.
    *
-   * @param peerUrls the peer URL of each member by its name, this one included; equal for all of
-   *     them
+   * @param peerUrls the peer URL of each initial member by name, including this one; must be the
+   *     same on all of them
    * @return this builder
-   * @throws IllegalArgumentException if there is no member, or a name or URL has a comma
+   * @throws IllegalArgumentException if the map is empty, or a name or URL contains a comma
    */
   public MemberBuilder initialCluster(Map<String, String> peerUrls) {
     return setCluster(peerUrls, "new");
   }
 
   /**
-   * Makes the first start join a running cluster, to which this member has been added before: sets
-   * {@code initial-cluster}, and {@code initial-cluster-state} to {@code existing}.
+   * Makes the member join a running cluster on its first startup. It must already have been added
+   * to that cluster. Sets {@code initial-cluster}, and sets {@code initial-cluster-state} to {@code
+   * existing}.
    *
-   * @param peerUrls the peer URL of each member by its name, this one included
+   * @param peerUrls the peer URL of each member by name, including this one
    * @return this builder
-   * @throws IllegalArgumentException if there is no member, or a name or URL has a comma
+   * @throws IllegalArgumentException if the map is empty, or a name or URL contains a comma
    */
   public MemberBuilder joinCluster(Map<String, String> peerUrls) {
     return setCluster(peerUrls, "existing");
   }
 
   /**
-   * Sets {@code cert-file} and {@code key-file}, for the client URLs with {@code https}; the
-   * default URL becomes one. The files are reloaded when they change.
+   * Sets {@code cert-file} and {@code key-file}, which are used for {@code https} client URLs. The
+   * default client URL then uses {@code https}. The files are reloaded when they change.
    *
    * @param certificate a PEM file with the certificate and its chain
    * @param key a PEM file with its private key
@@ -211,12 +216,12 @@ public final class MemberBuilder {
 
   /**
    * Sets {@code peer-cert-file}, {@code peer-key-file}, {@code peer-trusted-ca-file} and {@code
-   * peer-client-cert-auth}: on peer URLs with {@code https}, the members prove to each other who
-   * they are.
+   * peer-client-cert-auth}, so that members authenticate each other with mutual TLS on {@code
+   * https} peer URLs.
    *
    * @param certificate a PEM file with the certificate and its chain
    * @param key a PEM file with its private key
-   * @param trustedCa a PEM file with the CAs of the other members
+   * @param trustedCa a PEM file with the other members' CAs
    * @return this builder
    */
   public MemberBuilder peerTls(Path certificate, Path key, Path trustedCa) {
@@ -229,7 +234,7 @@ public final class MemberBuilder {
   /**
    * Sets {@code heartbeat-interval}.
    *
-   * @param interval whole milliseconds, at most 10 s; 100 ms by default
+   * @param interval the interval in whole milliseconds, at most 10 s; defaults to 100 ms
    * @return this builder
    */
   public MemberBuilder heartbeatInterval(Duration interval) {
@@ -237,10 +242,11 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code election-timeout}. It should be well above the longest pause of the program's
-   * garbage collector.
+   * Sets {@code election-timeout}, which should be well above the application's longest garbage
+   * collection pause.
    *
-   * @param timeout whole milliseconds, from five heartbeat intervals to 50 s; 1 s by default
+   * @param timeout the timeout in whole milliseconds, from five heartbeat intervals to 50 s;
+   *     defaults to 1 s
    * @return this builder
    */
   public MemberBuilder electionTimeout(Duration timeout) {
@@ -248,11 +254,12 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets {@code auto-compaction-retention}, and {@code auto-compaction-mode} to {@code periodic}.
+   * Sets {@code auto-compaction-retention}, and sets {@code auto-compaction-mode} to {@code
+   * periodic}.
    *
-   * @param retention how long old revisions are kept; zero for ever
+   * @param retention how long old revisions are kept; zero keeps them forever
    * @return this builder
-   * @throws IllegalArgumentException if it is negative
+   * @throws IllegalArgumentException if the retention is negative
    */
   public MemberBuilder autoCompaction(Duration retention) {
     if (retention.isNegative()) {
@@ -264,11 +271,11 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets the memory that the member regards as its heap. All its limits follow from it as those of
-   * the server do from {@code -Xmx}: caches, queues, watchers, connections, and the quota of the
-   * engine {@code memory}. Nothing is allocated in advance.
+   * Sets the amount of memory that the member treats as its heap. All of its limits are derived
+   * from this, just as the server's are from {@code -Xmx}: caches, queues, watchers, connections,
+   * and the {@code memory} engine's quota. Nothing is allocated up front.
    *
-   * @param bytes from 32 MiB to the size of the heap; by default 256 MiB, or the heap if that is
+   * @param bytes from 32 MiB to the heap size; defaults to 256 MiB, or the heap size if that is
    *     smaller
    * @return this builder
    */
@@ -278,10 +285,10 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets the number of event loops that serve clients. The threads for large reads and for logins
-   * follow it, as those of the server follow the number of processors.
+   * Sets the number of event loops that serve clients. This also sizes the thread pools for large
+   * reads and authentication, which the server sizes by the number of processors.
    *
-   * @param count from 1 to 1024; 1 by default
+   * @param count from 1 to 1024; defaults to 1
    * @return this builder
    */
   public MemberBuilder eventLoops(int count) {
@@ -290,13 +297,14 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets what happens after a fault that a running member cannot survive, such as a failing disk,
-   * where the server would exit. The member logs the fault and closes itself; then the callback
-   * runs once, on a thread of its own. It may block, start the member again, or end the process. A
-   * fault during the start fails the start instead, and one during {@link MooringMember#close} is
-   * thrown there.
+   * Sets the callback for a fatal error in a running member, such as a disk failure, on which the
+   * server would exit. The member logs the error and closes itself, and then runs the callback once
+   * on a dedicated thread. The callback may block, start the member again, or exit the process. An
+   * error during startup fails the startup instead, and one during {@link MooringMember#close} is
+   * thrown from that method.
    *
-   * @param callback gets the reason; without one, {@link MooringMember#close} throws it
+   * @param callback receives the error. If no callback is set, {@link MooringMember#close} throws
+   *     the error
    * @return this builder
    */
   public MemberBuilder onFatal(Consumer<? super MemberException> callback) {
@@ -305,10 +313,10 @@ public final class MemberBuilder {
   }
 
   /**
-   * Sets what happens when the cluster has removed a running member. The member closes itself; then
-   * the callback runs once, on a thread of its own.
+   * Sets the callback for when a running member is removed from the cluster. The member closes
+   * itself, and then runs the callback once on a dedicated thread.
    *
-   * @param callback by default nothing happens
+   * @param callback the action to run; the default does nothing
    * @return this builder
    */
   public MemberBuilder onRemoved(Runnable callback) {
@@ -317,10 +325,11 @@ public final class MemberBuilder {
   }
 
   /**
-   * Checks the settings. Changes no file and opens no socket.
+   * Validates the settings, without modifying any file or opening any socket.
    *
-   * @return the settings as they are now; later changes of this builder do not affect them
-   * @throws IllegalArgumentException names the first setting that is invalid, and the rule
+   * @return the current settings, which later changes to this builder do not affect
+   * @throws IllegalArgumentException if a setting is invalid; the message names the first such
+   *     setting and the rule that it violates
    */
   public MemberConfig build() {
     return new MemberConfig(
@@ -328,21 +337,23 @@ public final class MemberBuilder {
   }
 
   /**
-   * Starts a member and waits until it serves, see {@link MooringMember#start}.
+   * Starts a member and waits until it is ready to serve; see {@link MooringMember#start}.
    *
    * @return the running member, which the caller must close
-   * @throws IllegalArgumentException names the first setting that is invalid, and the rule
-   * @throws MemberException if it cannot start
+   * @throws IllegalArgumentException if a setting is invalid; the message names the first such
+   *     setting and the rule that it violates
+   * @throws MemberException if the member cannot start
    */
   public MooringMember start() {
     return MooringMember.start(build());
   }
 
   /**
-   * Starts a member without waiting for it, see {@link MooringMember#startAsync}.
+   * Starts a member without waiting for it; see {@link MooringMember#startAsync}.
    *
-   * @return completes when the member serves
-   * @throws IllegalArgumentException names the first setting that is invalid, and the rule
+   * @return a future that completes when the member is ready to serve
+   * @throws IllegalArgumentException if a setting is invalid; the message names the first such
+   *     setting and the rule that it violates
    */
   public CompletableFuture<MooringMember> startAsync() {
     return MooringMember.startAsync(build());

@@ -5,8 +5,9 @@ import io.mooring.config.EmbeddedSettings;
 import io.mooring.member.EmbeddedMember;
 
 /**
- * The checked settings of a member, made by {@link MemberBuilder#build}. Any number of members may
- * start from it one after another, for example to restart one. Immutable; any thread.
+ * A member's validated settings, created by {@link MemberBuilder#build}. The same config can start
+ * any number of members one after another, for example to restart a member. Immutable and
+ * thread-safe.
  */
 public final class MemberConfig {
 
@@ -14,7 +15,7 @@ public final class MemberConfig {
   private final EmbeddedSettings settings;
   private final Resources resources;
 
-  /** Takes a builder that nobody else has. */
+  /** Takes ownership of the builder, which must not be shared. */
   MemberConfig(MemberBuilder given, EmbeddedSettings settings, Resources resources) {
     this.given = given;
     this.settings = settings;
@@ -22,11 +23,11 @@ public final class MemberConfig {
   }
 
   /**
-   * Returns the value of a setting as it was given, or else its default. A port 0 is still 0 here;
-   * see {@link MooringMember#setting}.
+   * Returns a setting's configured value, or its default if it was not set. Port 0 is not yet
+   * resolved here; see {@link MooringMember#setting}.
    *
-   * @param flag the name of one of the server's flags, without dashes, such as {@code max-txn-ops}
-   * @return the value as text; empty for a flag that is not set and has no default
+   * @param flag the name of a server flag without leading dashes, such as {@code max-txn-ops}
+   * @return the value as text, or an empty string if the flag is not set and has no default
    * @throws IllegalArgumentException if there is no such flag
    */
   public String setting(String flag) {
@@ -36,25 +37,25 @@ public final class MemberConfig {
   /**
    * Returns the {@linkplain MemberBuilder#memoryBudget memory budget}.
    *
-   * @return bytes
+   * @return the budget in bytes
    */
   public long memoryBudget() {
     return resources.heapBytes();
   }
 
   /**
-   * Returns the number of {@linkplain MemberBuilder#eventLoops event loops for clients}.
+   * Returns the number of {@linkplain MemberBuilder#eventLoops client event loops}.
    *
-   * @return 1 or more
+   * @return at least 1
    */
   public int eventLoops() {
     return resources.processors();
   }
 
   /**
-   * Returns a builder for a variation of these settings.
+   * Returns a builder for a modified copy of these settings.
    *
-   * @return a new builder with all that was given to the one that made this config
+   * @return a new builder with everything that was set on the builder that created this config
    */
   public MemberBuilder toBuilder() {
     return given.copy();
@@ -68,7 +69,7 @@ public final class MemberConfig {
     return new EmbeddedMember(settings, resources, given.listener());
   }
 
-  /** Names the member, and none of its settings: some are secrets. */
+  /** Returns a description with only the member's name, because some settings are secrets. */
   @Override
   public String toString() {
     return "MemberConfig[" + settings.config().name() + "]";

@@ -4,8 +4,9 @@ import io.mooring.member.EmbeddedMember;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member could not start, has met a fatal fault, or could not close everything. The message is
- * one line that names the reason, such as the setting, the file or the address.
+ * Indicates that a member could not start, hit a fatal error, or could not close all of its
+ * resources. The message is a single line that identifies the cause, such as the setting, file or
+ * address.
  */
 public final class MemberException extends RuntimeException {
 

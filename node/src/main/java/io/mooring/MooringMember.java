@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A member of a Mooring cluster that runs inside this program. It is the same member as that of the
- * server, and any etcd client connects to it.
+ * A Mooring cluster member that runs inside this application. It is the same member that the
+ * standalone server runs, and any etcd client can connect to it.
  *
  * <pre>{@code
  * try (MooringMember member = MooringMember.builder().dataDir(Path.of("data")).start()) {
@@ -20,12 +20,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * }
  * }</pre>
  *
- * <p>A member is a guest. It reads no environment variable, sets no system or security property,
- * adds no shutdown hook, never ends the process, and logs through SLF4J alone. It has its own
- * threads and its own Vert.x, which keep the JVM alive until it is closed. A JVM may run any number
- * of members.
+ * <p>A member does not interfere with its host application. It reads no environment variables, sets
+ * no system or security properties, adds no shutdown hook, never exits the process, and logs only
+ * through SLF4J. It has its own threads and its own Vert.x instance, which keep the JVM alive until
+ * the member is closed. A JVM may run any number of members.
  *
- * <p>All methods may be called on any thread; {@link #start} and {@link #close} block.
+ * <p>All methods may be called on any thread. {@link #start} and {@link #close} block.
  */
 public final class MooringMember implements AutoCloseable {
 
@@ -39,8 +39,8 @@ public final class MooringMember implements AutoCloseable {
   }
 
   /**
-   * Returns a builder. Unless it is told otherwise, its member forms a cluster alone, listens on
-   * free ports of 127.0.0.1, and keeps its data in a temporary directory.
+   * Returns a builder. By default, the member forms a single-member cluster, listens on free ports
+   * on 127.0.0.1, and keeps its data in a temporary directory.
    *
    * @return a new builder
    */
@@ -49,13 +49,14 @@ public final class MooringMember implements AutoCloseable {
   }
 
   /**
-   * Starts a member and waits until it serves. That needs a quorum, for which it waits without a
-   * limit; use {@link #startAsync} for a timeout, or to start several members from one thread.
+   * Starts a member and waits until it is ready to serve. That requires a quorum, for which this
+   * method waits indefinitely. Use {@link #startAsync} to set a timeout or to start several members
+   * from one thread.
    *
    * @param config the settings
    * @return the running member, which the caller must close
-   * @throws MemberException if it cannot start, or this thread is interrupted, whose flag then
-   *     stays set; nothing is left open
+   * @throws MemberException if the member cannot start, or if this thread is interrupted, in which
+   *     case its interrupt flag stays set. Nothing is left open in either case
    */
   public static MooringMember start(MemberConfig config) {
     MooringMember starting = new MooringMember(config);
@@ -80,10 +81,11 @@ public final class MooringMember implements AutoCloseable {
    * Starts a member without waiting for it.
    *
    * @param config the settings
-   * @return completes when the member serves, on a thread on which dependent actions may block.
-   *     Fails with a {@link MemberException} if it cannot start; nothing is left open then. To
-   *     cancel this future, or to let it {@linkplain CompletableFuture#orTimeout time out}, ends
-   *     the start and closes the member in the background.
+   * @return a future that completes when the member is ready to serve, on a thread where dependent
+   *     actions may block. If the member cannot start, the future fails with a {@link
+   *     MemberException} and nothing is left open. Canceling the future, or letting it {@linkplain
+   *     CompletableFuture#orTimeout time out}, aborts the startup and closes the member in the
+   *     background.
    */
   public static CompletableFuture<MooringMember> startAsync(MemberConfig config) {
     MooringMember starting = new MooringMember(config);
@@ -116,10 +118,9 @@ public final class MooringMember implements AutoCloseable {
   }
 
   /**
-   * Returns the URLs that this member advertises to clients. Unless others were set, they are those
-   * on which it listens.
+   * Returns the URLs that this member advertises to clients, which default to its listen URLs.
    *
-   * @return one or more URLs with real ports; immutable
+   * @return an immutable list of one or more URLs with their actual ports
    */
   public List<URI> clientUrls() {
     return member.config().urls().advertiseClient();
@@ -128,47 +129,46 @@ public final class MooringMember implements AutoCloseable {
   /**
    * Returns the URLs that this member advertises to the other members.
    *
-   * @return one or more URLs with real ports; immutable
+   * @return an immutable list of one or more URLs with their actual ports
    */
   public List<URI> peerUrls() {
     return member.config().urls().advertisePeer();
   }
 
   /**
-   * Returns the name of this member.
+   * Returns this member's name.
    *
-   * @return the name, as the list of members shows it
+   * @return the name as it appears in the member list
    */
   public String name() {
     return member.config().name();
   }
 
   /**
-   * Returns the id of this member.
+   * Returns this member's ID.
    *
-   * @return an unsigned number, as in the headers of responses
+   * @return an unsigned number, as in response headers
    */
   public long memberId() {
     return member.info().memberId();
   }
 
   /**
-   * Returns the id of this member's cluster.
+   * Returns the ID of this member's cluster.
    *
-   * @return an unsigned number, as in the headers of responses
+   * @return an unsigned number, as in response headers
    */
   public long clusterId() {
     return member.info().clusterId();
   }
 
   /**
-   * Returns the value with which a setting is in force. In contrast to {@link
-   * MemberConfig#setting}, URLs have their real ports, and {@code data-dir} names a temporary
-   * directory, too.
+   * Returns a setting's effective value. Unlike with {@link MemberConfig#setting}, URLs have their
+   * actual ports, and {@code data-dir} is reported even if it is a temporary directory.
    *
-   * @param flag the name of one of the server's flags, without dashes, such as {@code
+   * @param flag the name of a server flag without leading dashes, such as {@code
    *     listen-metrics-urls}
-   * @return the value as text; empty for a flag that is not set and has no default
+   * @return the value as text, or an empty string if the flag is not set and has no default
    * @throws IllegalArgumentException if there is no such flag
    */
   public String setting(String flag) {
@@ -176,44 +176,44 @@ public final class MooringMember implements AutoCloseable {
   }
 
   /**
-   * Returns the settings from which this member was started.
+   * Returns the settings with which this member was started.
    *
-   * @return settings that start it again once it is closed
+   * @return settings that can restart the member once it is closed
    */
   public MemberConfig config() {
     return config;
   }
 
   /**
-   * Returns whether this member runs. That does not say that its cluster has a quorum.
+   * Returns whether this member is running, which does not imply that its cluster has a quorum.
    *
-   * @return false once it is being closed, has met a fatal fault, or was removed from its cluster
+   * @return false once the member is closing, has hit a fatal error, or has been removed from its
+   *     cluster
    */
   public boolean isRunning() {
     return member.isRunning();
   }
 
   /**
-   * Returns whether this member believes that it leads its cluster. This is for display: a leader
-   * that was cut off takes a moment to notice. Work that only one process may do needs an election
-   * or a lock.
+   * Returns whether this member believes that it is the leader. Use this only for display, because
+   * a partitioned leader takes a moment to notice. Work that only one process may do needs an
+   * election or a lock.
    *
-   * @return false if it does not run
+   * @return false if the member is not running
    */
   public boolean isLeader() {
     return member.isLeader();
   }
 
   /**
-   * Stops this member, and waits until its threads have ended and its files and ports are closed.
-   * Calls in progress have 7 s to end, and a leader transfers leadership to another member. A
-   * temporary data directory is deleted. The member stays a part of its cluster.
+   * Stops this member, and waits until its threads have exited and its files and ports are closed.
+   * Calls in progress have 7 s to finish, and a leader transfers leadership to another member. A
+   * temporary data directory is deleted. The member is not removed from its cluster.
    *
-   * <p>An interrupt does not end the wait. Further calls only wait.
+   * <p>An interrupt does not end the wait. Subsequent calls only wait for the same shutdown.
    *
-   * @throws MemberException if something could not be closed, or the member has met a fatal fault
-   *     for which it had no {@linkplain MemberBuilder#onFatal callback}; all the rest is closed
-   *     nevertheless
+   * @throws MemberException if a resource could not be closed, or the member hit a fatal error and
+   *     had no {@linkplain MemberBuilder#onFatal callback} for it. Everything else is still closed
    */
   @Override
   public void close() {
@@ -233,7 +233,7 @@ public final class MooringMember implements AutoCloseable {
     }
   }
 
-  /** Names the member and its client URLs. */
+  /** Returns a description with the member's name and client URLs. */
   @Override
   public String toString() {
     return "MooringMember[" + name() + " at " + clientUrls() + "]";

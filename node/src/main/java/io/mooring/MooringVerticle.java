@@ -13,21 +13,22 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link MooringMember} for as long as it is deployed. The member keeps its own event loops.
+ * Runs a {@link MooringMember} for as long as the verticle is deployed. The member still uses its
+ * own event loops.
  *
  * <pre>{@code
  * JsonObject settings = JsonObject.of("data-dir", "data", "storage-engine", "rocksdb");
  * vertx.deployVerticle(new MooringVerticle(), new DeploymentOptions().setConfig(settings));
  * }</pre>
  *
- * <p>The keys of the configuration are the names of the server's {@linkplain MemberBuilder#set
- * flags}, without the leading dashes. A list may be an array, and pairs, such as those of {@code
- * engine-option} and {@code initial-cluster}, may be an object.
+ * <p>The configuration keys are the names of the server's {@linkplain MemberBuilder#set flags},
+ * without the leading dashes. A list may be given as a JSON array, and name-value pairs, such as
+ * those of {@code engine-option} and {@code initial-cluster}, as a JSON object.
  *
- * <p>The deployment succeeds when the member serves, which needs a quorum. It fails with an {@link
- * IllegalArgumentException} that names a bad setting, or with a {@link MemberException}.
- * Undeploying {@linkplain MooringMember#close closes} the member, and closing Vert.x also cancels a
- * start.
+ * <p>The deployment succeeds once the member is ready to serve, which requires a quorum. It fails
+ * with an {@link IllegalArgumentException} that names an invalid setting, or with a {@link
+ * MemberException}. Undeploying {@linkplain MooringMember#close closes} the member, and closing
+ * Vert.x also cancels a startup in progress.
  */
 public final class MooringVerticle extends VerticleBase {
 
@@ -40,20 +41,21 @@ public final class MooringVerticle extends VerticleBase {
   }
 
   /**
-   * Creates a verticle with settings that are no flags, such as the memory budget and {@link
-   * MemberBuilder#onFatal}.
+   * Creates a verticle from a builder, for settings that are not flags, such as the memory budget
+   * and {@link MemberBuilder#onFatal}.
    *
-   * @param base is copied; the configuration of the deployment wins over its flags
+   * @param base the base settings, which are copied. The deployment configuration takes precedence
+   *     over their flags
    */
   public MooringVerticle(MemberBuilder base) {
     this.base = base.copy();
   }
 
   /**
-   * Returns the member. Any thread.
+   * Returns the member. May be called on any thread.
    *
-   * @return the member that the deployment has started
-   * @throws IllegalStateException before the deployment has succeeded
+   * @return the member that the deployment started
+   * @throws IllegalStateException if the deployment has not succeeded yet
    */
   public MooringMember member() {
     MooringMember started = member;
@@ -65,7 +67,7 @@ public final class MooringVerticle extends VerticleBase {
 
   @Override
   public Future<?> start() {
-    // The check of the settings reads files.
+    // Validating the settings reads files.
     return vertx.executeBlocking(this::settings).compose(this::startMember);
   }
 
@@ -75,7 +77,10 @@ public final class MooringVerticle extends VerticleBase {
     return Future.fromCompletionStage(starting, context).map(started -> member = started);
   }
 
-  /** Vert.x does not call {@link #stop} if it undeploys a verticle that is still starting. */
+  /**
+   * Closes the member if the verticle is undeployed while still starting, because Vert.x does not
+   * call {@link #stop} in that case.
+   */
   private static void abandon(CompletableFuture<MooringMember> starting) {
     starting.cancel(false);
     if (!starting.isCompletedExceptionally() && starting.join().isRunning()) {

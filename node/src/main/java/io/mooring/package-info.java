@@ -1,8 +1,9 @@
 /**
- * A member of a Mooring cluster inside a Java program; begin at {@link io.mooring.MooringMember}.
+ * Embeds a Mooring cluster member in a Java application. Start with {@link
+ * io.mooring.MooringMember}.
  *
- * <p>This package is the only supported one of the artifact {@code mooring-node}. Its other
- * packages are internal, and change in any release. No method here accepts or returns null.
+ * <p>This is the only supported package in the {@code mooring-node} artifact. The others are
+ * internal and may change in any release. No method in this package accepts or returns null.
  */
 @NullMarked
 package io.mooring;

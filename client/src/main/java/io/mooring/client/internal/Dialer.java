@@ -25,12 +25,15 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens connections. It resolves names with the JDK, each time anew, and tries every address. On
- * the event loop.
+ * Opens connections. It resolves the host name with the JDK on every attempt, and tries each
+ * address in turn. Confined to the event loop.
  */
 final class Dialer {
 
-  /** The handshakes of a cold JVM are slow, and other members are tried meanwhile. */
+  /**
+   * The timeout for each connection step, in failover timeouts. It is long because handshakes are
+   * slow on a cold JVM, and other members are tried in the meantime.
+   */
   private static final int HANDSHAKE_FAILOVERS = 4;
 
   private static final int STREAM_WINDOW_BYTES = 1 << 20;
@@ -49,12 +52,17 @@ final class Dialer {
     this.tls = settings.tls == null ? null : new TlsEngines(loop.vertx, settings.tls);
   }
 
-  /** Connects. The future fails with the cause at the preferred address. */
+  /**
+   * Connects to an endpoint. If all addresses fail, the future fails with the preferred address's
+   * error.
+   */
   Future<Connection> dial(Endpoint endpoint) {
     return dial(endpoint, opened -> Future.succeededFuture());
   }
 
-  /** Connects to the first address whose connection passes a check, and closes those that fail. */
+  /**
+   * Connects to the first address whose connection passes {@code check}, closing those that do not.
+   */
   Future<Connection> dial(Endpoint endpoint, Function<Connection, Future<?>> check) {
     if (endpoint.secure() && tls == null) {
       return Future.failedFuture(new IOException("the client is not configured for TLS"));
@@ -70,7 +78,10 @@ final class Dialer {
     agents.values().forEach(HttpClientAgent::close);
   }
 
-  /** Does what blocks: on one thread for each endpoint, so that a silent lookup delays no other. */
+  /**
+   * Resolves the host and reloads the TLS files. Both block, so each endpoint gets its own thread,
+   * and a hung lookup does not delay the others.
+   */
   private Future<List<SocketAddress>> prepare(Endpoint endpoint) {
     boolean readsFiles = endpoint.secure() && tls != null && tls.hasFiles();
     if (!readsFiles && (endpoint.socketPath() != null || endpoint.literal() != null)) {
@@ -133,7 +144,7 @@ final class Dialer {
     if (closed) {
       return Future.failedFuture(new IOException("client closed"));
     }
-    // Certificates name a host without the dot of an absolute name.
+    // Certificates list host names without the trailing dot of a fully qualified name.
     String host = endpoint.host().replaceFirst("\\.$", "");
     Future<HttpClientConnection> connecting =
         agents
@@ -166,7 +177,7 @@ final class Dialer {
     return Future.succeededFuture(connection);
   }
 
-  /** Limits a step of connecting. */
+  /** Applies the timeout for one connection step. {@code otherwise} is the timeout message. */
   <T> Future<T> within(Future<T> step, String otherwise) {
     if (step.isComplete()) {
       return step;

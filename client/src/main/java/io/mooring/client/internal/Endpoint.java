@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member listens. Not parsed by {@link java.net.URI}, which finds no host in names such as
- * {@code kv_1}.
+ * A member's address. It is not parsed with {@link java.net.URI}, which finds no host in names such
+ * as {@code kv_1}.
  *
- * @param host a name, or an IP address without brackets; {@code localhost} for a Unix socket
- * @param socketPath null unless it is a Unix socket
+ * @param host a host name, an IP address without brackets, or {@code localhost} for a Unix socket
+ * @param socketPath the path of a Unix socket, or null for TCP
  */
 public record Endpoint(boolean secure, String host, int port, @Nullable String socketPath) {
 
@@ -26,8 +26,8 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
   /**
    * Parses an endpoint.
    *
-   * @param secure whether one without a scheme uses TLS
-   * @throws IllegalArgumentException if the text is none
+   * @param secure whether an endpoint without a scheme uses TLS
+   * @throws IllegalArgumentException if the text is not a valid endpoint
    */
   public static Endpoint parse(String text, boolean secure) {
     Matcher unix = UNIX.matcher(text);
@@ -50,13 +50,16 @@ public record Endpoint(boolean secure, String host, int port, @Nullable String s
             + "\": must be host:port, http://host:port, https://host:port or unix:///path");
   }
 
-  /** Returns the address if the host is one, and null for a name. */
+  /** Returns the host's address if it is an IP literal, or null if it is a name. */
   @Nullable InetAddress literal() {
-    // An address with a zone names an interface, which only the JDK looks up.
+    // An address with a zone ID refers to an interface, which only the JDK can look up.
     return host.contains("%") ? null : NetUtil.createInetAddressFromIpAddressString(host);
   }
 
-  /** Whether it means another place on each machine. */
+  /**
+   * Returns whether the host is localhost or a loopback address, and so differs from machine to
+   * machine.
+   */
   boolean isLocal() {
     InetAddress literal = literal();
     return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();

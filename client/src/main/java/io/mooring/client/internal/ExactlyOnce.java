@@ -21,9 +21,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes any write safe to repeat, with plain transactions. On the event loop.
+ * Makes any write safe to retry, using only plain transactions. Confined to the event loop.
  *
- * <p>Each write in flight owns a <em>slot</em>, a key on a lease of the client:
+ * <p>Each write in flight owns a <em>slot</em>, which is a marker key attached to one of the
+ * client's leases. The write is sent as:
  *
  * <pre>
  *   if   the slot's mod revision is the last one seen
@@ -31,10 +32,11 @@ import org.jspecify.annotations.Nullable;
  *   else a get of the slot
  * </pre>
  *
- * Of all copies of this request only one can succeed. When the else branch shows the write's
- * number, an earlier copy was applied, at the slot's mod revision. To give up, the slot alone is
- * advanced under the same comparison, after which no copy can succeed. When the lease ends, the
- * slot and its evidence are gone, but no copy can succeed either, since it puts on that lease.
+ * <p>At most one copy of this request can succeed. If the else branch returns the write's number,
+ * an earlier copy was applied at the slot's mod revision. To abandon a write, the client fences it
+ * by advancing only the slot under the same comparison, after which no copy can succeed. When the
+ * lease expires, the slot and its evidence are lost, but no copy can succeed then either, because
+ * its put refers to that lease.
  */
 public final class ExactlyOnce {
 
@@ -52,9 +54,9 @@ public final class ExactlyOnce {
   }
 
   /**
-   * Executes a write. Any thread.
+   * Executes a write. May be called on any thread.
    *
-   * @param mapper makes the result of the response and its revision
+   * @param mapper converts the response and its revision to the result
    */
   public <T> CompletableFuture<T> execute(
       RequestOp op, long timeoutNs, BiFunction<ResponseOp, Long, T> mapper) {
@@ -163,7 +165,10 @@ public final class ExactlyOnce {
               });
     }
 
-    /** Ends the wait for a slot at the deadline or on cancellation. Returns what undoes that. */
+    /**
+     * Stops waiting for a slot at the deadline or on cancellation. Returns an action that cancels
+     * the timer.
+     */
     private Runnable limitWait(long remainingNs) {
       var unused = caller.whenComplete((value, error) -> result.cancel(false));
       return transport.loop.schedule(
@@ -174,7 +179,8 @@ public final class ExactlyOnce {
       number = Long.toString(++writes);
       Call<?, ?, TxnResponse> call;
       if (op.hasRequestTxn()) {
-        // The slot records the branch, which history could not tell after a compaction.
+        // The slot records which branch ran, because the history cannot show that after a
+        // compaction.
         TxnRequest.Builder marked =
             op.getRequestTxn().toBuilder()
                 .addSuccess(mark(slot, number + THEN))
@@ -201,7 +207,7 @@ public final class ExactlyOnce {
     }
 
     private void onFailed(Slot slot, MooringException error) {
-      // The missing lease may be the write's or the slot's. Advancing the slot tells which.
+      // The missing lease may be the write's or the slot's. Advancing the slot reveals which.
       boolean leaseMissing = StatusException.is(error, EtcdError.LEASE_NOT_FOUND);
       if (!mayBeApplied && !leaseMissing) {
         slot.release(slot.modRevision);
@@ -212,7 +218,7 @@ public final class ExactlyOnce {
       if (deadlineNs - System.nanoTime() > 0) {
         fence.until(deadlineNs);
       } else {
-        fail(error); // the fence still keeps a late copy from being applied
+        fail(error); // still send the fence, which prevents a late copy from being applied
       }
       var unused =
           transport
@@ -235,7 +241,10 @@ public final class ExactlyOnce {
                   });
     }
 
-    /** The slot has changed: by a copy of the write or of its fence, or by a stranger. */
+    /**
+     * Handles a failed comparison. The slot was changed by a copy of the write, a copy of its
+     * fence, or someone else.
+     */
     private void inspect(Slot slot, TxnResponse response, @Nullable MooringException refusal) {
       RangeResponse read = response.getResponses(0).getResponseRange();
       KeyValue found = read.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : read.getKvs(0);

@@ -12,18 +12,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One gRPC stream on one connection. Of the many ways in which vertx-grpc reports an end, its
- * observer sees exactly one. On the event loop.
+ * One gRPC stream on one connection. vertx-grpc reports the end of a stream in many ways, and this
+ * class reduces them to exactly one call to the observer. Confined to the event loop.
  */
 final class Exchange<Q extends MessageLite, R extends MessageLite> {
 
-  /** When an exchange gives up its connection; each also does so on the later occasions. */
+  /**
+   * The earliest connection event at which an exchange is aborted. Events listed later also abort
+   * it.
+   */
   enum Leaves {
-    /** A watch, which resumes on the next connection. */
+    /** For watches, which resume on the next connection. */
     WHEN_RETIRED,
-    /** What can be repeated, or has no deadline that would end it. */
+    /** For calls that are safe to retry, and streams that have no deadline to end them. */
     WHEN_SILENT,
-    /** A write: a late answer is better than an unknown outcome. */
+    /** For writes, where a late response is better than an unknown outcome. */
     WHEN_CLOSED
   }
 
@@ -31,10 +34,10 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     void onMessage(R message);
 
     /**
-     * The last call, unless the exchange was cancelled.
+     * Called last, unless the exchange was canceled.
      *
-     * @param failure null for the status OK, a {@link StatusException} for another
-     * @param sent false if the member has certainly seen no request
+     * @param failure null for status OK, or a {@link StatusException} for any other status
+     * @param sent false if the member definitely has not seen a request
      */
     void onEnd(@Nullable Throwable failure, boolean sent);
 
@@ -49,7 +52,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
   private @Nullable GrpcClientRequest<Q, R> stream;
   private @Nullable GrpcClientResponse<Q, R> response;
 
-  /** Requests that wait while the connection has its most streams. */
+  /** Requests that are queued while the connection is at its limit of concurrent streams. */
   private @Nullable List<Q> early;
 
   private boolean unary;
@@ -80,7 +83,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     return unary;
   }
 
-  /** Whether the member may have seen a request, and has not answered. */
+  /** Returns whether the member may have seen a request but has not finished responding. */
   boolean isInFlight() {
     return stream != null && !ended;
   }
@@ -98,7 +101,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     }
     GrpcClientRequest<Q, R> request = opened.result().format(WireFormat.PROTOBUF);
     if (ended) {
-      // Only a stream that has begun can be reset, which returns its place to the connection.
+      // Only a started stream can be reset, and the reset frees its slot on the connection.
       request.writeHead();
       request.cancel();
       return;
@@ -110,7 +113,8 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
         request.headers().set("token", token);
       }
       if (rpc.needsLeader()) {
-        // A member that is cut off then refuses at once, before it has proposed anything.
+        // With this header, a partitioned member rejects the call immediately, before proposing
+        // anything.
         request.headers().set("hasleader", "true");
       }
       if (only != null) {
@@ -189,17 +193,18 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     }
   }
 
-  /** Ends the exchange without telling the observer. */
+  /** Ends the exchange without notifying the observer. */
   void cancel() {
     if (end()) {
       reset();
     }
   }
 
-  /** Ends the exchange, and tells the observer. */
+  /** Ends the exchange and notifies the observer. */
   void abort(Throwable cause) {
     if (end()) {
-      // On a broken connection a reset fails the next stream from within, and so would recurse.
+      // Defer the reset. On a broken connection it fails the next stream synchronously, which would
+      // recurse.
       connection.loop.execute(this::reset);
       observer.onEnd(cause, stream != null);
     }
@@ -209,7 +214,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     if (stream != null) {
       stream.cancel();
       if (response != null && paused) {
-        response.resume(); // unread data would count against the connection's window
+        response.resume(); // unread data would count against the connection's flow control window
       }
     }
   }

@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 
 /**
- * What a failed attempt means. Whatever is not known to precede the proposal counts as possibly
- * applied.
+ * Classifies a failed attempt. A write counts as possibly applied unless the error is known to
+ * occur before the proposal.
  *
- * @param reason what the caller is told if this is the last attempt of a read
- * @param mayBeApplied whether a write may have taken effect all the same
+ * @param reason the reason reported to the caller if this is the last attempt of a read
+ * @param mayBeApplied whether a write may have taken effect despite the failure
  */
 record Failure(
     Endpoint endpoint, Throwable cause, Remedy remedy, Reason reason, boolean mayBeApplied) {
@@ -68,7 +68,8 @@ record Failure(
     if (cause instanceof MessageSizeOverflowException) {
       return new Verdict(Remedy.NONE, Reason.LIMIT_EXCEEDED, true);
     }
-    // The error stands for HTTP/2's REFUSED_STREAM alone, which guarantees that nothing was done.
+    // This error is used only for HTTP/2's REFUSED_STREAM, which guarantees that nothing was
+    // processed.
     if (cause instanceof GrpcErrorException reset && reset.error() == GrpcError.UNAVAILABLE) {
       return Verdict.notApplied(Remedy.OTHER_MEMBER);
     }
@@ -113,7 +114,7 @@ record Failure(
           MooringError.of(text).map(Failure::judge).orElse(Verdict.UNRECOGNIZED);
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> Verdict.unknown(Remedy.OTHER_MEMBER);
       default ->
-          // etcd passes on the errors of Go's contexts when a member stops.
+          // etcd passes through Go context errors when a member stops.
           text.isEmpty() || text.contains("context ")
               ? Verdict.unknown(Remedy.RETRY)
               : Verdict.UNRECOGNIZED;
@@ -129,7 +130,7 @@ record Failure(
     };
   }
 
-  /** Whether a call has failed for want of an answer, rather than by a refusal. */
+  /** Returns whether a call failed for lack of a response, as opposed to being rejected. */
   static boolean isUnanswered(Throwable error) {
     return Transport.unwrap(error) instanceof MooringException failure
         && (failure.reason() == Reason.UNAVAILABLE || failure.reason() == Reason.OUTCOME_UNKNOWN);
@@ -139,7 +140,7 @@ record Failure(
     return new MooringException(reason, toString(), cause);
   }
 
-  /** Names the member and the cause, for an operator. */
+  /** Describes the member and the cause for an operator. */
   @Override
   public String toString() {
     return endpoint + ": " + describe(cause, endpoint.secure()).replaceAll("\\p{Cntrl}", "?");

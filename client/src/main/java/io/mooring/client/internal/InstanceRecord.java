@@ -11,27 +11,28 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The stored value of an instance, and its only codec. The client and the members both write it,
- * with the same bytes, so neither has to correct the other.
+ * The stored value of an instance, and its only codec. The client and the members write identical
+ * bytes, so neither ever has to correct the other.
  *
  * <pre>
- *   id, name, version, metadata, endpoints   as Kratos has them; the weight is in the metadata
- *   Addr         for etcd's resolver in Go
- *   since        when the Java client first registered it
- *   via, details the door through which a member registered it, and what that door keeps with it
- *   checks       the health checks with their results
- *   status       unless it is up
- *   byChecks     it is up by its own status, and only its checks keep it out
- *   overridden   the status and the weight that its control key has replaced
+ *   id, name, version, metadata, endpoints   as in Kratos; the weight is in the metadata
+ *   Addr         for etcd's Go resolver
+ *   since        when the Java client first registered the instance
+ *   via, details the API through which a member registered it, and that API's own data
+ *   checks       the health checks and their results
+ *   status       omitted if the instance is up
+ *   byChecks     set if its own status is up and only its checks keep it out of service
+ *   overridden   the original status and weight that its override has replaced
  * </pre>
  *
- * <p>Three parties decide on the status, each over the one before: the instance's owner, its checks
- * and its control key. A record is either in its <i>own</i> form, as the owner wants it, or in its
- * <i>stored</i> form. {@link #stored} and {@link #own} convert between them, and the last two
- * fields make that possible for a member while the owner hangs.
+ * <p>Three parties determine the status, in increasing order of precedence: the instance's owner,
+ * its health checks and its override. A record is either in its <i>own</i> form, as the owner
+ * registered it, or in its <i>stored</i> form, with checks and override applied. {@link #stored}
+ * and {@link #own} convert between the two. The last two fields let a member do so even while the
+ * owner is unresponsive.
  *
- * <p>Any program may have written a value. So a field of another type counts as absent, and an
- * unknown field keeps its content and its place. Not thread-safe.
+ * <p>Any client may have written a value, so a field of an unexpected type is treated as absent,
+ * and unknown fields keep their content and position. Not thread-safe.
  */
 public final class InstanceRecord {
 
@@ -48,7 +49,7 @@ public final class InstanceRecord {
   private static final String OVERRIDDEN = "overridden";
   private static final String WEIGHT = "weight";
 
-  /** The words of the field {@code status}. The client's API and the catalogue have the same. */
+  /** The values of the {@code status} field. The client API and the catalog use the same ones. */
   public enum Status {
     UP,
     STARTING,
@@ -57,9 +58,9 @@ public final class InstanceRecord {
   }
 
   /**
-   * One health check with its result.
+   * One health check and its result.
    *
-   * @param fields shared with the record; they include the options that only members read
+   * @param fields shared with the record; includes options that only members read
    */
   public record Check(JsonObject fields) {
 
@@ -67,18 +68,18 @@ public final class InstanceRecord {
     private static final String INTERVAL = "intervalMs";
     private static final String REASON = "reason";
 
-    /** Returns a probe that passes until a member finds otherwise. */
+    /** Returns a probe that counts as passing until a member reports otherwise. */
     public static Check passingProbe(String id, String url, long intervalMs) {
       JsonObject fields = new JsonObject().put("id", id).put(URL, url).put(INTERVAL, intervalMs);
       return new Check(fields).setResult("passing", "");
     }
 
-    /** Returns what it probes; empty if it is no probe. */
+    /** Returns the URL to probe, or an empty string if this check is not a probe. */
     public String url() {
       return JsonFields.text(fields, URL);
     }
 
-    /** Returns the time between two probes; 0 if it names none. */
+    /** Returns the interval between probes, or 0 if none is set. */
     public long intervalMs() {
       return fields.getValue(INTERVAL) instanceof Number ms ? ms.longValue() : 0;
     }
@@ -107,9 +108,9 @@ public final class InstanceRecord {
   }
 
   /**
-   * Begins the own form of an instance that is up.
+   * Creates the own form of an instance that is up.
    *
-   * @param address {@code host:port} of the first endpoint
+   * @param address the {@code host:port} of the first endpoint
    */
   public static InstanceRecord of(
       String name, String id, Map<String, String> metadata, List<String> urls, String address) {
@@ -125,76 +126,86 @@ public final class InstanceRecord {
   }
 
   /**
-   * Reads the stored form.
+   * Parses the stored form.
    *
-   * @param serving whether its key is in {@link NamespaceKeys#serving}, and not on standby
-   * @throws IllegalArgumentException if the value is no JSON object
+   * @param serving whether the key is under {@link NamespaceKeys#serving} rather than the standby
+   *     prefix
+   * @throws IllegalArgumentException if the value is not a JSON object
    */
   public static InstanceRecord parse(String value, boolean serving) {
     return of(JsonFields.object(value), serving);
   }
 
-  /** Like {@link #parse}, for a value that is parsed already. The record takes it over. */
+  /**
+   * Like {@link #parse}, but for a value that has already been parsed. The record takes ownership
+   * of it.
+   */
   public static InstanceRecord of(JsonObject value, boolean serving) {
     return new InstanceRecord(value, serving);
   }
 
-  /** Returns the value of its key. */
+  /** Returns the JSON to store in the instance's key. */
   public String encode() {
     return json.encode();
   }
 
-  /** Returns whether two records have the same directory and fields, in any order. */
+  /**
+   * Returns whether two records belong under the same prefix and have the same fields, in any
+   * order.
+   */
   public boolean hasSameContent(InstanceRecord other) {
     return serving == other.serving && json.equals(other.json);
   }
 
-  // What the owner registers.
+  // Fields that the owner registers.
 
-  /** Returns whether it has the field of Kratos for its endpoints. */
+  /** Returns whether the record has a non-empty Kratos {@code endpoints} field. */
   public boolean hasEndpoints() {
     return field(json, ENDPOINTS) instanceof JsonArray urls && !urls.isEmpty();
   }
 
-  /** Returns whether it has the field of etcd's endpoint manager. */
+  /** Returns whether the record has the {@code Addr} field used by etcd's endpoint manager. */
   public boolean hasAddress() {
     return field(json, ADDRESS) instanceof String;
   }
 
   /**
-   * Returns whether it is in the Java client's layout, which alone has both of these fields.
-   * Members store overrides only in such records. For any other, the reader applies them with
-   * {@link #withControl}.
+   * Returns whether the record is in the Java client's layout, the only one with both {@code
+   * endpoints} and {@code Addr}. Members store overrides only in such records. For any other
+   * layout, the reader applies them with {@link #withControl}.
    */
   public boolean hasClientLayout() {
     return hasEndpoints() && hasAddress();
   }
 
-  /** Returns the field of etcd's endpoint manager; empty if it has none. */
+  /** Returns the {@code Addr} field, or an empty string if there is none. */
   public String address() {
     return JsonFields.text(json, ADDRESS);
   }
 
-  /** Returns a new list of its endpoints, unchecked; empty if it has neither of these fields. */
+  /**
+   * Returns the endpoints as a new list, without validating them. The list is empty if the record
+   * has neither {@code endpoints} nor {@code Addr}.
+   */
   public List<String> urls() {
     List<String> urls = new ArrayList<>();
     if (field(json, ENDPOINTS) instanceof JsonArray endpoints) {
       endpoints.forEach(url -> urls.add(String.valueOf(url)));
     }
-    // An address alone comes from etcd's endpoint manager, which serves gRPC.
+    // A record with only an address comes from etcd's endpoint manager, which is used for gRPC.
     if (urls.isEmpty() && field(json, ADDRESS) instanceof String address) {
       urls.add(address.contains("://") ? address : "grpc://" + address);
     }
     return urls;
   }
 
-  /** Replaces all endpoints with a URL, whose {@code host:port} is the address. */
+  /** Replaces all endpoints with one URL. {@code address} is that URL's {@code host:port}. */
   public InstanceRecord setEndpoint(String url, String address) {
     json.put(ENDPOINTS, JsonArray.of(url)).put(ADDRESS, address);
     return this;
   }
 
-  /** Returns the version of the program; may be empty. */
+  /** Returns the application's version, which may be empty. */
   public String version() {
     return JsonFields.text(json, VERSION);
   }
@@ -204,17 +215,20 @@ public final class InstanceRecord {
     return this;
   }
 
-  /** Returns a sorted copy of the metadata. etcd's manager allows any JSON; it becomes text. */
+  /**
+   * Returns a sorted copy of the metadata. etcd's endpoint manager allows any JSON value, which is
+   * converted to a string.
+   */
   public Map<String, String> metadata() {
     return JsonFields.strings(json, METADATA);
   }
 
-  /** Returns the metadata for changes, and adds the field if it is absent. */
+  /** Returns the mutable metadata object, adding the field if it is absent. */
   public JsonObject editMetadata() {
     return editObject(METADATA);
   }
 
-  /** Returns when the Java client first registered it; 0 if it does not say. */
+  /** Returns when the Java client first registered the instance, or 0 if the field is absent. */
   public long since() {
     return json.getValue(SINCE) instanceof Number since ? since.longValue() : 0;
   }
@@ -224,7 +238,10 @@ public final class InstanceRecord {
     return this;
   }
 
-  /** Returns the door through which a member has registered it; empty if none has. */
+  /**
+   * Returns the API through which a member registered the instance, or an empty string if no member
+   * did.
+   */
   public String via() {
     return json.getValue(VIA) instanceof String via ? via : "";
   }
@@ -234,14 +251,17 @@ public final class InstanceRecord {
     return this;
   }
 
-  /** Returns what its door keeps with it, as JSON in UTF-8; empty if nothing. */
+  /** Returns the registering API's own data as UTF-8 JSON, or an empty array if there is none. */
   public byte[] encodeDetails() {
     return json.getValue(DETAILS) instanceof JsonObject details
         ? details.toBuffer().getBytes()
         : new byte[0];
   }
 
-  /** Returns what its door keeps with it for changes, and adds the field if it is absent. */
+  /**
+   * Returns the mutable object with the registering API's own data, adding the field if it is
+   * absent.
+   */
   public JsonObject editDetails() {
     return editObject(DETAILS);
   }
@@ -253,12 +273,14 @@ public final class InstanceRecord {
     return json.getJsonObject(name);
   }
 
-  /** Returns whether its key is in {@link NamespaceKeys#serving}, and not on standby. */
+  /**
+   * Returns whether the key is under {@link NamespaceKeys#serving} rather than the standby prefix.
+   */
   public boolean isServing() {
     return serving;
   }
 
-  /** Returns its status. The directory decides whether that is up, whatever the value says. */
+  /** Returns the status. The key's prefix determines whether it is up, regardless of the value. */
   public Status status() {
     if (serving) {
       return Status.UP;
@@ -270,7 +292,7 @@ public final class InstanceRecord {
     };
   }
 
-  /** Sets the status of the own form. */
+  /** Sets the status. The record must be in its own form. */
   public InstanceRecord setStatus(Status status) {
     serving = status == Status.UP;
     json.remove(STATUS);
@@ -282,7 +304,7 @@ public final class InstanceRecord {
 
   // Health checks.
 
-  /** Returns its checks; a change of one of them changes this record. */
+  /** Returns the health checks. Modifying one of them modifies this record. */
   public List<Check> checks() {
     if (!(json.getValue(CHECKS) instanceof JsonArray all)) {
       return List.of();
@@ -305,7 +327,7 @@ public final class InstanceRecord {
     return this;
   }
 
-  /** Gives each probe the result that one of some earlier checks has for the same URL. */
+  /** Copies to each probe the result of the check in {@code earlier} that has the same URL. */
   public InstanceRecord keepResults(List<Check> earlier) {
     for (Check check : checks()) {
       for (Check result : earlier) {
@@ -317,11 +339,11 @@ public final class InstanceRecord {
     return this;
   }
 
-  // The two forms.
+  // Conversion between the own form and the stored form.
 
   /**
-   * Returns the stored form of this own form: under its checks, and then under a control key. The
-   * two share their details, which are most of a record and the same in both forms.
+   * Converts this own form to the stored form by applying its checks and then the override. The two
+   * records share their details, which make up most of a record and are the same in both forms.
    */
   public InstanceRecord stored(ControlValue control) {
     JsonObject shallow = new JsonObject(new LinkedHashMap<>(json.getMap()));
@@ -333,16 +355,17 @@ public final class InstanceRecord {
     return stored;
   }
 
-  /** Returns a copy under a control key, for a reader of another framework's record. */
+  /** Returns a copy with the override applied, for readers of another framework's record. */
   public InstanceRecord withControl(ControlValue control) {
     InstanceRecord copy = new InstanceRecord(json.copy(), serving);
-    // Another framework may spell the field differently, and a weight must not hide its entries.
+    // Another framework may capitalize the field differently, and adding a weight must not hide its
+    // entries.
     copy.json.put(METADATA, new JsonObject(new LinkedHashMap<>(metadata())));
     copy.applyControl(control);
     return copy;
   }
 
-  /** Returns the own form of this stored form, whichever control key it was stored under. */
+  /** Converts this stored form back to the own form, regardless of which override was applied. */
   public InstanceRecord own() {
     InstanceRecord own = new InstanceRecord(json.copy(), serving);
     own.undoControl();
@@ -350,7 +373,10 @@ public final class InstanceRecord {
     return own;
   }
 
-  /** Returns false if no control key has changed a stored value. It does not parse. */
+  /**
+   * A cheap test that avoids parsing. If it returns false, no override has changed the stored
+   * value.
+   */
   public static boolean mayBeOverridden(String value) {
     return value.contains(OVERRIDDEN);
   }
@@ -398,7 +424,7 @@ public final class InstanceRecord {
     }
   }
 
-  /** Like {@link #status}, but it keeps a word that only another program knows. */
+  /** Like {@link #status}, but preserves status values that only another application recognizes. */
   private String statusText() {
     if (!serving && json.getValue(STATUS) instanceof String text && !isUp(text)) {
       return text;

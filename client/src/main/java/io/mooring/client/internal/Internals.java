@@ -6,8 +6,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Lets Mooring's own commands and tests reach below the public API. It reads private fields, since
- * an accessor would be public, and the client itself does not use it.
+ * Gives Mooring's own commands and tests access to what is behind the public API. It reads private
+ * fields, because an accessor would have to be public. The client itself does not use this class.
  */
 public final class Internals {
 
@@ -17,17 +17,20 @@ public final class Internals {
 
   private Internals() {}
 
-  /** Returns the transport of a client, for calls and streams of etcd's messages. */
+  /** Returns a client's transport, for calls and streams that use etcd's messages directly. */
   public static Transport transport(MooringClient client) {
     return (Transport) TRANSPORT.get(client);
   }
 
-  /** Returns the settings of a builder, to be changed before it builds. */
+  /** Returns a builder's settings, which may be modified before it builds a client. */
   public static Settings settings(ClientBuilder builder) {
     return (Settings) SETTINGS.get(builder);
   }
 
-  /** Returns whether a server of this version reports a watch's progress only after its events. */
+  /**
+   * Returns whether a server of this version sends a progress notification only after all earlier
+   * watch events.
+   */
   public static boolean ordersProgress(String version) {
     return WatchStream.ordersProgress(version);
   }

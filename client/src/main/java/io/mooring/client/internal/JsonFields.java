@@ -6,12 +6,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds fields as the frameworks in Go do. The client and the catalogue must find the same. */
+/**
+ * Looks up JSON fields the way Go frameworks do. The client and the catalog share this class so
+ * that they find the same fields.
+ */
 public final class JsonFields {
 
   private JsonFields() {}
 
-  /** Returns the field with this name, or else with this name in any case. */
+  /** Returns the field with this exact name, falling back to a case-insensitive match. */
   public static @Nullable Object field(JsonObject json, String name) {
     if (json.containsKey(name)) {
       return json.getValue(name);
@@ -24,12 +27,18 @@ public final class JsonFields {
     return null;
   }
 
-  /** Returns the text in a {@link #field}; empty if it holds none. */
+  /**
+   * Returns the string value of a {@link #field}, or an empty string if it is absent or not a
+   * string.
+   */
   public static String text(JsonObject json, String name) {
     return field(json, name) instanceof String text ? text : "";
   }
 
-  /** Returns the entries of the object in a {@link #field}, sorted. Any value becomes text. */
+  /**
+   * Returns the sorted entries of an object-valued {@link #field}, with every value converted to a
+   * string.
+   */
   public static Map<String, String> strings(JsonObject json, String name) {
     Map<String, String> strings = new TreeMap<>();
     if (field(json, name) instanceof JsonObject entries) {
@@ -43,7 +52,7 @@ public final class JsonFields {
   /**
    * Parses a stored value.
    *
-   * @throws IllegalArgumentException if it is no JSON object
+   * @throws IllegalArgumentException if it is not a JSON object
    */
   public static JsonObject object(String value) {
     try {

@@ -13,10 +13,11 @@ import java.nio.charset.CharacterCodingException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses JSON that a client has written, as Vert.x does. Vert.x's own parser keeps thousands of
- * field names for ever, each of up to 50,000 characters, so clients could fill the heap with them.
+ * Parses client-supplied JSON like Vert.x does, but without caching field names. Vert.x's own
+ * parser permanently caches thousands of names of up to 50,000 characters each, which would let
+ * clients fill the heap.
  *
- * <p>All methods throw {@link DecodeException} for a malformed text. Any thread.
+ * <p>All methods throw {@link DecodeException} for malformed input. Thread-safe.
  */
 public final class JsonText {
 
@@ -28,7 +29,7 @@ public final class JsonText {
 
   private JsonText() {}
 
-  /** Parses any value in UTF-8, with or without a byte order mark. */
+  /** Parses any JSON value from UTF-8, with or without a byte order mark. */
   public static @Nullable Object value(byte[] utf8) {
     try {
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
@@ -38,7 +39,7 @@ public final class JsonText {
     }
   }
 
-  /** Parses any value. */
+  /** Parses any JSON value. */
   public static @Nullable Object value(String text) {
     try {
       return JacksonCodec.fromParser(FACTORY.createParser(text), Object.class);
@@ -47,7 +48,7 @@ public final class JsonText {
     }
   }
 
-  /** Parses an object. */
+  /** Parses a JSON object. */
   public static JsonObject object(String text) {
     if (value(text) instanceof JsonObject object) {
       return object;

@@ -12,13 +12,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease of a session. The cluster counts a TTL from when a renewal arrives, and this class from
- * before it was sent, so it gives the lease up first. Public methods are for any thread, the others
- * for the event loop.
+ * Renews a session's lease and tracks its state. The cluster counts the TTL from when a renewal
+ * arrives, and this class counts it from before the renewal was sent, so the client always gives up
+ * the lease first. Public methods may be called on any thread, and the others only on the event
+ * loop.
  */
 public final class KeptLease {
 
-  /** The states of a session, whose public class describes them. */
+  /** The session states, which are documented in {@code Session.State}. */
   public enum State {
     ACTIVE,
     SUSPENDED,
@@ -30,7 +31,9 @@ public final class KeptLease {
     }
   }
 
-  /** The loss is reported earlier by this share of the TTL, for late timers and drifting clocks. */
+  /**
+   * A loss is reported early by the TTL divided by this, to allow for late timers and clock drift.
+   */
   private static final int MARGIN_DIVISOR = 50;
 
   private static final int MAX_UNHEARD_STATES = 16;
@@ -45,7 +48,7 @@ public final class KeptLease {
   private final CompletableFuture<State> ended = new CompletableFuture<>();
   private final CompletableFuture<Void> revoked = new CompletableFuture<>();
 
-  /** Guards the state and its time, so that no thread sees a lost session come back. */
+  /** Guards the state and the renewal time, so that no thread sees a lost session recover. */
   private final Lock lock = new ReentrantLock();
 
   private State state = State.ACTIVE;
@@ -83,7 +86,7 @@ public final class KeptLease {
     return ttlSeconds;
   }
 
-  /** Returns the state by the clock, which may be ahead of the timers. */
+  /** Returns the state according to the clock, even if the timers have not fired yet. */
   public State state() {
     lock.lock();
     try {
@@ -139,7 +142,9 @@ public final class KeptLease {
     return transport.publish(ended);
   }
 
-  /** Ends the session. The future completes when the first attempt to revoke has ended. */
+  /**
+   * Ends the session. The future completes when the first attempt to revoke the lease has finished.
+   */
   public CompletableFuture<Void> close() {
     state();
     change(State.CLOSED);
@@ -149,13 +154,16 @@ public final class KeptLease {
     return transport.publish(revoked);
   }
 
-  /** Records that the cluster has said that the lease does not exist. */
+  /** Records that the cluster reported the lease as missing. */
   public void markLost() {
     change(State.LOST);
     transport.loop.execute(this::step);
   }
 
-  /** Leaves the lease to expire after a loss, for an owner that moves its keys to another. */
+  /**
+   * Lets the lease expire instead of revoking it when it is lost, for an owner that moves its keys
+   * to a new lease.
+   */
   public KeptLease expiringWhenLost() {
     revokesWhenLost = false;
     return this;
@@ -167,13 +175,13 @@ public final class KeptLease {
     step();
   }
 
-  /** Gives the lease up, because it does not exist or its keys are not what they were. */
+  /** Marks the lease as lost, because it no longer exists or a restore has changed its keys. */
   void lose() {
     change(State.LOST);
     step();
   }
 
-  /** Does what is due, and sets the timer for what comes next. */
+  /** Does whatever is due, and schedules the next step. */
   void step() {
     cancelTimer.run();
     State current = state();
@@ -250,7 +258,10 @@ public final class KeptLease {
     }
   }
 
-  /** A new leader gives every lease its whole TTL again, so a lost one can outlive an outage. */
+  /**
+   * Revokes the lease and retries until the cluster responds. A new leader resets every lease to
+   * its full TTL, so a lost lease can outlive an outage.
+   */
   private void revoke(int failed) {
     var unused =
         keeper
@@ -273,7 +284,7 @@ public final class KeptLease {
       this.consumer = consumer;
     }
 
-    /** With the lock. */
+    /** The caller must hold the lock. */
     void offer(State next) {
       if (unheard.size() == MAX_UNHEARD_STATES) {
         unheard.remove();

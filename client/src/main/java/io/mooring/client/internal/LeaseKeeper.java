@@ -19,17 +19,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants, renews and revokes leases in ways that may be repeated, and owns the leases of a client's
- * sessions. Public methods are for any thread, and their futures complete on the event loop.
+ * Grants, renews and revokes leases in ways that are safe to retry, and owns the leases of a
+ * client's sessions. Public methods may be called on any thread, and their futures complete on the
+ * event loop.
  */
 public final class LeaseKeeper {
 
-  /** Lazily, since seeding it is slow. */
+  /** A lazy holder, because seeding the generator is slow. */
   private static final class Ids {
     static final SecureRandom RANDOM = new SecureRandom();
   }
 
-  /** A lease that was granted. */
   public record Granted(long id, long ttlSeconds) {}
 
   final Transport transport;
@@ -40,7 +40,7 @@ public final class LeaseKeeper {
 
   public LeaseKeeper(Transport transport) {
     this.transport = transport;
-    // A restore brings back keys that a session has deleted, and drops those that it has put.
+    // A restore brings back keys that a session deleted, and drops keys that it put.
     transport.history.onReplaced(() -> List.copyOf(kept).forEach(KeptLease::lose));
     transport.onClose(
         () -> {
@@ -51,16 +51,17 @@ public final class LeaseKeeper {
   }
 
   /**
-   * Grants a lease. The client chooses the id, so a repeated request makes no second lease.
+   * Grants a lease. The client chooses the ID, so a retry cannot create a second lease.
    *
-   * @param caller as for {@link Call#onBehalfOf}
+   * @param caller see {@link Call#onBehalfOf}
    */
   public CompletableFuture<Granted> grant(long ttlSeconds, @Nullable CompletableFuture<?> caller) {
     long id = Ids.RANDOM.nextLong(1, Long.MAX_VALUE);
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build();
     return onLoop(
         () -> {
-          // As a read: a lease whose id nobody has learned is no outcome, and expires.
+          // Treat this as a read: a lease whose ID nobody learned has no visible effect, and simply
+          // expires.
           var call =
               new Call<>(
                       Rpc.LEASE_GRANT.as(Rpc.Kind.READ),
@@ -87,17 +88,20 @@ public final class LeaseKeeper {
     return new Granted(id, renewed.getTTL());
   }
 
-  /** One renewal on a stream of its own, so that it is retried like any call. TTL 0: no lease. */
+  /**
+   * Returns a single renewal on its own stream, so that it is retried like any other call. A TTL of
+   * 0 in the response means that the lease does not exist.
+   */
   public static Call<?, ?, LeaseKeepAliveResponse> renewal(long id) {
     return Call.of(Rpc.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.newBuilder().setID(id).build());
   }
 
-  /** Revokes a lease. It is no error if there is none. */
+  /** Revokes a lease. Also succeeds if the lease does not exist. */
   public CompletableFuture<Void> revoke(long id, CompletableFuture<?> caller) {
     return onLoop(() -> revokeNow(id, caller));
   }
 
-  @SuppressWarnings("CollectionUndefinedEquality") // the set goes by identity
+  @SuppressWarnings("CollectionUndefinedEquality") // the set compares by identity
   CompletableFuture<Void> revokeNow(long id, @Nullable CompletableFuture<?> caller) {
     LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
     CompletableFuture<Void> revoked =
@@ -116,7 +120,7 @@ public final class LeaseKeeper {
     return revoked;
   }
 
-  /** Grants a lease, and renews it until it is lost or closed. */
+  /** Grants a lease and renews it until it is lost or closed. */
   public CompletableFuture<KeptLease> open(long ttlSeconds) {
     long sentNs = System.nanoTime();
     return grant(ttlSeconds, null)
@@ -130,7 +134,7 @@ public final class LeaseKeeper {
     }
     long nowNs = System.nanoTime();
     if (nowNs - sentNs > KeptLease.renewalPeriodNs(granted.ttlSeconds)) {
-      // The grant has waited for a member, and would give a session that is about to be lost.
+      // The grant was slow, so renew first. Otherwise the session would start out about to be lost.
       return transport
           .send(renewal(granted.id))
           .thenCompose(
@@ -163,7 +167,7 @@ public final class LeaseKeeper {
     transport.stats.sessions.set(kept.size());
   }
 
-  /** Returns the lease of the client's shared session, or a new one if that has ended. */
+  /** Returns the shared session's lease, opening a new one if it has ended. */
   public CompletableFuture<KeptLease> shared() {
     return onLoop(this::sharedNow);
   }

@@ -10,7 +10,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The event loop of a client: of the application's Vert.x, or of an instance with one thread. */
+/**
+ * A client's event loop, which belongs either to the application's Vert.x instance or to a private
+ * single-threaded one.
+ */
 public final class Loop {
 
   final Vertx vertx;
@@ -29,7 +32,8 @@ public final class Loop {
         .setWorkerPoolSize(1)
         .setInternalBlockingPoolSize(1)
         .setUseDaemonThread(true)
-        // No code of the application runs on it, so a warning would only report a pause of the JVM.
+        // No application code runs on this loop, so a blocked-thread warning could only report a
+        // JVM pause.
         .setBlockedThreadCheckInterval(TimeUnit.DAYS.toMillis(1))
         .setFileSystemOptions(
             new FileSystemOptions()
@@ -37,7 +41,7 @@ public final class Loop {
                 .setClassPathResolvingEnabled(false));
   }
 
-  /** Throws on an event loop, which may be the very one that would have to end the wait. */
+  /** Throws if called on an event loop, which may be the very loop that has to end the wait. */
   public static void checkMayBlock() {
     if (Context.isOnEventLoopThread()) {
       throw new IllegalStateException(
@@ -46,8 +50,9 @@ public final class Loop {
   }
 
   /**
-   * Waits for the end of a {@code close()}, which must not throw. On an event loop, and after an
-   * interrupt, which stays set, it returns at once and the closing goes on.
+   * Waits for an asynchronous close to finish, on behalf of a {@code close()} method that must not
+   * throw. On an event loop, or if the thread is interrupted, this returns immediately while the
+   * close continues. The interrupt flag stays set.
    */
   public static void awaitClosed(Future<?> closing) {
     try {
@@ -62,7 +67,10 @@ public final class Loop {
     }
   }
 
-  /** Runs a task later, in order. Returns false if the loop has stopped. Any thread. */
+  /**
+   * Queues a task to run in order. Returns false if the loop has stopped. May be called on any
+   * thread.
+   */
   boolean execute(Runnable task) {
     try {
       context.runOnContext(nothing -> task.run());
@@ -72,7 +80,7 @@ public final class Loop {
     }
   }
 
-  /** Runs a task at once if this is the loop, and otherwise later. */
+  /** Runs a task immediately if called on the loop, and queues it otherwise. */
   void run(Runnable task) {
     if (isCurrent()) {
       task.run();
@@ -85,14 +93,17 @@ public final class Loop {
     return Context.isOnEventLoopThread() && Vertx.currentContext() == context;
   }
 
-  /** Runs a task after a delay, never earlier. Returns what cancels it. On the loop. */
+  /**
+   * Runs a task after at least the given delay, and returns an action that cancels it. Must be
+   * called on the loop.
+   */
   Runnable schedule(long delayNs, Runnable task) {
     long delayMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(delayNs + 999_999));
     long timer = vertx.setTimer(delayMs, id -> task.run());
     return () -> vertx.cancelTimer(timer);
   }
 
-  /** Stops the loop if it is the client's own, and then runs a task. */
+  /** Stops the loop if the client owns it, and then runs a task. */
   void close(Runnable then) {
     if (owned) {
       vertx.close().onComplete(done -> then.run());

@@ -8,12 +8,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs the calls of one listener in order and one at a time, and logs what they throw. It has no
- * thread of its own. Its user bounds what waits in it. Any thread.
+ * A serial executor for one listener. It runs calls in order and one at a time, and logs their
+ * exceptions. It has no thread of its own. The queue is unbounded, so the caller must limit what it
+ * submits. Thread-safe.
  */
 public final class Mailbox implements Executor {
 
-  /** After so many tasks, other callbacks get the thread. */
+  /** The mailbox yields the thread to other callbacks after this many tasks. */
   private static final int TASKS_PER_TURN = 64;
 
   private final Executor threads;

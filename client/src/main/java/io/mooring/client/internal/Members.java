@@ -15,19 +15,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The known members, and the one connection that all calls use. On the event loop.
+ * Tracks the known members and the single connection that all calls use. Confined to the event
+ * loop.
  *
- * <p>A member that fails waits for its backoff while the others are tried. One that is slow to
- * connect does not hold up the next. A connection that only seems bad serves until another is open.
+ * <p>A member that fails is backed off while the others are tried. A member that is slow to connect
+ * does not delay the attempt on the next one. A connection that is only suspected of failure stays
+ * in use until another one is open.
  *
- * <p>The client never leaves a member that serves it, because no move is invisible: a watch may
- * resume behind a compaction, and a serializable read may go backward. Instead, each failover tries
- * the members in a new random order, so clients that fail over together spread out.
+ * <p>The client never leaves a healthy member, because switching can always have visible effects: a
+ * watch may resume behind a compaction, and a serializable read may go backward. Instead, each
+ * failover tries the members in a new random order, so clients that fail over together spread out.
  *
  * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
- * one by mistake, but also after a restore, which changes the cluster ID. The two differ only in
- * whether the original cluster still exists. A configured endpoint of a different cluster is
- * therefore accepted only when every known member is {@linkplain Member#isGone gone}.
+ * cluster by mistake, but also after a restore, which changes the cluster ID. The two cases differ
+ * only in whether the original cluster still exists. A configured endpoint of a different cluster
+ * is therefore accepted only when every known member is {@linkplain Member#isGone gone}.
  */
 final class Members {
 
@@ -36,19 +38,24 @@ final class Members {
   private static final int TICKS_TO_NEXT_DIAL = 10;
   private static final long MAX_RECONNECT_JITTER_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The outage after which an unavailable cluster counts as gone, in failover timeouts. */
+  /** How long an outage must last before the cluster counts as gone, in failover timeouts. */
   private static final int FAILOVERS_TO_GIVE_UP = 15;
 
-  /** Behind a load balancer, a few more connections may still reach the client's cluster. */
+  /**
+   * More than one, because behind a load balancer another connection may still reach the client's
+   * cluster.
+   */
   private static final int MISMATCHES_TO_GIVE_UP = 5;
 
   interface Listener {
-    /** Whether anything waits for a connection. */
+    /** Returns whether any operation is waiting for a connection. */
     boolean isWaiting();
 
     void onConnected(Connection connection);
 
-    /** Every member has failed to connect; only with {@link Settings#failFast}. */
+    /**
+     * Called when connecting to every member has failed. Used only with {@link Settings#failFast}.
+     */
     void onUnreachable();
   }
 
@@ -61,10 +68,10 @@ final class Members {
     boolean triedInRound;
     @Nullable Failure lastFailure;
 
-    /** Connections that have reached a different cluster during this failover. */
+    /** The number of connections that have reached a different cluster during this failover. */
     int mismatches;
 
-    /** Whether the client no longer waits for it to recover. */
+    /** Whether the client has stopped waiting for this member to recover. */
     boolean givenUp;
 
     Member(Endpoint endpoint, boolean given) {
@@ -96,7 +103,9 @@ final class Members {
   /** 0 while it is unknown. */
   private long clusterId;
 
-  /** True from the first dial until a member has served a call that needs a leader. */
+  /**
+   * True from the first connection attempt until a member has served a call that needs a leader.
+   */
   private boolean failingOver;
 
   private long failoverStartNs;
@@ -129,14 +138,16 @@ final class Members {
     return connection;
   }
 
-  /** Begins to connect, unless that is under way. */
+  /** Starts connecting, unless an attempt is already in progress. */
   void connect() {
     if (cancelTimer == null) {
       dialNext();
     }
   }
 
-  /** Looks for another member, because this one does not serve. */
+  /**
+   * Starts looking for another member, because the one on this connection is not serving requests.
+   */
   void suspect(Connection doubtful) {
     if (doubtful == connection && connected != null && !suspected) {
       suspected = true;
@@ -146,7 +157,7 @@ final class Members {
     }
   }
 
-  /** Notes that a member has served a call that needs a leader. */
+  /** Records that a member has served a call that needs a leader. */
   void onServed(Connection serving, long nowNs) {
     serving.servedNs = nowNs;
     outages.onServed(nowNs, serving.endpoint);
@@ -166,18 +177,18 @@ final class Members {
       member.mismatches = 0;
       member.givenUp = false;
       if (settings.shuffleEndpoints) {
-        // Members are tried in the order of these times.
+        // Members are tried in order of due time, so this shuffles them.
         member.dueNs = nowNs - ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
       }
     }
   }
 
-  /** Whether the log says that the cluster is unavailable. */
+  /** Returns whether an outage has been logged and is still ongoing. */
   boolean isOutageReported() {
     return outages.isReported();
   }
 
-  /** Says for each member why it is not connected. */
+  /** Describes why the client could not connect to each member. */
   String whyUnreachable() {
     return members.stream()
         .filter(member -> member.lastFailure != null || member.dialing)
@@ -185,7 +196,7 @@ final class Members {
         .collect(Collectors.joining("; "));
   }
 
-  /** Returns the cause at the first member that has failed. */
+  /** Returns the error of the first member that has failed, or null if none has. */
   @Nullable Throwable firstCause() {
     for (Member member : members) {
       if (member.lastFailure != null) {
@@ -242,8 +253,8 @@ final class Members {
   }
 
   /**
-   * The wait is counted in ticks, which a busy event loop stretches. If this JVM is why a handshake
-   * is slow, a second one would only delay it.
+   * Counts the delay in ticks, so that a busy event loop stretches it. If this JVM is the reason
+   * why a handshake is slow, starting a second one would only slow it further.
    */
   private void dialNextAfter(int ticks) {
     if (ticks == 0) {
@@ -288,7 +299,7 @@ final class Members {
     member.lastFailure = Failure.of(member.endpoint, cause, false);
     member.backOff();
     if (!closed) {
-      // A command reports the cause itself.
+      // With failFast, the CLI command reports the cause itself.
       boolean news = first && !settings.failFast;
       LOG.log(
           news ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
@@ -296,7 +307,10 @@ final class Members {
     }
   }
 
-  /** A command reports the cause itself. */
+  /**
+   * Records a failure for the outage log, except with failFast, where the CLI command reports the
+   * cause itself.
+   */
   private void noteFailure() {
     if (!settings.failFast) {
       outages.onFailure(System.nanoTime(), this::whyNotServed);
@@ -339,7 +353,7 @@ final class Members {
       if (closed || settings.failFast) {
         dialNext();
       } else {
-        // All clients of a member lose their connections at the same moment.
+        // Add jitter, because all clients of a member lose their connections at the same moment.
         stopTimer();
         long jitterNs = ThreadLocalRandom.current().nextLong(MAX_RECONNECT_JITTER_NS);
         cancelTimer = loop.schedule(jitterNs, this::dialNext);
@@ -365,7 +379,7 @@ final class Members {
               if (!isDifferentCluster(opened)) {
                 return Future.succeededFuture();
               }
-              // The backoff restarts, so that a restored cluster is accepted quickly.
+              // Restart the backoff, so that a restored cluster is accepted quickly.
               member.failures = member.mismatches++;
               if (member.mismatches == 1) {
                 member.lastFailure = null; // so that the new cause is logged
@@ -400,7 +414,7 @@ final class Members {
     }
   }
 
-  /** Replaces the members that were discovered with those of a list. */
+  /** Replaces the discovered members with those in a member list. */
   void update(MemberListResponse list, Endpoint source) {
     clusterId = list.getHeader().getClusterId();
     List<Endpoint> advertised = advertised(list, source);
@@ -414,7 +428,9 @@ final class Members {
     }
   }
 
-  /** Returns the URLs of the voting members that mean something to a client of {@code source}. */
+  /**
+   * Returns the voting members' URLs that are usable by a client connected through {@code source}.
+   */
   static List<Endpoint> advertised(MemberListResponse list, Endpoint source) {
     List<Endpoint> usable = new ArrayList<>();
     boolean sameMachine = false;

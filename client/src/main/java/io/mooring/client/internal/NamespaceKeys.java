@@ -3,32 +3,33 @@ package io.mooring.client.internal;
 import java.util.regex.Pattern;
 
 /**
- * The keys of one registry and its configuration, for the client and for the members.
+ * The key layout of one namespace's registry and configuration, shared by the client and the
+ * members.
  *
  * <pre>
  *   ROOT/services/NAME/ID                       an instance that takes traffic
  *   ROOT/mooring/registry/standby/NAME/ID       any other instance
- *   ROOT/mooring/registry/control/NAME/ID       see {@link ControlValue}
+ *   ROOT/mooring/registry/control/NAME/ID       an override; see {@link ControlValue}
  *   ROOT/mooring/registry/alive/NAME/ID/CHECK   exists while a TTL check is renewed in time
- *   ROOT/config/                                the properties of applications
+ *   ROOT/config/                                application properties
  * </pre>
  *
- * {@code ROOT} is empty for the default namespace, and {@code /namespaces/NAME} for any other.
+ * <p>{@code ROOT} is empty for the default namespace, and {@code /namespaces/NAME} for any other.
  */
 public record NamespaceKeys(String name) {
 
-  /** The directory of all namespaces but the default one. */
+  /** The prefix of all namespaces except the default one. */
   public static final String DIRECTORY = "/namespaces/";
 
-  /** What only Mooring reads, below a root. */
+  /** The prefix, relative to a namespace's root, of the keys that only Mooring reads. */
   public static final String RESERVED = "/mooring/registry/";
 
-  /** A name is a label of DNS. */
+  /** A namespace name must be a DNS label. */
   private static final Pattern NAME = Pattern.compile("(?!-)[a-z0-9-]{1,63}(?<!-)");
 
   private static final String DEFAULT_NAME = "default";
 
-  /** The namespace of everything that names none. */
+  /** The namespace that is used when none is specified. */
   public static final NamespaceKeys DEFAULT = new NamespaceKeys(DEFAULT_NAME);
 
   /** Throws {@link IllegalArgumentException} for a malformed name. */
@@ -40,12 +41,12 @@ public record NamespaceKeys(String name) {
     }
   }
 
-  /** Returns whether a namespace may have this name. */
+  /** Returns whether {@code text} is a valid namespace name. */
   public static boolean isName(String text) {
     return NAME.matcher(text).matches();
   }
 
-  /** Returns the namespace below whose root a key is. */
+  /** Returns the namespace that contains a key. */
   public static NamespaceKeys ofKey(String key) {
     int end = key.startsWith(DIRECTORY) ? key.indexOf('/', DIRECTORY.length()) : -1;
     String name = end < 0 ? "" : key.substring(DIRECTORY.length(), end);
@@ -56,7 +57,7 @@ public record NamespaceKeys(String name) {
     return name.equals(DEFAULT_NAME);
   }
 
-  /** Returns what its keys begin with, without a last slash. */
+  /** Returns the prefix of this namespace's keys, without a trailing slash. */
   public String root() {
     return isDefault() ? "" : DIRECTORY + name;
   }
@@ -81,22 +82,22 @@ public record NamespaceKeys(String name) {
     return root() + "/config/";
   }
 
-  /** Returns the directory of the keys that exactly-once writes need. */
+  /** Returns the prefix of the marker keys for exactly-once writes. */
   public String clients() {
     return root() + "/mooring/clients/";
   }
 
-  /** Returns the directory of an instance that takes traffic, or of one that does not. */
+  /** Returns the serving or the standby prefix, depending on whether the instance takes traffic. */
   public String instances(boolean serving) {
     return serving ? serving() : standby();
   }
 
-  /** Returns the prefix of one service's keys in a directory. */
+  /** Returns the prefix of one service's keys under {@code directory}. */
   public static String prefix(String directory, String service) {
     return directory + service + "/";
   }
 
-  /** Returns the key of an instance in a directory. */
+  /** Returns an instance's key under {@code directory}. */
   public static String key(String directory, String service, String id) {
     return prefix(directory, service) + id;
   }

@@ -5,19 +5,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call or a stream, for which the {@link Transport} finds a connection and a token before a
- * deadline. Once it is submitted, only the event loop touches it.
+ * A call or stream for which the {@link Transport} obtains a connection and a token before a
+ * deadline. Once submitted, it is confined to the event loop.
  */
 abstract class Operation {
 
   final Rpc<?, ?> rpc;
 
-  /** 0 for the client's. */
+  /** 0 to use the client's timeout. */
   long timeoutNs;
 
   long deadlineNs;
 
-  /** The only member to ask, or null for any. */
+  /** The only member to contact, or null for any member. */
   @Nullable String target;
 
   @Nullable Failure lastFailure;
@@ -39,23 +39,26 @@ abstract class Operation {
     return Objects.requireNonNull(transport);
   }
 
-  /** Makes an attempt. */
+  /** Starts an attempt. */
   abstract void start(Connection connection, String token);
 
-  /** Called when the next attempt must wait, for a connection, a token or a backoff. */
+  /** Called when the next attempt has to wait for a connection, a token or a backoff. */
   void onWaiting() {}
 
-  /** Ends the operation. */
+  /** Ends the operation with an error. */
   abstract void fail(MooringException error);
 
-  /** Returns when the operation next needs {@link #onDue}: at the latest, at its deadline. */
+  /**
+   * Returns when the operation next needs attention through {@link #onDue}, which is no later than
+   * its deadline.
+   */
   long dueNs() {
     return deadlineNs;
   }
 
-  /** Called at a time before the deadline that {@link #dueNs} has asked for. */
+  /** Called at the time returned by {@link #dueNs}, if that is before the deadline. */
   void onDue(long nowNs) {}
 
-  /** Called when the client has changed to another connection. */
+  /** Called when the client has switched to a new connection. */
   void onConnected(Connection connection) {}
 }

@@ -5,8 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Logs one warning when the whole cluster stops serving, and one line when it serves again. The
- * loss of a single member or an election is over within the grace period. On the event loop.
+ * Logs one warning when the whole cluster becomes unavailable, and one line when it recovers. An
+ * election or the loss of a single member is over within the grace period, so it is not logged.
+ * Confined to the event loop.
  */
 final class OutageLog {
 
@@ -26,7 +27,7 @@ final class OutageLog {
     this.graceNs = graceNs;
   }
 
-  /** Notes that a member cannot be reached, or does not serve. */
+  /** Records that a member is unreachable or is not serving requests. */
   void onFailure(long nowNs, Supplier<String> cause) {
     if (state == State.SERVED) {
       state = State.FAILING;
@@ -37,7 +38,7 @@ final class OutageLog {
     }
   }
 
-  /** Notes that a member has served a call that needs a leader. */
+  /** Records that a member has served a call that needs a leader. */
   void onServed(long nowNs, Endpoint member) {
     if (state == State.REPORTED) {
       long seconds = TimeUnit.NANOSECONDS.toSeconds(nowNs - firstFailureNs);
@@ -46,7 +47,7 @@ final class OutageLog {
     state = State.SERVED;
   }
 
-  /** Whether the last line in the log is the warning. */
+  /** Returns whether an outage has been logged and is still ongoing. */
   boolean isReported() {
     return state == State.REPORTED;
   }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a range at one revision, in pages of about 2 MiB. Unlike RangeStream this works with every
- * etcd, and goes on at another member. One page at a time.
+ * Reads a range at one revision, in pages of about 2 MiB. Unlike RangeStream, this works with every
+ * etcd version and can continue on another member. Only one page may be requested at a time.
  */
 public final class Pager {
 
@@ -25,17 +25,20 @@ public final class Pager {
   private RangeRequest request;
   private long remaining;
 
-  /** Of the pages so far; 0 before the first. */
+  /** The cluster that served the pages so far, or 0 before the first page. */
   private long clusterId;
 
   private long pageKeys = FIRST_PAGE_KEYS;
 
-  /** Creates a pager for the application. */
+  /** Creates a pager for an application's scan. */
   public Pager(Transport transport, RangeRequest request) {
     this(transport, request, false);
   }
 
-  /** With {@code ofClient}, it is used on the event loop, and no bound refuses its calls. */
+  /**
+   * If {@code ofClient} is true, the pager is internal: it is used on the event loop, and its calls
+   * are exempt from the pending call limit.
+   */
   Pager(Transport transport, RangeRequest request, boolean ofClient) {
     this.transport = transport;
     this.request = request;
@@ -43,7 +46,7 @@ public final class Pager {
     remaining = request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit();
   }
 
-  /** Returns the request if it can be read in pages, and otherwise throws. */
+  /** Checks that the request can be paginated, and returns it without a sort order. */
   public static RangeRequest check(RangeRequest request) {
     if (request.getCountOnly()
         || request.getSortTarget() != RangeRequest.SortTarget.KEY
@@ -51,7 +54,7 @@ public final class Pager {
       throw new IllegalArgumentException(
           "a scan supports only ascending key order, and no count-only requests");
     }
-    // With any sort order, etcd reads the whole range for each page.
+    // If any sort order is set, etcd reads the whole range for each page.
     return request.toBuilder().clearSortOrder().build();
   }
 
@@ -59,7 +62,7 @@ public final class Pager {
     return remaining > 0;
   }
 
-  /** The revision of the read, once there has been a page. */
+  /** Returns the revision of the read, which is known after the first page. */
   long revision() {
     return request.getRevision();
   }
@@ -102,7 +105,8 @@ public final class Pager {
       rest.setRevision(page.getHeader().getRevision());
     }
     if (remaining > 0) {
-      // A lagging member may lack the revision, unless it first catches up.
+      // Later pages are linearizable, because a lagging member may not have the revision until it
+      // catches up.
       rest.setKey(page.getKvs(keys - 1).getKey().concat(ZERO)).setSerializable(false);
       long pageBytes = Math.min(PAGE_BYTES, transport.settings.maxResponseBytes / 2);
       pageKeys = Math.max(1, Math.min(MAX_PAGE_KEYS, keys * pageBytes / page.getSerializedSize()));

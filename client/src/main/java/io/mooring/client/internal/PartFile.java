@@ -18,15 +18,16 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * The file {@code TARGET.NUMBER.part}, which gets the name of its target when it is complete and
- * synced. So the target is never incomplete, and two downloads may have the same target.
+ * A partial download, {@code TARGET.NUMBER.part}, which is renamed to its target once it is
+ * complete and synced. The target is therefore never incomplete, and two downloads may have the
+ * same target.
  *
- * <p>Its writer locks it. A part without a lock is that of a killed process, and the next download
- * into the directory deletes it.
+ * <p>The writer locks the file. An unlocked part file was left by a killed process, and the next
+ * download into that directory deletes it.
  */
 final class PartFile {
 
-  /** On a file system without locks, a part counts as abandoned when it is this old. */
+  /** On a file system without locks, a part file counts as abandoned once it is this old. */
   private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
 
   private final Path target;
@@ -39,12 +40,15 @@ final class PartFile {
     this.channel = channel;
   }
 
-  /** Deletes abandoned parts beside an absolute path, and creates a new one for it. */
+  /**
+   * Deletes abandoned part files in the target's directory, and creates a new one. The target must
+   * be an absolute path.
+   */
   static PartFile create(Path target) throws IOException {
     deleteAbandoned(target);
     while (true) {
       Path path = Files.createTempFile(target.getParent(), target.getFileName() + ".", ".part");
-      // Until it is locked, another download may take it for abandoned.
+      // Until the file is locked, another download may mistake it for abandoned and delete it.
       try {
         FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE);
         if (tryLock(channel, true) && Files.exists(path)) {
@@ -52,12 +56,15 @@ final class PartFile {
         }
         channel.close();
       } catch (NoSuchFileException deleted) {
-        // The next attempt has another name.
+        // Retry with a different name.
       }
     }
   }
 
-  /** Backups usually have the time in their names, so it looks for the parts of all, too. */
+  /**
+   * Backup names usually contain a timestamp, so this also cleans up the part files of any other
+   * {@code .db} target.
+   */
   private static void deleteAbandoned(Path target) {
     String own = Pattern.quote(String.valueOf(target.getFileName()));
     Pattern parts = Pattern.compile("(" + own + "|.+\\.db)\\.\\d{5,20}\\.part");
@@ -69,7 +76,7 @@ final class PartFile {
         }
       }
     } catch (IOException | DirectoryIteratorException e) {
-      // A directory that cannot be listed may still take the backup.
+      // A directory that cannot be listed may still be writable.
     }
   }
 
@@ -80,15 +87,15 @@ final class PartFile {
         Files.delete(part);
       }
     } catch (IOException e) {
-      // It is another user's, or it has been completed meanwhile.
+      // The file belongs to another user, or has been completed in the meantime.
     }
   }
 
   /**
    * Locks a file until its channel is closed.
    *
-   * @param withoutLocks the result on a file system that has no locks
-   * @return false if another download has the lock
+   * @param withoutLocks the value to return if the file system does not support locks
+   * @return false if another download holds the lock
    */
   private static boolean tryLock(FileChannel channel, boolean withoutLocks) {
     try {
@@ -106,7 +113,7 @@ final class PartFile {
     }
   }
 
-  /** Syncs the file, and renames it while it is still locked. */
+  /** Syncs the file and renames it while it is still locked. */
   void complete() throws IOException {
     try (channel) {
       channel.force(true);

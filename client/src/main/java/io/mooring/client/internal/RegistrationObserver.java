@@ -7,10 +7,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Shows the registrations of this JVM to the test kit, which is its only provider. A registration
- * returns when its key is deleted, so the kit can remove a test's stub only by closing it.
+ * Exposes this JVM's registrations to the test kit, which is the only implementation. A
+ * registration comes back if its key is deleted, so the test kit can remove a test's stub only by
+ * closing it.
  *
- * <p>The methods are called on any thread, and must not block.
+ * <p>The methods may be called on any thread, and must not block.
  */
 public interface RegistrationObserver {
 
@@ -20,10 +21,10 @@ public interface RegistrationObserver {
   /**
    * Reports a registration before it is first stored.
    *
-   * @param registration identifies it
-   * @param endpoints those with which its client was built
-   * @param close closes it, and returns a future for its removal
-   * @param ended completes when it or its client is closed
+   * @param registration the object that identifies the registration
+   * @param endpoints the endpoints with which its client was configured
+   * @param close closes the registration and returns a future for its removal
+   * @param ended completes when the registration or its client is closed
    */
   void opened(
       Object registration,
@@ -31,7 +32,7 @@ public interface RegistrationObserver {
       Supplier<CompletableFuture<Void>> close,
       CompletableFuture<Void> ended);
 
-  /** Reports that a framework has made a registration for the application itself. */
+  /** Reports that a framework created this registration for the application itself. */
   void ownedByApplication(Object registration);
 
   private static List<RegistrationObserver> load() {
@@ -41,7 +42,7 @@ public interface RegistrationObserver {
           .map(ServiceLoader.Provider::get)
           .toList();
     } catch (ServiceConfigurationError | LinkageError e) {
-      // The kit is in a class loader that sees no client, or another one.
+      // The test kit's class loader cannot see the client, or sees a different copy of it.
       System.getLogger(type.getName())
           .log(System.Logger.Level.WARNING, "The test kit's reset cannot close registrations", e);
       return List.of();

@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Rebuilds the lost response of a write from the store's history. All comparisons saw the revision
- * before the write. So did every operation, unless an earlier one of the transaction wrote into its
- * range. On the event loop.
+ * Reconstructs the lost response of a write from the store's history. All comparisons saw the
+ * revision before the write. So did every operation, unless an earlier operation in the transaction
+ * wrote into its range. Confined to the event loop.
  */
 final class Replay {
 
@@ -30,7 +30,7 @@ final class Replay {
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /** An operation, and for a transaction the branch that ran. */
+  /** An operation and, for a transaction, the branch that ran. */
   private record Step(RequestOp op, boolean succeeded, List<Step> children) {}
 
   record Span(ByteString start, ByteString end) {
@@ -49,7 +49,10 @@ final class Replay {
   private final long revision;
   private final long deadlineNs;
 
-  /** What the write changed, in order, and how many of these the walk has passed. */
+  /**
+   * The ranges that the write changed, in order. {@link #passed} counts those that have been
+   * replayed so far.
+   */
   private final List<Span> writes = new ArrayList<>();
 
   private int passed;
@@ -60,7 +63,10 @@ final class Replay {
     this.deadlineNs = deadlineNs;
   }
 
-  /** Returns the response; {@code succeeded} is the branch if the write is a transaction. */
+  /**
+   * Reconstructs the response. If the write is a transaction, {@code succeeded} says which branch
+   * ran.
+   */
   CompletableFuture<ResponseOp> response(RequestOp op, boolean succeeded) {
     return plan(op, succeeded)
         .thenCompose(
@@ -193,7 +199,7 @@ final class Replay {
     return transport.send(Call.of(Rpc.RANGE, range.setRevision(at).build()).until(deadlineNs));
   }
 
-  /** Begins a step for each item, in order, and collects the results. */
+  /** Starts an asynchronous step for each item, in order, and collects the results. */
   private static <A, B> CompletableFuture<List<B>> all(
       List<A> items, Function<A, CompletableFuture<B>> step) {
     List<CompletableFuture<B>> begun = new ArrayList<>();

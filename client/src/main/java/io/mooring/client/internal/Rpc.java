@@ -98,25 +98,25 @@ import io.vertx.grpc.common.ServiceName;
 import io.vertx.grpc.common.WireFormat;
 
 /**
- * The typed methods of etcd's services, and whether each may be repeated. {@code RpcTest} compares
- * them with the descriptors of the protos.
+ * The typed methods of etcd's services, and whether each is safe to retry. {@code RpcTest} checks
+ * them against the proto descriptors.
  *
- * @param <Q> the request
- * @param <R> the response
+ * @param <Q> the request type
+ * @param <R> the response type
  */
 public final class Rpc<Q extends MessageLite, R extends MessageLite> {
 
-  /** What a method does, as far as retries care. */
+  /** Classifies a method for the purposes of retries. */
   enum Kind {
-    /** Changes nothing, and needs a leader. */
+    /** Read-only, and needs a leader. */
     READ,
-    /** Changes nothing, and is served without a leader. */
+    /** Read-only, and served without a leader. */
     LOCAL,
-    /** Like {@link #LOCAL}, but a healthy member may take minutes. */
+    /** Like {@link #LOCAL}, but may take minutes even on a healthy member. */
     SLOW,
-    /** A write that does no harm when it is applied twice. */
+    /** A write that is safe to apply twice. */
     IDEMPOTENT,
-    /** A write that must not be sent again once it may have been applied. */
+    /** A write that must not be resent once it may have been applied. */
     WRITE
   }
 
@@ -217,22 +217,23 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
               Kind.WRITE,
               AuthRoleRevokePermissionResponse.parser());
 
-  /** A range with {@code serializable} set. */
+  /** A range request with {@code serializable} set. */
   public static final Rpc<RangeRequest, RangeResponse> SERIALIZABLE_RANGE = RANGE.as(Kind.LOCAL);
 
-  /** A list of members that is not linearizable, and so needs no leader. */
+  /** A member list request that is not linearizable, and so needs no leader. */
   public static final Rpc<MemberListRequest, MemberListResponse> SERIALIZABLE_MEMBER_LIST =
       MEMBER_LIST.as(Kind.LOCAL);
 
-  /** An alarm request with the action GET. */
+  /** An alarm request with the GET action. */
   public static final Rpc<AlarmRequest, AlarmResponse> ALARM_LIST = ALARM.as(Kind.READ);
 
-  /** A transaction without writes. */
+  /** A read-only transaction. */
   public static final Rpc<TxnRequest, TxnResponse> READ_TXN = TXN.as(Kind.READ);
 
   /**
-   * The stream of {@link Watches}. It has no limit for responses, since one that exceeded it could
-   * not be traced to its watch, and would end all. Each watch limits its own events.
+   * The stream used by {@link Watches}. It has no response size limit, because an oversized
+   * response could not be attributed to its watch and would end them all. Instead, each watch
+   * limits the size of its own events.
    */
   static final Rpc<WatchRequest, WatchResponse> SHARED_WATCH = WATCH.as(Kind.READ);
 
@@ -279,7 +280,10 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
         ServiceMethod.client(ServiceName.create(pack, service), name, wire, wire), kind);
   }
 
-  /** The codecs of vertx-grpc also speak JSON, for which they need Gson and Guava. */
+  /**
+   * A protobuf-only codec. The vertx-grpc codecs also support JSON, for which they need Gson and
+   * Guava.
+   */
   private record Wire<Q extends MessageLite, R>(Parser<R> parser)
       implements GrpcMessageEncoder<Q>, GrpcMessageDecoder<R> {
 

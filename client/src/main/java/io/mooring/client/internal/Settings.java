@@ -10,15 +10,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code ClientBuilder} collects, and a few settings that only Mooring's own code makes. */
+/**
+ * The settings that {@code ClientBuilder} collects, plus a few that only Mooring's own code sets.
+ */
 public final class Settings implements Cloneable {
 
-  /** Far enough from the overflow of {@link System#nanoTime} differences. */
+  /** The cap on durations, low enough that {@link System#nanoTime} differences cannot overflow. */
   private static final Duration FOREVER = Duration.ofDays(3650);
 
-  /** A blocking source of addresses. */
+  /** Resolves host names. May block. */
   public interface Resolver {
-    /** Returns at least one address, the preferred one first. */
+    /** Returns at least one address, with the preferred one first. */
     List<InetAddress> addresses(String name) throws UnknownHostException;
   }
 
@@ -32,7 +34,7 @@ public final class Settings implements Cloneable {
   public long sessionTtlSeconds = 15;
   public NamespaceKeys namespace = NamespaceKeys.DEFAULT;
 
-  /** Null for that of the namespace. */
+  /** Null to use the namespace's default. */
   public @Nullable ByteString slotPrefix;
 
   public int maxPendingCalls = 65_536;
@@ -42,29 +44,34 @@ public final class Settings implements Cloneable {
 
   public Resolver resolver = name -> List.of(InetAddress.getAllByName(name));
 
-  /** Whether calls fail as soon as every endpoint has failed to connect, as suits a command. */
+  /**
+   * Whether calls fail as soon as connecting to every endpoint has failed, which suits CLI
+   * commands.
+   */
   public boolean failFast;
 
-  /** Whether the endpoints are tried in random order, which spreads clients over the members. */
+  /** Whether endpoints are tried in random order, which spreads clients across the members. */
   public boolean shuffleEndpoints = true;
 
   public long memberSyncNs = TimeUnit.SECONDS.toNanos(30);
   public long watchProgressNs = TimeUnit.SECONDS.toNanos(5);
 
-  /** How often the client checks whether a burst of exactly-once writes has passed. */
+  /** How often the client checks whether a burst of exactly-once writes is over. */
   public long slotReviewNs = TimeUnit.SECONDS.toNanos(10);
 
-  /** What may wait for the listener of one watch, and for those of all. */
+  /**
+   * The limit on events queued for one watch's listener, followed by the limit for all listeners
+   * together.
+   */
   public long watchBufferBytes = 4 << 20;
 
   public long allWatchBuffersBytes = 32 << 20;
 
-  /** Returns where exactly-once writes keep their keys. */
+  /** Returns the prefix of the marker keys for exactly-once writes. */
   ByteString slotPrefix() {
     return slotPrefix != null ? slotPrefix : ByteString.copyFromUtf8(namespace.clients());
   }
 
-  /** Returns an independent copy. */
   public Settings copy() {
     try {
       return (Settings) super.clone();
@@ -81,7 +88,7 @@ public final class Settings implements Cloneable {
     return (duration.compareTo(FOREVER) > 0 ? FOREVER : duration).toNanos();
   }
 
-  /** Checks that a duration is positive, and rounds it up to seconds. */
+  /** Checks that a duration is positive, and rounds it up to whole seconds. */
   public static long seconds(String name, Duration duration) {
     return TimeUnit.NANOSECONDS.toSeconds(nanos(name, duration) - 1) + 1;
   }

@@ -6,11 +6,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lends the keys of {@link ExactlyOnce} to writes. On the event loop.
+ * Pools the marker keys that {@link ExactlyOnce} lends to writes. Confined to the event loop.
  *
- * <p>A slot must not be deleted while its lease exists: its first write asks that the key is
- * absent, so a late copy of that write would succeed again. So only a few slots are on the shared
- * session. A burst gets a lease of its own, which is revoked when most of its slots are idle.
+ * <p>A slot must not be deleted while its lease exists: its first write is conditional on the key
+ * being absent, so a late copy of that write would succeed again. For that reason only a few slots
+ * are attached to the shared session. A burst of writes gets its own lease, which is revoked once
+ * most of its slots are idle.
  */
 final class Slots {
 
@@ -31,14 +32,14 @@ final class Slots {
       this.key = key;
     }
 
-    /** Returns the slot for the next write. */
+    /** Returns the slot to its pool for the next write. */
     void release(long lastRevision) {
       modRevision = lastRevision;
       pool.idle.push(this);
       pool.onReturned();
     }
 
-    /** Gives up a slot whose state is unknown. Its key goes with the lease. */
+    /** Abandons a slot whose state is unknown. Its key is deleted along with the lease. */
     void discard() {
       pool.onReturned();
     }
@@ -76,14 +77,14 @@ final class Slots {
     return ofBurst.exceptionally(noLease -> shared);
   }
 
-  /** The slots of one lease. */
+  /** The slots attached to one lease. */
   private final class Pool {
     final KeptLease lease;
     final ArrayDeque<Slot> idle = new ArrayDeque<>();
     long created;
     int lent;
 
-    /** The most slots that were lent at once since the last review. */
+    /** The highest number of slots in use at the same time since the last review. */
     int peak;
 
     boolean draining;

@@ -17,17 +17,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a snapshot to a {@link PartFile}, in a mailbox. The stream's last message is the SHA-256
- * of all before it.
+ * Downloads a backup into a {@link PartFile}, doing the file I/O in a mailbox. The stream's last
+ * message is the SHA-256 of everything before it.
  */
 public final class SnapshotDownload implements Stream.Observer<SnapshotResponse> {
 
-  /** Is called on a callback thread. An exception ends the download. */
+  /** Called on a callback thread. Throwing an exception aborts the download. */
   public interface Progress {
-    /** Tells the size of the snapshot without its hash, before anything is written. */
+    /** Reports the size of the backup, excluding its hash, before anything is written. */
     default void onSize(long bytes) {}
 
-    /** Is called after each message has been written. */
+    /** Called after each message has been written. */
     void onWritten(long fileBytes, long remainingBytes);
   }
 
@@ -35,7 +35,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     void run() throws IOException;
   }
 
-  /** Messages of 32 KiB that may wait to be written. */
+  /** The maximum number of 32 KiB messages that may be waiting to be written. */
   private static final int MAX_BACKLOG = 64;
 
   private final Transport transport;
@@ -51,7 +51,7 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   private long fileBytes;
   private boolean discarded;
 
-  /** Prepares a download, which has no time limit. */
+  /** Prepares a download with no time limit. */
   public SnapshotDownload(Transport transport, Path file, Progress progress) {
     this.transport = transport;
     this.file = file.toAbsolutePath();
@@ -66,7 +66,10 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     }
   }
 
-  /** Downloads within a time. Returns the application's future, whose end cancels the download. */
+  /**
+   * Downloads with a time limit. Returns the future for the application; canceling or completing it
+   * stops the download.
+   */
   public static CompletableFuture<Long> save(Transport transport, Path file, Duration timeout) {
     long timeoutNs = Settings.nanos("the timeout", timeout);
     SnapshotDownload download = new SnapshotDownload(transport, file, (written, remaining) -> {});
@@ -93,10 +96,11 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
   }
 
   /**
-   * Creates the temporary file, and then asks for the snapshot.
+   * Creates the temporary file and then requests the backup.
    *
-   * @return the size of the file. It fails with an {@link UncheckedIOException}, or with a {@link
-   *     MooringException}, whose cause is a {@link DigestException} if the checksum is wrong.
+   * @return a future for the file size. It fails with an {@link UncheckedIOException} or a {@link
+   *     MooringException}. After a checksum mismatch, the latter's cause is a {@link
+   *     DigestException}.
    */
   public CompletableFuture<Long> start() {
     perform(
@@ -109,14 +113,14 @@ public final class SnapshotDownload implements Stream.Observer<SnapshotResponse>
     return result;
   }
 
-  /** Whether it waits for the disk, and not for the member. */
+  /** Returns whether the download is waiting for the disk rather than for the member. */
   public boolean isWriting() {
     return backlog.get() > 0;
   }
 
   /**
-   * Stops an unfinished download, whose future then never completes. The returned one does when the
-   * temporary file is gone.
+   * Stops an unfinished download, whose future then never completes. The returned future completes
+   * once the temporary file has been deleted.
    */
   public CompletableFuture<Void> cancel() {
     perform(this::discard);

@@ -3,7 +3,10 @@ package io.mooring.client.internal;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a client counts, its own calls for leases, logins and members included. */
+/**
+ * A client's counters. They include its internal calls for leases, authentication and the member
+ * list.
+ */
 public final class Stats {
   public final LongAdder calls = new LongAdder();
   public final LongAdder callNanos = new LongAdder();

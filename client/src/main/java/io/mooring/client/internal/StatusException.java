@@ -3,7 +3,7 @@ package io.mooring.client.internal;
 import io.mooring.api.error.EtcdError;
 import org.jspecify.annotations.Nullable;
 
-/** A member's refusal, as the cause of a {@code MooringException}. */
+/** A gRPC error status from a member. It appears as the cause of a {@code MooringException}. */
 public final class StatusException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -19,7 +19,7 @@ public final class StatusException extends RuntimeException {
     this.text = text;
   }
 
-  /** Returns the refusal among the causes of a failure, or null. */
+  /** Returns the status in a failure's cause chain, or null if there is none. */
   public static @Nullable StatusException in(@Nullable Throwable failure) {
     while (failure != null && !(failure instanceof StatusException)) {
       failure = failure.getCause();
@@ -27,23 +27,23 @@ public final class StatusException extends RuntimeException {
     return (StatusException) failure;
   }
 
-  /** Whether a failure was caused by one of etcd's errors. */
+  /** Returns whether a failure was caused by the given etcd error. */
   public static boolean is(@Nullable Throwable failure, EtcdError error) {
     StatusException refusal = in(failure);
     return refusal != null && refusal.text.equals(error.text());
   }
 
-  /** The URL of the member. */
+  /** Returns the member's URL. */
   public String endpoint() {
     return endpoint;
   }
 
-  /** The number of the gRPC status. */
+  /** Returns the gRPC status code. */
   public int code() {
     return code;
   }
 
-  /** The member's own words. */
+  /** Returns the status message exactly as the member sent it. */
   public String text() {
     return text;
   }

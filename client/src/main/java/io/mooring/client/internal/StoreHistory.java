@@ -19,13 +19,14 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that the store has lost history that this client has seen, as after a restore, and tells
- * everything that relies on that history. On the event loop.
+ * Detects that the store has lost history that this client has seen, as after a restore, and
+ * notifies everything that depends on that history. Confined to the event loop.
  *
- * <p>No header says so: a restored store may keep its cluster id and its term, and soon passes the
- * old revision. But it cannot be replaced without an interruption of the client's connection or
- * stream. After each, this class looks for the client's last write, since a restore that has undone
- * any of its writes has undone that one. Each watch verifies its own range, and reports here.
+ * <p>Response headers do not reveal this: a restored store may keep its cluster ID and term, and
+ * soon passes the old revision. However, a store cannot be replaced without interrupting the
+ * client's connection or stream. After each interruption, this class looks for the client's last
+ * write, because a restore that undid any of its writes also undid that one. Each watch verifies
+ * its own range and reports the result here.
  */
 final class StoreHistory {
 
@@ -47,12 +48,15 @@ final class StoreHistory {
     this.transport = transport;
   }
 
-  /** Adds a listener, before the client's first call. */
+  /** Adds a listener. Must be called before the client's first call. */
   void onReplaced(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** While this count stays the same, the client talks to the same store. */
+  /**
+   * Returns the number of interruptions. As long as it does not change, the client is talking to
+   * the same store.
+   */
   long interruptions() {
     return interruptions;
   }
@@ -90,7 +94,7 @@ final class StoreHistory {
     }
   }
 
-  /** Records that the next response may come from another store. */
+  /** Records that the next response may come from a different store. */
   void onInterrupted() {
     interruptions++;
     if (lastWrite != null && !verifying) {
@@ -120,14 +124,17 @@ final class StoreHistory {
         .thenCombine(test(write.key, write.revision, mod -> mod == 0), Boolean::logicalAnd);
   }
 
-  /** Without the history, only a version from before the write proves its loss. */
+  /**
+   * If the write's revision has been compacted, the write is known to be lost only if the key's
+   * current version predates it.
+   */
   private CompletableFuture<Boolean> mayBeInCompacted(Write write, Throwable error) {
     return StatusException.is(error, EtcdError.COMPACTED)
         ? test(write.key, 0, mod -> mod == 0 || mod >= write.revision)
         : CompletableFuture.failedFuture(error);
   }
 
-  /** Tests the mod revision of a key, which is 0 if the key is absent. */
+  /** Tests a key's mod revision, which is 0 if the key is absent. */
   private CompletableFuture<Boolean> test(ByteString key, long revision, LongPredicate expected) {
     RangeRequest read =
         RangeRequest.newBuilder().setKey(key).setRevision(revision).setKeysOnly(true).build();
@@ -140,11 +147,11 @@ final class StoreHistory {
   }
 
   /**
-   * Tells the listeners if a linearizable read of the past disagrees with what the client has seen,
-   * or finds that its revision does not exist yet.
+   * Notifies the listeners if a linearizable read at a past revision disagrees with what the client
+   * has seen, or finds that the revision does not exist yet.
    *
-   * @return whether the history is the same, after the listeners have run; it fails if the read has
-   *     failed otherwise
+   * @return a future for whether the history is unchanged, which completes after the listeners have
+   *     run. It fails if the read failed for any other reason
    */
   CompletableFuture<Boolean> judge(CompletableFuture<Boolean> agrees) {
     long known = replacements;
@@ -156,7 +163,8 @@ final class StoreHistory {
                     : CompletableFuture.failedFuture(error))
         .thenApply(
             same -> {
-              // Many reads find one replacement, and what has begun since the first is valid.
+              // Many reads may detect the same replacement. Notify only once, because anything
+              // started since then is valid.
               if (!same && known == replacements) {
                 replacements++;
                 lastWrite = null;

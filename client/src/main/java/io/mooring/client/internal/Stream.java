@@ -7,28 +7,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A streaming call on one member, from {@link Transport#stream}. The client's timeout limits the
- * search for a member. After that it has no deadline, but ends when the member stops answering. Its
- * methods are for any thread.
+ * A streaming call to one member, created by {@link Transport#stream}. The client's timeout applies
+ * only to finding a member. After that the stream has no deadline, but it ends if the member
+ * becomes unresponsive. Its public methods may be called on any thread.
  */
 public final class Stream<Q extends MessageLite, R extends MessageLite> extends Operation {
 
-  /** Is called on the event loop, and must not block. */
+  /** Called on the event loop, and must not block. */
   public interface Observer<R> {
     void onMessage(R message);
 
     /**
-     * The last call, unless the stream was cancelled.
+     * Called last, unless the stream was canceled.
      *
-     * @param error null if the member has ended it with OK
+     * @param error null if the member ended the stream with status OK
      */
     void onEnd(@Nullable MooringException error);
   }
 
-  /** Whether it ends when the client changes to another member. */
+  /** Whether the stream ends when the client switches to another member. */
   boolean followsClient;
 
-  /** Runs when the stream has found its member. */
+  /** Runs when the stream has been started on a connection. */
   Runnable onOpen = () -> {};
 
   @Nullable Exchange<Q, R> exchange;
@@ -48,12 +48,15 @@ public final class Stream<Q extends MessageLite, R extends MessageLite> extends 
     this.observer = observer;
   }
 
-  /** Sends a request. The caller bounds those that are unanswered. */
+  /** Sends a request. The caller must limit the number of outstanding requests. */
   public void send(Q request) {
     transport().loop.execute(() -> sendNow(request));
   }
 
-  /** Stops the messages soon; the member then waits. On the event loop it stops them at once. */
+  /**
+   * Stops delivering messages, which applies backpressure to the member. Takes effect immediately
+   * on the event loop, and shortly afterward from any other thread.
+   */
   public void pause() {
     transport().loop.run(() -> setPaused(true));
   }
@@ -63,7 +66,7 @@ public final class Stream<Q extends MessageLite, R extends MessageLite> extends 
     transport().loop.execute(() -> setPaused(false));
   }
 
-  /** Ends the stream without telling the observer. */
+  /** Ends the stream without notifying the observer. */
   public void cancel() {
     transport().loop.run(this::end);
   }

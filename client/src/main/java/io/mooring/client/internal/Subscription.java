@@ -12,20 +12,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One watch across streams and members. Its position, {@link #next}, moves only by whole revisions,
- * so it can be created anew from there at any moment. Public methods are for any thread, the others
- * for the event loop.
+ * One watch, which outlives individual streams and members. Its position, {@link #next}, advances
+ * only by whole revisions, so the watch can be recreated from there at any time. Public methods may
+ * be called on any thread, and the others only on the event loop.
  *
- * <p>It is attached to the stream, unless it reads its range, waits for a lagging listener or backs
- * off. Each of those ends in {@link #proceed}. When events cannot be had, a watch with a listing
- * lists again, and any other fails.
+ * <p>The watch is attached to the stream except while it is reading its range, waiting for a
+ * lagging listener, or backing off. Each of those ends with a call to {@link #proceed}. If events
+ * are no longer available, a watch with a listing lists the range again, and any other watch fails.
  */
 public final class Subscription {
 
-  /** About what the objects of an event take beside its bytes. */
+  /** The approximate heap overhead of an event's objects, in addition to its serialized size. */
   private static final int EVENT_OVERHEAD_BYTES = 256;
 
-  /** Is called on a callback thread, one call at a time. */
+  /** Called on a callback thread, one call at a time. */
   public interface Sink {
     void onEvents(List<Event> events, long revision, boolean listing);
 
@@ -46,22 +46,32 @@ public final class Subscription {
   private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private final AtomicLong bufferedBytes = new AtomicLong();
 
-  /** The first revision that has not been handed to the mailbox; 0 for now. */
+  /**
+   * The first revision that has not been handed to the mailbox, or 0 to start at the current
+   * revision.
+   */
   private long next;
 
-  /** The events of a revision whose last fragment has not come. */
+  /** The events of a revision whose last fragment has not arrived yet. */
   private final List<Event> partial = new ArrayList<>();
 
   private long partialBytes;
   private long clusterId;
 
-  /** A revision that the store is known to have had. The position may lie in the future. */
+  /**
+   * A revision that the store is known to have reached. Unlike this, the position may be in the
+   * future.
+   */
   private long reached;
 
-  /** The {@link StoreHistory#interruptions} up to which the position is known to be valid. */
+  /**
+   * The {@link StoreHistory#interruptions} count at which the position was last known to be valid.
+   */
   private long verifiedAt;
 
-  /** Where the next request starts instead of at the position; 0 for none. */
+  /**
+   * The revision at which the next create request starts instead of the position, or 0 for none.
+   */
   private long earlyStart;
 
   private boolean startedEarly;
@@ -83,7 +93,9 @@ public final class Subscription {
     mustList = range.listed;
   }
 
-  /** Returns a future for the start, with the client's timeout. */
+  /**
+   * Returns a future that completes when the watch has started, subject to the client's timeout.
+   */
   public CompletableFuture<Void> ready() {
     CompletableFuture<Void> limited = started.copy();
     if (!limited.isDone()) {
@@ -104,18 +116,21 @@ public final class Subscription {
     return seen;
   }
 
-  /** Returns a future that completes on {@link #close}, or fails after the sink has been told. */
+  /**
+   * Returns a future that completes on {@link #close}, or fails after the sink has received the
+   * error.
+   */
   public CompletableFuture<Void> ended() {
     return transport.publish(outcome);
   }
 
-  /** Closes the watch. The future completes when the last call of the sink has returned. */
+  /** Closes the watch. The future completes when the last call to the sink has returned. */
   public CompletableFuture<Void> closeAsync() {
     close();
     return transport.publish(mailbox.drained());
   }
 
-  /** Ends the watch without telling the sink. */
+  /** Ends the watch without notifying the sink. */
   public void close() {
     closed = true;
     outcome.complete(null);
@@ -137,7 +152,7 @@ public final class Subscription {
     }
   }
 
-  /** Tells the sink, after all events. Any thread. */
+  /** Reports an error to the sink, after all pending events. May be called on any thread. */
   void report(MooringException error) {
     started.completeExceptionally(error);
     mailbox.execute(
@@ -152,7 +167,7 @@ public final class Subscription {
         });
   }
 
-  /** Goes on from the position. */
+  /** Resumes from the current position. */
   void proceed() {
     if (ended) {
       return;
@@ -198,7 +213,8 @@ public final class Subscription {
     reached = Math.max(reached, Math.min(revision, next - 1));
     verifiedAt = transport.history.interruptions();
     if (reached < next - 1 && !startedEarly) {
-      // While one watch starts in the future, a member reports progress to none of the stream.
+      // While any watch on a stream starts in the future, the member reports progress to none of
+      // them, so start earlier.
       earlyStart = revision + 1;
       watches.detach(this);
       watches.attach(this);
@@ -212,7 +228,7 @@ public final class Subscription {
 
   private boolean changesCluster(ResponseHeader header) {
     long before = clusterId;
-    if (header.getClusterId() != 0) { // etcd's gRPC proxy leaves it out at times
+    if (header.getClusterId() != 0) { // etcd's gRPC proxy sometimes omits it
       clusterId = header.getClusterId();
     }
     return before != 0 && before != clusterId;
@@ -246,7 +262,7 @@ public final class Subscription {
     }
   }
 
-  /** The events from the position on cannot be had. */
+  /** Handles the case where the events from the current position onward are unavailable. */
   private void onGap(Reason reason, String why) {
     if (!range.listed) {
       fail(new MooringException(reason, why + "; the watch needs revision " + next));
@@ -258,7 +274,7 @@ public final class Subscription {
     }
   }
 
-  /** Delivers the revisions that are complete, and keeps the rest for the next fragment. */
+  /** Delivers the complete revisions, and buffers the rest until the next fragment. */
   void onResponse(WatchResponse response) {
     if (response.getEventsCount() == 0) {
       onProgress(response.getHeader().getRevision());
@@ -303,19 +319,23 @@ public final class Subscription {
     }
   }
 
-  /** Returns false if the listener lags. Then it calls {@link #proceed} when it has caught up. */
+  /**
+   * Returns false if the listener is lagging, in which case {@link #proceed} is called once it has
+   * caught up.
+   */
   private boolean deliver(List<Event> events, long revision, boolean listing) {
     next = revision + 1;
     reached = revision;
     long bytes = size(events) + (long) EVENT_OVERHEAD_BYTES * (events.size() + 1);
     long own = bufferedBytes.addAndGet(bytes);
     long ofAll = watches.bufferedBytes.addAndGet(bytes);
-    // One update is always allowed, so that a listener that keeps up is never cancelled.
+    // One update is always allowed, so that the watch of a listener that keeps up is never
+    // canceled.
     Settings limits = transport.settings;
     boolean full =
         own > bytes && (own > limits.watchBufferBytes || ofAll > limits.allWatchBuffersBytes);
     if (full) {
-      lagging = true; // seen by this update's own task at the latest
+      lagging = true; // seen no later than by this update's own task
       watches.detach(this);
     }
     transport.stats.watchEvents.add(events.size());
@@ -332,7 +352,7 @@ public final class Subscription {
     return !full;
   }
 
-  /** On the callback thread. */
+  /** Runs on the callback thread. */
   private void onConsumed(long revision, long bytes) {
     if (!closed) {
       seen = revision;
@@ -345,7 +365,10 @@ public final class Subscription {
     }
   }
 
-  /** Whether the position may stem from another store than the one that the stream leads to. */
+  /**
+   * Returns whether the position may come from a different store than the one behind the current
+   * stream.
+   */
   boolean mustVerify() {
     return reached != 0 && verifiedAt != transport.history.interruptions();
   }
@@ -355,7 +378,7 @@ public final class Subscription {
     watches.requestRead(this);
   }
 
-  /** Makes the read that the watch has requested. */
+  /** Performs the read that this watch requested: a listing or a verification. */
   void read() {
     if (ended) {
       watches.onReadEnded();
@@ -368,7 +391,10 @@ public final class Subscription {
     }
   }
 
-  /** Compares the range, as the store had it at the position, with what the listener has seen. */
+  /**
+   * Compares the store's contents of the range at the watch's position with what the listener has
+   * seen.
+   */
   private void verify() {
     long interruptions = transport.history.interruptions();
     var call = new Call<>(Rpc.READ_TXN, range.verification(reached), range::agreesWith);
@@ -383,13 +409,14 @@ public final class Subscription {
                     retryLater();
                     return;
                   }
-                  // A compaction or a missing permission is for the request to create to report.
+                  // If the revision is compacted or permission is denied, the create request will
+                  // report it.
                   verifiedAt = interruptions;
                   proceed();
                 });
   }
 
-  /** Reads the remaining pages, and delivers how the range differs from what the listener knows. */
+  /** Reads the remaining pages, and delivers the difference from what the listener has seen. */
   private void list(Pager pager, WatchedRange.Listing listing) {
     var unused =
         pager

@@ -21,7 +21,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSessionContext;
 
-/** Makes the TLS engine of each new connection from the newest usable certificates. */
+/** Creates the TLS engine for each new connection from the latest usable certificates. */
 final class TlsEngines extends SslContext {
 
   private static final System.Logger LOG = System.getLogger(TlsEngines.class.getName());
@@ -41,12 +41,15 @@ final class TlsEngines extends SslContext {
     current = withHttp2(loaded);
   }
 
-  /** Whether {@link #reload} has anything to read. */
+  /** Returns whether there are any files for {@link #reload} to read. */
   boolean hasFiles() {
     return source.caFile() != null || source.certFile() != null;
   }
 
-  /** Reads the files again. Blocks. While they are being replaced, the last good ones serve. */
+  /**
+   * Reloads the files. Blocks. If they are unusable, as when they are being replaced, the last good
+   * ones stay in use.
+   */
   void reload() {
     try {
       TlsSource.Loaded read = source.load(vertx, loaded);
@@ -99,8 +102,8 @@ final class TlsEngines extends SslContext {
   }
 
   /**
-   * Checks the host name after the handshake, if it is one that the JDK refuses to compare, such as
-   * {@code kv_1}. The JDK has verified the chain.
+   * Verifies the host name after the handshake if it is one that the JDK cannot check, such as
+   * {@code kv_1}. The JDK has already verified the chain.
    */
   void verifyIrregularName(String host, SSLSession session) throws SSLPeerUnverifiedException {
     if (!source.verifyHost() || isRegular(host)) {
@@ -149,7 +152,7 @@ final class TlsEngines extends SslContext {
     return engine;
   }
 
-  /** Vert.x names no host for a Unix socket. */
+  /** Vert.x passes no host for a Unix socket. */
   @Override
   public SSLEngine newEngine(ByteBufAllocator allocator) {
     return newEngine(allocator, "localhost", -1);

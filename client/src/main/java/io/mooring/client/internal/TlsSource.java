@@ -21,10 +21,10 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the certificates of a client come from: PEM files, or a context of the application.
+ * The source of a client's certificates: PEM files or the application's SSL context.
  *
- * @param caFile null for the CAs of the JVM
- * @param certFile null, like the key file, for no client certificate
+ * @param caFile the CA file, or null for the JVM's default CAs
+ * @param certFile the client certificate, or null (as is the key file) for none
  */
 public record TlsSource(
     @Nullable SSLContext context,
@@ -41,21 +41,24 @@ public record TlsSource(
     Stream.of(caFile, certFile, keyFile).forEach(file -> requireFileName(String.valueOf(file)));
   }
 
-  /** Refuses PEM text in the place of its file, before another error can quote a private key. */
+  /**
+   * Rejects PEM contents passed in place of a path, before another error message can quote a
+   * private key.
+   */
   public static void requireFileName(String name) {
     if (name.contains("-----BEGIN ")) {
       throw new IllegalArgumentException("expected the path of a PEM file, but got its contents");
     }
   }
 
-  /** A context, and the contents of the files that it was made of. */
+  /** An SSL context and the file contents from which it was built. */
   record Loaded(SSLContext context, List<Buffer> files) {}
 
   /**
    * Reads the files. Blocks.
    *
-   * @param previous is returned if no file has changed
-   * @throws IllegalArgumentException names the file that cannot be used
+   * @param previous returned as is if no file has changed
+   * @throws IllegalArgumentException if a file is unusable; the message names the file
    */
   Loaded load(Vertx vertx, @Nullable Loaded previous) {
     List<Buffer> files = new ArrayList<>();
@@ -86,7 +89,7 @@ public record TlsSource(
     return new Loaded(newContext(keys, trust), files);
   }
 
-  /** Returns a context; null stands for the default of the JVM. */
+  /** Creates an SSL context. A null argument selects the JVM's default. */
   public static SSLContext newContext(
       KeyManager @Nullable [] keys, TrustManager @Nullable [] trust) {
     try {

@@ -25,12 +25,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes calls and streams to a member: it waits for a connection and a token, retries, and keeps
- * the deadlines. Public methods are for any thread, the others for the event loop.
+ * Routes calls and streams to a member. It waits for a connection and a token, retries failures,
+ * and enforces deadlines. Public methods may be called on any thread, and the others only on the
+ * event loop.
  */
 public final class Transport {
 
-  /** One timer serves all deadlines; it looks through the operations at most this often. */
+  /**
+   * A single timer enforces all deadlines. This is the minimum interval between its scans of the
+   * operations.
+   */
   private static final long SWEEP_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final long CLOSE_NS = TimeUnit.SECONDS.toNanos(2);
@@ -47,10 +51,13 @@ public final class Transport {
   private final CallbackPool pool = new CallbackPool();
   private final Set<Operation> operations = new LinkedHashSet<>();
 
-  /** Operations that lack a connection or a token. */
+  /** Operations that are waiting for a connection or a token. */
   private final Set<Operation> waiting = new LinkedHashSet<>();
 
-  /** Callbacks of this turn of the loop, which wake a thread together. */
+  /**
+   * The callbacks queued during this event loop iteration, batched so that they share one thread
+   * wakeup.
+   */
   private final List<Runnable> callbacks = new ArrayList<>();
 
   private final Queue<Supplier<CompletableFuture<?>>> closeHooks = new ConcurrentLinkedQueue<>();
@@ -59,14 +66,14 @@ public final class Transport {
   private final Runnable removeVertxHook;
   private volatile boolean stopped;
 
-  /** The renewal for which other operations wait; see {@link #letRenewalGoFirst}. */
+  /** The renewal that other operations are waiting for; see {@link #letRenewalGoFirst}. */
   private @Nullable Operation firstRenewal;
 
   private @Nullable Runnable cancelSweep;
   private long sweepNs;
   private Runnable cancelSync = () -> {};
 
-  /** Checks the settings. The first call connects. */
+  /** Validates the settings. Does not connect until the first call. */
   public Transport(Settings settings) {
     this.settings = settings;
     List<Endpoint> endpoints = endpoints(settings);
@@ -89,7 +96,7 @@ public final class Transport {
                 });
   }
 
-  /** Returns the endpoints of the settings, without those that the members have advertised. */
+  /** Returns the configured endpoints, excluding those discovered from the member list. */
   public List<Endpoint> initialEndpoints() {
     return endpoints(settings);
   }
@@ -114,7 +121,7 @@ public final class Transport {
     return endpoint;
   }
 
-  /** Returns the default time for a call. */
+  /** Returns the default call timeout. */
   public Duration timeout() {
     return Duration.ofNanos(settings.timeoutNs);
   }
@@ -139,7 +146,7 @@ public final class Transport {
     return call.future;
   }
 
-  /** Makes a call whose future completes on the event loop. What depends on it must not block. */
+  /** Makes a call whose future completes on the event loop. Dependent stages must not block. */
   public <T extends @Nullable Object> CompletableFuture<T> callOnLoop(Call<?, ?, T> call) {
     call.onLoop = true;
     return call(call);
@@ -148,8 +155,8 @@ public final class Transport {
   /**
    * Opens a stream.
    *
-   * @param only the request of a method that takes one, which is repeated until a response has
-   *     come; null for a stream of requests
+   * @param only the request of a single-request method, which is retried until a response arrives,
+   *     or null for a stream of requests
    */
   public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> stream(
       Rpc<Q, R> rpc, @Nullable Q only, Stream.Observer<R> observer) {
@@ -162,23 +169,25 @@ public final class Transport {
   }
 
   /**
-   * Returns a future with the same outcome, which completes on a callback thread. Cancelling it
-   * does not reach the source.
+   * Returns a future with the same outcome that completes on a callback thread. Canceling it does
+   * not affect the source.
    */
   public <T extends @Nullable Object> CompletableFuture<T> publish(CompletableFuture<T> source) {
     return start(caller -> source);
   }
 
   /**
-   * Starts work of several steps, and {@linkplain #publish publishes} its outcome.
+   * Starts a multi-step task and {@linkplain #publish publishes} its outcome.
    *
-   * @param work gets the caller's future, and makes its calls {@link Call#onBehalfOf} that
+   * @param work receives the caller's future, which it passes to {@link Call#onBehalfOf} for each
+   *     of its calls
    */
   public <T extends @Nullable Object> CompletableFuture<T> start(
       Function<CompletableFuture<?>, CompletableFuture<T>> work) {
     CompletableFuture<T> published = new CompletableFuture<>();
     CompletableFuture<T> source = work.apply(published);
-    // Nothing can depend on the future before it is returned.
+    // Completing inline is safe here, because nothing can depend on the future before it is
+    // returned.
     Executor executor = source.isDone() ? Runnable::run : this::callBack;
     var unused =
         source.whenComplete(
@@ -194,14 +203,14 @@ public final class Transport {
     return published;
   }
 
-  /** Returns the cause that a dependent future has wrapped. */
+  /** Unwraps the {@link CompletionException} that a dependent future adds. */
   public static Throwable unwrap(Throwable error) {
     return error instanceof CompletionException && error.getCause() != null
         ? error.getCause()
         : error;
   }
 
-  /** Returns an executor for the calls of one listener. */
+  /** Returns a serial executor for one listener's calls. */
   public Mailbox newMailbox() {
     return new Mailbox(this::callBack);
   }
@@ -220,29 +229,31 @@ public final class Transport {
   }
 
   /**
-   * Adds a step to {@link #close}. All steps begin together on the event loop, the newest first,
-   * may still make calls, and get 2 s.
+   * Adds a hook to {@link #close}. All hooks start together on the event loop, newest first. They
+   * may still make calls, and have 2 s to finish.
    */
   public void onClose(Supplier<CompletableFuture<?>> step) {
     closeHooks.add(step);
   }
 
-  /** Whether {@link #close} has been called. */
+  /** Returns whether {@link #close} has been called. */
   public boolean isClosing() {
     return closing.get();
   }
 
-  /** Returns a future for the end of {@link #close}. */
+  /** Returns a future that completes when {@link #close} has finished. */
   public CompletableFuture<Void> ended() {
     return publish(closed);
   }
 
-  /** Returns a future for the end of something that ends at the latest with the client. */
+  /**
+   * Returns a future that completes when {@code own} does or the client has closed, whichever is
+   * first.
+   */
   public CompletableFuture<Void> endedWith(CompletableFuture<Void> own) {
     return publish(CompletableFuture.anyOf(own, closed).thenAccept(first -> {}));
   }
 
-  /** Closes the client. */
   public CompletableFuture<Void> close() {
     if (closing.compareAndSet(false, true) && !loop.execute(this::runCloseHooks)) {
       stopped = true;
@@ -251,7 +262,7 @@ public final class Transport {
     return publish(closed);
   }
 
-  /** Closes the client, and waits for that unless this is an event loop. */
+  /** Closes the client and waits for it to finish, unless called on an event loop. */
   public void closeAndWait() {
     var unused = close();
     if (!Context.isOnEventLoopThread()) {
@@ -323,7 +334,7 @@ public final class Transport {
     stats.pendingCalls.decrementAndGet();
   }
 
-  /** Runs code of the application. Any thread. */
+  /** Runs application code on a callback thread. May be called on any thread. */
   void callBack(Runnable callback) {
     if (settings.executor != null) {
       try {
@@ -348,7 +359,10 @@ public final class Transport {
     }
   }
 
-  /** Makes a call of the client itself, which no bound refuses. It completes on the event loop. */
+  /**
+   * Makes an internal call, which is exempt from the pending call limit and completes on the event
+   * loop.
+   */
   <T extends @Nullable Object> CompletableFuture<T> send(Call<?, ?, T> call) {
     call.onLoop = true;
     submit(call);
@@ -378,9 +392,10 @@ public final class Transport {
   }
 
   /**
-   * When a member stops, all its clients come to the others at once, and one that has restarted
-   * knows none of their tokens. Each call would be refused and repeated while the leases run out.
-   * So on a new connection a renewal that is due goes first, with its login.
+   * Sends a pending lease renewal, and the authentication it needs, ahead of all other calls on a
+   * new connection. When a member stops, all of its clients move to the others at the same time,
+   * and a member that has restarted recognizes none of their tokens. Without this, every call would
+   * be rejected and retried while the leases expire.
    */
   private void letRenewalGoFirst() {
     Operation renewal = operations.stream().filter(Transport::isRenewal).findFirst().orElse(null);
@@ -401,7 +416,7 @@ public final class Transport {
     }
   }
 
-  /** Makes the next attempt as soon as there is a connection and a token. */
+  /** Starts the next attempt as soon as there is a connection and a token. */
   void dispatch(Operation operation) {
     if (operation.done) {
       return;
@@ -449,7 +464,7 @@ public final class Transport {
     ready.forEach(this::dispatch);
   }
 
-  /** Does what may cure a failure, and returns whether another attempt can succeed. */
+  /** Applies the failure's remedy, and returns whether another attempt can succeed. */
   boolean remedy(Operation operation, Failure failure, Connection connection, String usedToken) {
     switch (failure.remedy()) {
       case OTHER_MEMBER -> {
@@ -464,7 +479,7 @@ public final class Transport {
     return failure.remedy() != Failure.Remedy.NONE;
   }
 
-  /** Makes another attempt: the first at once, further ones after a backoff. */
+  /** Retries an operation: immediately the first time, and with backoff after that. */
   void retry(Operation operation) {
     stats.retries.increment();
     operation.onWaiting();
@@ -477,7 +492,7 @@ public final class Transport {
     }
   }
 
-  /** Makes sure that the operations are looked at by that time. */
+  /** Ensures that the operations are swept by the given time. */
   void wakeAt(long dueNs) {
     if (!stopped && (cancelSweep == null || dueNs - sweepNs < -SWEEP_NS)) {
       if (cancelSweep != null) {
@@ -527,14 +542,17 @@ public final class Transport {
     return new MooringException(Reason.UNAVAILABLE, text, last == null ? null : last.cause());
   }
 
-  /** Says why there is no connection. */
+  /** Returns an error that explains why there is no connection. */
   MooringException unreachable(String prefix) {
     String why = members.connection() == null ? members.whyUnreachable() : "";
     return new MooringException(
         Reason.UNAVAILABLE, prefix + (why.isEmpty() ? "no response" : why), members.firstCause());
   }
 
-  /** The interval is random, so that clients that connected together do not ask together. */
+  /**
+   * Schedules the next member list refresh with jitter, so that clients that connected together do
+   * not refresh together.
+   */
   private void scheduleSync() {
     cancelSync.run();
     long intervalNs = settings.memberSyncNs;
@@ -543,7 +561,10 @@ public final class Transport {
             intervalNs / 2 + ThreadLocalRandom.current().nextLong(intervalNs), this::syncMembers);
   }
 
-  /** The list is read linearizably, so it also finds a member that no longer applies entries. */
+  /**
+   * Refreshes the member list. The read is linearizable, so it also detects a member that has
+   * stopped applying entries.
+   */
   private void syncMembers() {
     if (members.connection() == null) {
       return;
@@ -576,7 +597,7 @@ public final class Transport {
       }
       dispatchWaiting();
       List.copyOf(operations).forEach(operation -> operation.onConnected(connection));
-      // After an outage the list also shows whether the cluster serves again.
+      // After an outage, the member list request also shows whether the cluster has recovered.
       if (settings.discoverMembers || members.isOutageReported()) {
         syncMembers();
       } else if (!settings.failFast) {

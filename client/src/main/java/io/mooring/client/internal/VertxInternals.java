@@ -15,19 +15,22 @@ import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpc.client.impl.GrpcClientImpl;
 
-/** Everything that the client needs of Vert.x and that its public API lacks. */
+/** Everything that the client needs from Vert.x beyond its public API. */
 final class VertxInternals {
 
   private static final int MAX_DEFERRED_FLUSHES = 1024;
 
   private VertxInternals() {}
 
-  /** The caller's context may be a worker's, and is closed with its verticle. */
+  /**
+   * Creates a new context, because the caller's may be a worker context and is closed with its
+   * verticle.
+   */
   static Context newEventLoopContext(Vertx vertx) {
     return ((VertxInternal) vertx).createEventLoopContext();
   }
 
-  /** Runs a hook before the instance closes. Returns what removes the hook. */
+  /** Runs a hook before the Vert.x instance closes. Returns an action that removes the hook. */
   static Runnable beforeClose(Vertx vertx, Closeable hook) {
     ((VertxInternal) vertx).addCloseHook(hook);
     return () -> ((VertxInternal) vertx).removeCloseHook(hook);
@@ -40,8 +43,9 @@ final class VertxInternals {
   }
 
   /**
-   * Makes all calls of a turn of the event loop leave in one system call, where Vert.x would make
-   * three for each, and reports every read and the close, even one that has happened already.
+   * Consolidates the writes of one event loop iteration into a single system call, where Vert.x
+   * would make three per gRPC call. Also reports every read and the channel's close, even if it has
+   * already closed.
    */
   static void instrument(HttpClientConnection http, Runnable onRead, Runnable onClose) {
     ChannelPipeline pipeline =
@@ -58,7 +62,10 @@ final class VertxInternals {
     var unused = pipeline.channel().closeFuture().addListener(closed -> onClose.run());
   }
 
-  /** Closes at once. The public close sends GOAWAY first, and waits for a peer that may be gone. */
+  /**
+   * Closes the connection immediately. The public close method sends GOAWAY first, and waits for a
+   * peer that may be gone.
+   */
   static void abort(HttpClientConnection http) {
     ChannelPipeline pipeline =
         ((ConnectionBase) ((UnpooledHttpClientConnection) http).unwrap()).channel().pipeline();

@@ -22,21 +22,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream that watches share. It routes each response, and each failure that one watch has
- * caused, to that watch alone. On the event loop.
+ * One stream shared by many watches. It routes each response, and each failure caused by a
+ * particular watch, to that watch alone. Confined to the event loop.
  *
- * <p>A member accepts the ids that the client proposes, and answers requests to create in order.
- * etcd's gRPC proxy does neither. So requests go one at a time until an answer has the proposed id,
- * and a watch is always known by the id in its answer.
+ * <p>A member accepts the watch IDs that the client proposes, and responds to create requests in
+ * order. etcd's gRPC proxy does neither. Create requests are therefore sent one at a time until a
+ * response carries the proposed ID, and a watch is always identified by the ID in its response.
  */
 final class WatchStream implements Stream.Observer<WatchResponse> {
 
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
 
-  /** Unanswered requests to create. After a reconnect, thousands at once would fill the heap. */
+  /**
+   * The limit on outstanding create requests. After a reconnect, sending thousands together would
+   * fill the heap.
+   */
   private static final int MAX_CREATING = 256;
 
-  /** A watch on this stream, from the request to create it until it is cancelled. */
+  /** A watch on this stream, from its create request until it is canceled. */
   private static final class Entry {
     final Subscription watch;
     final int requestBytes;
@@ -45,7 +48,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     /** How many progress requests had been sent when the member confirmed the watch. */
     long createdAtProgress;
 
-    /** The revision of the member at that moment. */
+    /** The member's revision when it confirmed the watch. */
     long createdAtRevision;
 
     Entry(Subscription watch, WatchRequest request) {
@@ -63,7 +66,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   private final Map<Subscription, Entry> entries = new HashMap<>();
   private final LongObjectHashMap<Entry> confirmed = new LongObjectHashMap<>();
 
-  /** Whether the peer has accepted a proposed id, as a member does and a proxy does not. */
+  /** Whether the server has accepted a proposed ID, which a member does and a proxy does not. */
   private boolean direct;
 
   private long lastId;
@@ -88,7 +91,10 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     stream.end();
   }
 
-  /** Creates a watch. Before the stream is open it does nothing, since opening creates them all. */
+  /**
+   * Creates a watch. Does nothing before the stream is open, because opening it creates all
+   * attached watches.
+   */
   void create(Subscription watch) {
     if (stream.exchange == null) {
       return;
@@ -104,7 +110,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   private void sendCreates() {
     while (creating.size() < (direct ? MAX_CREATING : 1) && !toCreate.isEmpty()) {
       Subscription watch = toCreate.remove();
-      // It may have been detached while it waited, and queued again.
+      // The watch may have been detached while it was queued, and possibly queued again.
       if (watch.attached && !entries.containsKey(watch)) {
         WatchRequest request =
             WatchRequest.newBuilder().setCreateRequest(watch.createRequest(++lastId)).build();
@@ -116,7 +122,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     }
   }
 
-  /** Cancels a watch: at once, or when the answer that tells its id arrives. */
+  /** Cancels a watch, either immediately or when the response with its ID arrives. */
   void cancel(Subscription watch) {
     Entry entry = entries.remove(watch);
     if (entry != null && confirmed.get(entry.id) == entry) {
@@ -153,7 +159,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
   private void onCreated(Entry entry, WatchResponse response) {
     if (!direct && response.getWatchId() == entry.id) {
       direct = true;
-      askVersion(); // the proxy would only log a progress request as an error
+      askVersion(); // not for the proxy, which would only log a progress request as an error
     }
     if (entries.get(entry.watch) != entry) {
       if (!response.getCanceled()) {
@@ -186,7 +192,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     Failure failure =
         Failure.of(
             member, new StatusException(member.toString(), GrpcStatus.UNKNOWN.code, text), true);
-    // The token is that of the stream. For an expired one, etcd 3.4 denies the permission.
+    // Watches use the stream's token. If it has expired, etcd 3.4 reports permission denied.
     boolean tokenMayBeOld =
         failure.remedy() == Failure.Remedy.NEW_TOKEN
             || (text.equals(EtcdError.PERMISSION_DENIED.text()) && !watch.deniedBefore);
@@ -194,17 +200,18 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
       watch.deniedBefore = true;
       watches.reopenLater();
     } else if (failure.reason() == Reason.UNAVAILABLE) {
-      watch.retryLater(); // the member could not check the token for now
+      watch.retryLater(); // the member is temporarily unable to check the token
     } else {
       watch.fail(failure.exception());
     }
   }
 
   /**
-   * The n-th answer belongs to the n-th request or a later one, since a member drops those that it
-   * cannot answer. So it covers the watches that existed before the n-th request. That count lags
-   * further with each dropped request, but an answer also covers the watches that were created at
-   * an earlier revision.
+   * Applies a progress response to the watches that it covers. A member drops the requests that it
+   * cannot satisfy, so the nth response belongs to the nth request or a later one. It therefore
+   * covers the watches that existed before the nth request. That count falls further behind with
+   * each dropped request, but a response also covers the watches that were created at an earlier
+   * revision.
    */
   private void onProgress(long revision) {
     progressAnswers++;
@@ -215,7 +222,10 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
     }
   }
 
-  /** Progress keeps the revision of a quiet watch ahead of compactions. */
+  /**
+   * Starts periodic progress requests if the server's version supports them. They keep an idle
+   * watch's revision ahead of compaction.
+   */
   private void askVersion() {
     if (stream.exchange == null) {
       return;
@@ -234,7 +244,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
 
           @Override
           public void onEnd(@Nullable Throwable failure, boolean sent) {
-            // Only versions that are new enough ask for a permission here.
+            // Only versions that are new enough require a permission for this call.
             if (StatusException.is(failure, EtcdError.PERMISSION_DENIED)) {
               scheduleProgress();
             }
@@ -242,7 +252,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
         });
   }
 
-  /** Before 3.4.31 and 3.5.13, etcd may answer a progress request ahead of earlier events. */
+  /** Before 3.4.31 and 3.5.13, etcd may respond to a progress request ahead of earlier events. */
   static boolean ordersProgress(String version) {
     Matcher parts = VERSION.matcher(version);
     if (!parts.matches()) {
@@ -276,7 +286,7 @@ final class WatchStream implements Stream.Observer<WatchResponse> {
       return;
     }
     if (error.reason() == Reason.INVALID_REQUEST && !creating.isEmpty()) {
-      // A member ends the whole stream for one request that is too large.
+      // A single oversized request makes the member close the whole stream.
       creating.stream()
           .max(Comparator.comparingInt(entry -> entry.requestBytes))
           .ifPresent(largest -> largest.watch.fail(error));

@@ -17,16 +17,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a watch has told its listener about its range: the last change, and with a listing every
- * key. That gives the difference to a new listing, and shows whether a store has the history that
- * the watch has followed. On the event loop.
+ * Tracks what a watch has delivered to its listener: the last change and, for a watch with a
+ * listing, every key. This is used to compute the difference from a new listing, and to check that
+ * a store has the history that the watch has followed. Confined to the event loop.
  */
 final class WatchedRange {
 
-  /** A larger range is verified by its number of keys and its last change. */
+  /** A larger range is verified only by its key count and its last change. */
   private static final int MAX_COMPARED_KEYS = 10_000;
 
-  /** After a restore, equal revisions do not mean equal values. */
+  /**
+   * Includes a hash of the value, because equal revisions do not imply equal values after a
+   * restore.
+   */
   private record Version(long modRevision, int valueHash) {
     static Version of(KeyValue kv) {
       return new Version(kv.getModRevision(), kv.getValue().hashCode());
@@ -37,7 +40,7 @@ final class WatchedRange {
   final ByteString end;
   final boolean listed;
 
-  /** Empty unless the range is listed. */
+  /** Empty unless the watch has a listing. */
   private Map<ByteString, Version> versions = new HashMap<>(2);
 
   private @Nullable ByteString lastChanged;
@@ -55,7 +58,7 @@ final class WatchedRange {
     return RangeRequest.newBuilder().setKey(key).setRangeEnd(end);
   }
 
-  /** Records events, of which there is at least one. */
+  /** Records delivered events. The list must not be empty. */
   void apply(List<Event> events) {
     for (Event event : listed ? events : events.subList(events.size() - 1, events.size())) {
       lastChanged = event.getKv().getKey();
@@ -68,7 +71,7 @@ final class WatchedRange {
     }
   }
 
-  /** Returns a read of the past, whose response {@link #agreesWith} judges. */
+  /** Returns a read at a past revision, whose response is checked by {@link #agreesWith}. */
   TxnRequest verification(long revision) {
     RangeRequest.Builder last =
         lastChanged == null
@@ -89,7 +92,7 @@ final class WatchedRange {
     return txn.build();
   }
 
-  /** Whether the store was as the listener has seen it. */
+  /** Returns whether the store's past state matches what the listener has seen. */
   boolean agreesWith(TxnResponse past) {
     RangeResponse last = past.getResponses(0).getResponseRange();
     Version found = last.getKvsCount() == 0 ? null : Version.of(last.getKvs(0));
@@ -109,7 +112,7 @@ final class WatchedRange {
     return known != null && known.modRevision == kv.getModRevision();
   }
 
-  /** A listing that is being read. It changes nothing before {@link #finish}. */
+  /** A listing in progress. It does not modify the range until {@link #finish}. */
   final class Listing {
     private final Map<ByteString, Version> found = new HashMap<>(2);
     private final List<Event> changes = new ArrayList<>();
@@ -122,7 +125,7 @@ final class WatchedRange {
       }
     }
 
-    /** Returns the puts and deletes that lead from what the listener knows to this listing. */
+    /** Returns the puts and deletes that turn what the listener has seen into this listing. */
     List<Event> finish(long revision) {
       changes.sort(Comparator.comparingLong(event -> event.getKv().getModRevision()));
       versions.keySet().stream()

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Multiplexes all watches of a client on one stream, and creates them anew on the next when it
- * ends. The stream is never paused: a watch whose listener lags is cancelled alone. On the event
- * loop.
+ * Multiplexes all of a client's watches on one stream, and recreates them on a new stream when that
+ * one ends. The stream is never paused; if a listener lags, only its watch is canceled on the
+ * stream. Confined to the event loop.
  */
 public final class Watches {
 
@@ -23,7 +23,7 @@ public final class Watches {
 
   final Transport transport;
 
-  /** What waits for all listeners. */
+  /** The total size of the events queued for all listeners. */
   final AtomicLong bufferedBytes = new AtomicLong();
 
   private final Set<Subscription> all = new LinkedHashSet<>();
@@ -42,16 +42,16 @@ public final class Watches {
     transport.onClose(
         () -> {
           closed = true;
-          closeStream(); // instead of a request to cancel each watch
+          closeStream(); // avoids sending a cancel request for each watch
           List.copyOf(all).forEach(watch -> watch.fail(Transport.closedError()));
           return CompletableFuture.completedFuture(null);
         });
   }
 
   /**
-   * Starts a watch. Any thread.
+   * Starts a watch. May be called on any thread.
    *
-   * @param revision of the first event; 0 for now
+   * @param revision the revision of the first event, or 0 to start at the current revision
    */
   public Subscription subscribe(
       ByteString key,
@@ -109,7 +109,10 @@ public final class Watches {
     }
   }
 
-  /** Lets a watch read its range, a few at a time, since after an outage thousands may want to. */
+  /**
+   * Queues a watch to read its range. Only a few reads run concurrently, because thousands of
+   * watches may need one after an outage.
+   */
   void requestRead(Subscription watch) {
     toRead.add(watch);
     startReads();
@@ -127,7 +130,7 @@ public final class Watches {
     }
   }
 
-  /** Says why a watch has not started. */
+  /** Returns an error that explains why a watch has not started. */
   MooringException whyNotReady() {
     String prefix = "the watch has not started yet: ";
     return transport.members.connection() != null && lastError != null
@@ -158,7 +161,7 @@ public final class Watches {
   void onStreamEnded(@Nullable MooringException error) {
     lastError = error;
     reopenLater();
-    transport.history.onInterrupted(); // a proxy keeps the connection while its members change
+    transport.history.onInterrupted(); // a proxy keeps the connection open when its members change
   }
 
   void reopenLater() {

@@ -5,12 +5,13 @@ import io.vertx.core.spi.VertxServiceProvider;
 import java.time.Duration;
 
 /**
- * Gives a {@link MooringClusterManager} to programs that name none, such as Vert.x's launcher with
- * {@code -cluster}, if the system property {@code vertx.mooring.endpoints} is set. Without it, this
- * jar can serve as an address resolver beside another cluster manager. Optional properties are
- * {@code vertx.mooring.prefix} and {@code vertx.mooring.node-ttl}, in seconds.
+ * Supplies a {@link MooringClusterManager} to applications that do not configure a cluster manager,
+ * such as the Vert.x launcher with {@code -cluster}. It does so only if the system property {@code
+ * vertx.mooring.endpoints} is set, so this jar can also be used just as an address resolver
+ * alongside another cluster manager. The optional properties are {@code vertx.mooring.prefix} and
+ * {@code vertx.mooring.node-ttl} (in seconds).
  *
- * <p>Vert.x finds this class as a service; applications have no use for it.
+ * <p>Vert.x loads this class through its service loader. Applications do not use it directly.
  */
 public final class ClusterManagerProvider implements VertxServiceProvider {
   /** Called by the service loader. */

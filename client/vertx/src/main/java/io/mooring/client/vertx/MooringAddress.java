@@ -9,8 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service in Mooring's registry, as the server of a request. A client with a {@link
- * MooringAddressResolver} sends the request to one of its instances. Immutable.
+ * The address of a service in Mooring's registry, for use as the server of a request. A client with
+ * a {@link MooringAddressResolver} sends the request to one of the service's instances. Immutable.
  */
 public final class MooringAddress implements Address {
   private final String service;
@@ -21,20 +21,21 @@ public final class MooringAddress implements Address {
     this.scheme = scheme;
   }
 
-  /** The main endpoint of each instance of {@code service}. */
+  /** Returns an address that resolves to the main endpoint of each instance of {@code service}. */
   public static MooringAddress of(String service) {
     return new MooringAddress(service, null);
   }
 
   /**
-   * The endpoint with this scheme, such as {@code grpc}, of each instance of {@code service} that
-   * has one. The scheme only picks the endpoint: the client's options decide on TLS.
+   * Returns an address that resolves to the endpoint with the given scheme, such as {@code grpc},
+   * of each instance of {@code service} that has one. The scheme only selects the endpoint; the
+   * client's options determine whether TLS is used.
    */
   public static MooringAddress of(String service, String scheme) {
     return new MooringAddress(service, scheme.toLowerCase(Locale.ROOT));
   }
 
-  /** The name of the service. */
+  /** Returns the service name. */
   public String service() {
     return service;
   }

@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
  * http.request(new RequestOptions().setServer(MooringAddress.of("pay")).setURI("/"));
  * }</pre>
  *
- * <p>The first request for a service starts a watch, and fails if Mooring has not answered in the
- * client's timeout. Later requests use the list that the watch keeps, also while Mooring is away.
- * Watches last until the Mooring client is closed. Thread-safe: share one resolver between all
- * clients, which then share its watches.
+ * <p>The first request for a service starts a watch, and fails if Mooring does not respond within
+ * the Mooring client's timeout. Later requests use the list that the watch maintains, even while
+ * Mooring is unavailable. Watches last until the Mooring client is closed.
+ *
+ * <p>Thread-safe. Share one resolver between all clients so that they share its watches.
  */
 public final class MooringAddressResolver implements AddressResolver<MooringAddress> {
   private final Registry registry;
@@ -46,14 +47,14 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
     this.registry = Objects.requireNonNull(registry, "registry");
   }
 
-  /** A resolver over the services in {@code registry}. */
+  /** Returns a resolver for the services in {@code registry}. */
   public static MooringAddressResolver create(Registry registry) {
     return new MooringAddressResolver(registry);
   }
 
   /**
-   * A load balancer that picks an instance at random, in proportion to its weight. Vert.x's own
-   * load balancers ignore weights. Servers that do not come from Mooring count as weight 1.
+   * Returns a load balancer that picks an instance at random, in proportion to its weight. Vert.x's
+   * own load balancers ignore weights. Servers that do not come from Mooring have weight 1.
    */
   public static LoadBalancer weighted() {
     return servers -> {
@@ -81,8 +82,8 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
   }
 
   /**
-   * Known instances stay, in case Mooring is away when the next request comes. Names without
-   * instances go, so that they cannot pile up.
+   * Keeps a service that has instances, in case Mooring is unavailable at the next request. Drops
+   * one that has none, so that unused names cannot accumulate.
    */
   private void forgetIfEmpty(String service, Discovery discovery) {
     if (discovery.instances().isEmpty() && discoveries.remove(service, discovery)) {
@@ -92,7 +93,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
 
   private record Server(SocketAddress address, int weight) {}
 
-  /** {@code E} is Vert.x's own type for a list of servers with the state of their balancer. */
+  /** {@code E} is Vert.x's own type for a server list together with its load balancer state. */
   private final class Resolver<E>
       implements EndpointResolver<MooringAddress, Server, Service<E>, E> {
     private final Vertx vertx;
@@ -177,7 +178,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
       for (ServiceInstance instance : instances) {
         URI url = address.endpointOf(instance).orElse(null);
         if (url != null) {
-          // With the id as its key, consistent hashing agrees between processes.
+          // Using the instance ID as the key makes consistent hashing agree across processes.
           builder = builder.addServer(new Server(socket(url), instance.weight()), instance.id());
         }
       }

@@ -38,22 +38,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a Vert.x cluster on Mooring: its event bus, high availability, maps, counters and locks.
+ * A Vert.x cluster manager backed by Mooring. It supports the event bus, high availability, and
+ * shared maps, counters and locks.
  *
  * <pre>{@code
  * Vertx.builder().withClusterManager(MooringClusterManager.create(mooring)).buildClustered();
  * }</pre>
  *
- * <p>A manager is one node, for one life of one Vert.x instance. The node holds a lease: when it
- * dies, the others see it leave after the {@linkplain Builder#nodeTtl TTL}. A node that was cut off
- * for longer has lost its locks, and joins again by itself, with its consumers. An outage of
- * Mooring for that long costs the nodes only their locks.
+ * <p>A manager represents one node for the lifetime of one Vert.x instance. The node owns a lease,
+ * so if it dies, the others see it leave after the {@linkplain Builder#nodeTtl TTL}. A node that is
+ * partitioned for longer than that loses its locks, and then rejoins automatically with its
+ * consumers. If Mooring is unavailable for that long, the nodes lose only their locks.
  *
- * <p>The methods of {@link ClusterManager} are for Vert.x to call. They are thread-safe, and
- * failures of the store reach their promises as a {@link io.mooring.client.MooringException}.
+ * <p>The {@link ClusterManager} methods are meant to be called by Vert.x. They are thread-safe, and
+ * report store failures by failing their promises with a {@link
+ * io.mooring.client.MooringException}.
  */
 public final class MooringClusterManager implements ClusterManager {
-  /** What exists from {@link #init(Vertx)} on. */
+  /** The components that {@link #init(Vertx)} creates. */
   private record Node(
       Vertx vertx,
       MooringClient client,
@@ -86,12 +88,12 @@ public final class MooringClusterManager implements ClusterManager {
     serialFilter = builder.serialFilter;
   }
 
-  /** Returns a manager with default settings, as {@link Builder#build} does. */
+  /** Returns a manager with default settings; see {@link Builder#build}. */
   public static MooringClusterManager create(MooringClient client) {
     return builder().build(client);
   }
 
-  /** Returns a builder, for another prefix, TTL or filter. */
+  /** Returns a builder for setting the prefix, TTL or serialization filter. */
   public static Builder builder() {
     return new Builder();
   }
@@ -118,7 +120,8 @@ public final class MooringClusterManager implements ClusterManager {
 
   @Override
   public void join(Completable<Void> promise) {
-    // Starts a thread of Vert.x. Ours are daemons, so the JVM would exit if main returns meanwhile.
+    // Start a Vert.x thread. Ours are daemon threads, so the JVM would otherwise exit if main
+    // returns during the join.
     node().vertx().runOnContext(nothing -> {});
     Completable<Void> outcome =
         (nothing, failure) -> {
@@ -247,7 +250,10 @@ public final class MooringClusterManager implements ClusterManager {
     }
   }
 
-  /** Completes when this node's own view shows the change, so that its next message obeys it. */
+  /**
+   * Writes a key, and completes once this node's own view reflects the change, so that its next
+   * message is routed accordingly.
+   */
   private void store(String key, @Nullable Bytes value, Completable<Void> promise) {
     Completable<Long> stored =
         (revision, failure) -> {
@@ -283,8 +289,8 @@ public final class MooringClusterManager implements ClusterManager {
   }
 
   /**
-   * The settings of managers. Not thread-safe. Its methods throw {@link IllegalArgumentException}
-   * for a value that they cannot use.
+   * Configures and creates cluster managers. Not thread-safe. Each method throws {@link
+   * IllegalArgumentException} for an invalid value.
    */
   public static final class Builder {
     private String prefix = "/vertx/";
@@ -294,10 +300,10 @@ public final class MooringClusterManager implements ClusterManager {
     private Builder() {}
 
     /**
-     * Sets where the cluster keeps its keys. Nodes with the same prefix form a cluster. The default
-     * is {@code /vertx/}.
+     * Sets the prefix under which the cluster stores its keys. Nodes with the same prefix form a
+     * cluster. The default is {@code /vertx/}.
      *
-     * @param prefix ends with {@code /}
+     * @param prefix must end with {@code /}
      */
     public Builder prefix(String prefix) {
       if (!prefix.endsWith("/")) {
@@ -308,9 +314,10 @@ public final class MooringClusterManager implements ClusterManager {
     }
 
     /**
-     * Sets how long after its last sign of life a node leaves the cluster. The default is 15 s.
+     * Sets how long an unresponsive node stays in the cluster. The default is 15 s.
      *
-     * @param ttl positive; rounded up to whole seconds, and to the shortest lease of the server
+     * @param ttl must be positive; rounded up to whole seconds and to the server's minimum lease
+     *     TTL
      */
     public Builder nodeTtl(Duration ttl) {
       if (ttl.isNegative() || ttl.isZero()) {
@@ -321,10 +328,10 @@ public final class MooringClusterManager implements ClusterManager {
     }
 
     /**
-     * Allows further classes in maps, such as {@code createFilter("com.example.**")}. What the
-     * filter leaves undecided is allowed only if it is in {@code java.lang}, {@code java.math},
-     * {@code java.time} or {@code java.util}. The JVM's own filter applies too. Classes that
-     * implement {@code ClusterSerializable} need no permission.
+     * Allows additional classes in maps, for example with {@code createFilter("com.example.**")}. A
+     * class that the filter leaves undecided is allowed only if it is in {@code java.lang}, {@code
+     * java.math}, {@code java.time} or {@code java.util}. The JVM-wide filter also applies. Classes
+     * that implement {@code ClusterSerializable} are always allowed.
      */
     public Builder serialFilter(ObjectInputFilter filter) {
       serialFilter = Objects.requireNonNull(filter, "filter");
@@ -332,15 +339,18 @@ public final class MooringClusterManager implements ClusterManager {
     }
 
     /**
-     * Returns a new manager. Several may share a client. Close the client after Vert.x: the manager
-     * does not.
+     * Returns a new manager. Several managers may share a client. The manager does not close the
+     * client, so close it yourself after closing Vert.x.
      */
     public MooringClusterManager build(MooringClient client) {
       Objects.requireNonNull(client, "client");
       return new MooringClusterManager(this, () -> client, false);
     }
 
-    /** Returns a manager that connects only if Vert.x uses it, and closes its client. */
+    /**
+     * Returns a manager that creates its own client, but only if Vert.x uses the manager, and
+     * closes that client when the node leaves.
+     */
     MooringClusterManager buildFor(String endpoints) {
       return new MooringClusterManager(this, () -> MooringClient.connect(endpoints), true);
     }

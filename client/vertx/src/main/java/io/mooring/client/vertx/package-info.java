@@ -1,4 +1,8 @@
-/** Mooring in Vert.x: an address resolver for its HTTP and gRPC clients, and a cluster manager. */
+/**
+ * Vert.x integration: {@link io.mooring.client.vertx.MooringAddressResolver} resolves services for
+ * the HTTP and gRPC clients, and {@link io.mooring.client.vertx.MooringClusterManager} is a cluster
+ * manager.
+ */
 @NullMarked
 package io.mooring.client.vertx;
 

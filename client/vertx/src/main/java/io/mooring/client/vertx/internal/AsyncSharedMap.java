@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
-/** A {@link SharedMap} as Vert.x's {@link AsyncMap}. Futures complete on the caller's context. */
+/**
+ * Adapts a {@link SharedMap} to Vert.x's {@link AsyncMap}. Futures complete on the caller's
+ * context.
+ */
 public final class AsyncSharedMap<K, V> implements AsyncMap<K, V> {
   private final Vertx vertx;
   private final SharedMap<K, V> map;

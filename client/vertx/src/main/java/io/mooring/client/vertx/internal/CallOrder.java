@@ -17,16 +17,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a node's calls on maps and counters in the order in which they were made. Thread-safe.
+ * Runs a node's map and counter calls in the order in which they were made. Thread-safe.
  *
- * <p>A call has a scope: one key, or the prefix of a whole map. It begins when all earlier calls
- * with an overlapping scope have completed. So calls on different keys run concurrently.
+ * <p>Each call has a scope: one key, or the prefix of a whole map. A call starts once all earlier
+ * calls with an overlapping scope have completed, so calls on different keys run concurrently.
  */
 final class CallOrder {
-  /** After this time a call makes no further attempt, which also drains a backlog. */
+  /** A call makes no more attempts after this long, which also clears any backlog. */
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-  /** A call, which runs {@code checkDeadline} before each further attempt. */
+  /** A call, which must run {@code checkDeadline} before each further attempt. */
   interface Call<R extends @Nullable Object> {
     CompletableFuture<R> begin(Runnable checkDeadline);
   }
@@ -34,7 +34,7 @@ final class CallOrder {
   private static final class Turn {
     final CompletableFuture<Void> completed = new CompletableFuture<>();
 
-    /** The result, if the call is a read of one key. */
+    /** The result, if the call is a single-key read. */
     @Nullable CompletableFuture<Optional<KeyValue>> read;
 
     volatile boolean begun;
@@ -42,21 +42,26 @@ final class CallOrder {
 
   private final Loop loop;
 
-  /** The last call of each scope. That of a key is always later than that of its map. */
+  /**
+   * The latest call in each scope. If a key and its map both have an entry, the key's is the later
+   * one.
+   */
   private final NavigableMap<Bytes, Turn> last = new TreeMap<>();
 
   CallOrder(Loop loop) {
     this.loop = loop;
   }
 
-  /** Runs a call on a key of an object. A counter is its own key. */
+  /**
+   * Runs a call on one key. {@code object} is the map's prefix or, for a counter, the key itself.
+   */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onKey(
       Bytes object, Bytes key, Call<R> call) {
     Turn before = last.getOrDefault(key, last.get(object));
     return enqueue(key, before == null ? List.of() : List.of(before), call);
   }
 
-  /** Reads a key. Consecutive reads that wait share one request, so they build up no backlog. */
+  /** Reads a key. Consecutive queued reads share one request, so they do not build up a backlog. */
   synchronized CompletableFuture<Optional<KeyValue>> read(
       Bytes object, Bytes key, Supplier<CompletableFuture<Optional<KeyValue>>> request) {
     Turn turn = last.get(key);
@@ -71,7 +76,7 @@ final class CallOrder {
     return read;
   }
 
-  /** Runs a call on all keys with a prefix. */
+  /** Runs a call on all keys under a prefix. */
   synchronized <R extends @Nullable Object> CompletableFuture<R> onAll(Bytes prefix, Call<R> call) {
     List<Turn> before = new ArrayList<>();
     for (Iterator<Map.Entry<Bytes, Turn>> all = last.tailMap(prefix).entrySet().iterator();
@@ -93,7 +98,8 @@ final class CallOrder {
     last.put(scope, turn);
     CompletableFuture<?>[] earlier =
         before.stream().map(each -> each.completed).toArray(CompletableFuture<?>[]::new);
-    // After a wait on the loop, or a long queue of immediate failures would overflow the stack.
+    // After waiting, continue on the loop. Otherwise a long queue of immediate failures would
+    // overflow the stack.
     Executor executor = before.isEmpty() ? Runnable::run : loop;
     return CompletableFuture.allOf(earlier)
         .thenComposeAsync(

@@ -34,14 +34,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes and consumers of the cluster, as one watch has reported them. Vert.x gets all its lists
- * of consumers from here, so they never go back in time. Belongs to the loop.
+ * The cluster's nodes and consumers, as reported by a single watch. Vert.x gets all of its consumer
+ * lists from here, so they never go back in time. Confined to the loop.
  */
 public final class ClusterView {
-  /** How long an answer waits for a watch that lags. */
+  /** How long a response waits for a lagging watch. */
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
-  /** How long the first message to an address waits for Mooring, before the view alone decides. */
+  /**
+   * How long the first message to an address waits for Mooring before falling back to the local
+   * view.
+   */
   private static final Duration LOOKUP = Duration.ofSeconds(2);
 
   private final MooringClient client;
@@ -55,7 +58,7 @@ public final class ClusterView {
   private final Map<String, KeyValue> nodes = new HashMap<>();
   private final Map<String, Set<RegistrationInfo>> consumers = new HashMap<>();
 
-  /** The addresses of which Vert.x holds a list of consumers. It forgets an empty one. */
+  /** The addresses for which Vert.x has cached a consumer list. It does not keep empty lists. */
   private final Set<String> followed = new HashSet<>();
 
   private final TreeMap<Long, List<Runnable>> waiting = new TreeMap<>();
@@ -80,7 +83,7 @@ public final class ClusterView {
     this.presence = presence;
   }
 
-  /** Starts the watch; the future completes when the view holds the first listing. */
+  /** Starts the watch. The future completes when the first listing has been applied. */
   public CompletableFuture<Void> start() {
     watcher =
         client.watch(
@@ -88,7 +91,7 @@ public final class ClusterView {
             new WatchListener() {
               @Override
               public void onUpdate(WatchUpdate update) {
-                // Waiting leaves a backlog with the client, which bounds it.
+                // Blocking here keeps any backlog in the client, which bounds it.
                 CompletableFuture.runAsync(() -> apply(update), loop).join();
               }
 
@@ -116,12 +119,14 @@ public final class ClusterView {
     release(Long.MAX_VALUE);
   }
 
-  /** Safe for any thread. */
+  /** May be called on any thread. */
   public boolean isClosed() {
     return closed;
   }
 
-  /** Runs a task when the view has reached a revision, is closed, or has lagged for too long. */
+  /**
+   * Runs a task once the view has reached a revision, has been closed, or has lagged for too long.
+   */
   public void at(long wanted, Runnable task) {
     if (wanted <= revision || closed) {
       task.run();
@@ -133,7 +138,10 @@ public final class ClusterView {
     waiting.computeIfAbsent(wanted, unused -> new ArrayList<>()).add(task);
   }
 
-  /** Answers with all consumers whose registration had completed, on any node, before the call. */
+  /**
+   * Looks up an address's consumers, including all whose registration completed on any node before
+   * this call.
+   */
   public void lookUp(String address, Completable<List<RegistrationInfo>> promise) {
     Runnable answer =
         () -> {
@@ -156,7 +164,10 @@ public final class ClusterView {
         });
   }
 
-  /** Adds or removes a consumer that takes messages of this node only, and so is not stored. */
+  /**
+   * Adds or removes a local consumer, which receives only this node's messages and is therefore not
+   * stored.
+   */
   public void setLocal(String address, RegistrationInfo info, boolean present) {
     setConsumer(address, info, present);
     announce(address);
@@ -219,7 +230,10 @@ public final class ClusterView {
     }
   }
 
-  /** Within one history, a listing reports only what has changed after the view's revision. */
+  /**
+   * Detects a restore. If the history is unchanged, a listing reports only changes after the view's
+   * revision.
+   */
   private boolean isOfAnotherHistory(WatchUpdate update) {
     return update.isListing()
         && (update.revision() < revision
@@ -228,7 +242,8 @@ public final class ClusterView {
 
   private void setNode(String id, @Nullable KeyValue stored, WatchEvent event) {
     KeyValue before = nodes.get(id);
-    // A listing shows a node that has left and returned as a put with another create revision.
+    // In a listing, a node that has left and rejoined appears as a put with a different create
+    // revision.
     if (before != null && (stored == null || stored.createRevision() != before.createRevision())) {
       nodes.remove(id);
       membership.left(id, nodeIds(), event.revision());
@@ -262,10 +277,11 @@ public final class ClusterView {
   }
 
   /**
-   * Vert.x wants updates for an address from before it calls {@link #lookUp}, but must get none
-   * until the answer. An empty one would make it drop the messages that wait for the answer, and
-   * another would replace the answer, which is newer. Only a listener that wants updates for every
-   * address, even for one that nobody uses, gets them without a lookup.
+   * Sends Vert.x the current consumers of an address. Vert.x asks for updates on an address before
+   * it calls {@link #lookUp}, but must not receive any until the lookup has completed. An empty
+   * update would make it drop the messages that are waiting for the lookup, and any other update
+   * would overwrite the lookup's result, which is newer. Only a listener that wants updates for
+   * every address, even an unused one, receives them without a lookup.
    */
   private void announce(String address) {
     if (followed.contains(address) || listener.wantsUpdatesFor(keys.node(nodeId))) {

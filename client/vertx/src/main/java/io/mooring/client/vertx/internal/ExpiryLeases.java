@@ -9,25 +9,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The leases that delete expired entries of maps. Entries that expire at about the same time share
- * one, so a put rarely needs a grant. A lease outlasts its entries by up to a sixteenth of their
- * TTL, or by a second or two; readers go by the deadline in the value. Thread-safe.
+ * Manages the leases that delete expired map entries. Entries that expire at about the same time
+ * share a lease, so a put rarely needs a grant. A lease outlives its entries by up to a sixteenth
+ * of their TTL, or by a second or two, so readers rely on the deadline in the value instead.
+ * Thread-safe.
  */
 public final class ExpiryLeases {
-  /** Well below the longest lease that a server grants. Entries beyond it get none. */
+  /** Well below the longest lease that a server grants. Entries with a longer TTL get no lease. */
   private static final long MAX_TTL_MS = Duration.ofDays(100 * 365).toMillis();
 
   private final MooringClient client;
   private final NavigableMap<Long, CompletableFuture<Long>> byEndMs = new TreeMap<>();
 
-  /** After a step of the wall clock, an entry could get a lease that ends too early. */
+  /**
+   * Times are monotonic, because after a wall clock step an entry could get a lease that expires
+   * too early.
+   */
   private final long originNs = System.nanoTime();
 
   public ExpiryLeases(MooringClient client) {
     this.client = client;
   }
 
-  /** A lease that lasts at least {@code ttlMs} from now; 0 for none. */
+  /** Returns the ID of a lease that lasts at least {@code ttlMs} from now, or 0 for no lease. */
   synchronized CompletableFuture<Long> covering(long ttlMs) {
     if (ttlMs > MAX_TTL_MS) {
       return CompletableFuture.completedFuture(0L);
@@ -38,7 +42,7 @@ public final class ExpiryLeases {
     long endMs = ((nowMs + ttlMs) / stepMs + 1) * stepMs;
     CompletableFuture<Long> lease = byEndMs.get(endMs);
     if (lease == null || lease.isCompletedExceptionally()) {
-      // One more second lets a write that is under way at the end still find its lease.
+      // The extra second lets a write that is still in flight at the deadline find its lease.
       lease =
           client
               .leases()
@@ -49,7 +53,7 @@ public final class ExpiryLeases {
     return lease;
   }
 
-  /** Forgets all leases, since one has turned out to be gone. */
+  /** Forgets all leases. Called when one of them turns out to be gone. */
   synchronized void clear() {
     byEndMs.clear();
   }

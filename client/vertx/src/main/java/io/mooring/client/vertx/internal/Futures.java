@@ -11,7 +11,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** From the client's futures to those of Vert.x, with causes as the client reported them. */
+/**
+ * Adapts the client's futures to Vert.x futures, unwrapping failures to the cause that the client
+ * reported.
+ */
 public final class Futures {
   private Futures() {}
 
@@ -24,7 +27,7 @@ public final class Futures {
             executor);
   }
 
-  /** A future that completes on the caller's context, and fails if {@code call} throws. */
+  /** Returns a future that completes on the caller's context, and fails if {@code call} throws. */
   static <T> Future<T> onContext(Vertx vertx, Supplier<CompletableFuture<T>> call) {
     Promise<T> promise = Promise.promise();
     try {
@@ -40,7 +43,7 @@ public final class Futures {
     return failure instanceof MooringException known && known.reason() == reason;
   }
 
-  /** The failure without the wrapper that a dependent future puts around it. */
+  /** Unwraps the {@link CompletionException} that a dependent future adds. */
   public static Throwable cause(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? cause : failure;

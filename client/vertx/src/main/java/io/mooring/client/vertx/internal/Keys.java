@@ -7,8 +7,9 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 
 /**
- * The keys of one Vert.x cluster. Names are URL-encoded, so none is a prefix of another's keys.
- * Nodes and consumers share a prefix, so that one watch sees both in one order.
+ * The key layout of one Vert.x cluster. Names are URL-encoded, so one name's keys never fall under
+ * another's prefix. Nodes and consumers share a prefix, so that a single watch sees changes to both
+ * in order.
  */
 public record Keys(String prefix) {
   String live() {
@@ -19,7 +20,10 @@ public record Keys(String prefix) {
     return live() + "nodes/";
   }
 
-  /** Holds the node's {@code NodeInfo}, and is empty until its event bus listens. */
+  /**
+   * Returns a node's key. Its value is the node's {@code NodeInfo}, or empty until its event bus is
+   * listening.
+   */
   public String node(String id) {
     return nodes() + id;
   }
@@ -32,7 +36,7 @@ public record Keys(String prefix) {
     return consumers() + escape(address) + "/";
   }
 
-  /** Has an empty value. */
+  /** Returns a consumer's key, whose value is empty. */
   public String consumer(String address, RegistrationInfo info) {
     return consumers(address) + escape(info.nodeId()) + "/" + info.seq();
   }

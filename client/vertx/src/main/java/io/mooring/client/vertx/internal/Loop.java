@@ -9,8 +9,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs tasks one at a time, in order, on a thread that exits when it is idle. It needs no shutdown
- * and so refuses nothing: Vert.x goes on calling a cluster manager that has left.
+ * Runs tasks one at a time and in order, on a thread that exits when idle. It needs no shutdown and
+ * never rejects a task, which matters because Vert.x keeps calling a cluster manager after it has
+ * left.
  */
 public final class Loop implements Executor {
   static final System.Logger LOG = System.getLogger("io.mooring.client.vertx");

@@ -6,9 +6,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells Vert.x of joins and leaves. Its listener blocks while it takes over the verticles of a
- * node, which in turn register consumers, so it has a thread of its own. The list of nodes changes
- * on that thread too: during an event it is the same on all nodes, as Vert.x requires.
+ * Notifies Vert.x when nodes join and leave. Vert.x's listener blocks while it takes over a node's
+ * verticles, which in turn register consumers, so it runs on a dedicated thread. The node list is
+ * also updated on that thread, so during an event it is the same on all nodes, as Vert.x requires.
  */
 public final class Membership {
   private final Loop events = new Loop("mooring-vertx-membership");
@@ -16,7 +16,7 @@ public final class Membership {
   private volatile List<String> nodes = List.of();
   private volatile @Nullable NodeListener listener;
 
-  /** The ids of the nodes, oldest first. */
+  /** Returns the node IDs, oldest first. */
   public List<String> nodes() {
     return nodes;
   }
@@ -25,13 +25,16 @@ public final class Membership {
     this.listener = listener;
   }
 
-  /** The revision of the event that the calling thread handles; without one, the largest. */
+  /**
+   * Returns the revision of the event that the calling thread is handling, or {@link
+   * Long#MAX_VALUE} if there is none.
+   */
   public long horizon() {
     Long revision = eventRevision.get();
     return revision == null ? Long.MAX_VALUE : revision;
   }
 
-  /** Runs a task when the events so far have been handled. */
+  /** Runs a task once all earlier events have been handled. */
   public void afterEvents(Runnable task) {
     events.execute(task);
   }

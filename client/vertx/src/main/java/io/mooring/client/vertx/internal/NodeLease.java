@@ -8,10 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease of a node's keys, renewed until the store says that it is gone. Belongs to the loop.
+ * The lease for a node's keys, which is renewed until the store reports that it is gone. Confined
+ * to the loop.
  *
- * <p>A session would not do. It gives its lease up after a TTL without an answer, while a store
- * that returns from an outage gives every lease its whole TTL again.
+ * <p>A session is not suitable here. It gives up its lease after one TTL without a response,
+ * whereas a store that recovers from an outage resets every lease to its full TTL.
  */
 final class NodeLease {
   private final Leases leases;
@@ -28,7 +29,7 @@ final class NodeLease {
     this.onGone = onGone;
   }
 
-  /** Returns the lease, and grants one if there is none. */
+  /** Returns the lease, granting one if there is none. */
   CompletableFuture<Lease> get() {
     if (current == null || current.isCompletedExceptionally()) {
       CompletableFuture<Lease> granting = leases.grant(ttl);
@@ -38,7 +39,7 @@ final class NodeLease {
     return current;
   }
 
-  /** Records how a call with a lease has failed, which may show that the lease is gone. */
+  /** Checks whether the failure of a call that used a lease shows that the lease is gone. */
   void onFailure(CompletableFuture<Lease> used, @Nullable Throwable failure) {
     if (isCurrent(used) && Futures.isReason(failure, Reason.NOT_FOUND)) {
       current = null;
@@ -48,7 +49,10 @@ final class NodeLease {
     }
   }
 
-  /** Revokes the lease, which deletes its keys. Never fails: a lease that is left expires. */
+  /**
+   * Revokes the lease, which deletes its keys. Never fails, because a lease that cannot be revoked
+   * will expire.
+   */
   CompletableFuture<Void> revoke() {
     CompletableFuture<Lease> last = current;
     current = null;
@@ -62,7 +66,7 @@ final class NodeLease {
     return lease == current;
   }
 
-  /** A renewal does not wait for the one before, which may hang at a member that is cut off. */
+  /** A renewal does not wait for the previous one, which may be stuck on a partitioned member. */
   private void scheduleRenewal(CompletableFuture<Lease> granted, Lease lease) {
     loop.schedule(
         lease.ttl().dividedBy(4),

@@ -26,14 +26,15 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that live as long as this node: its own, and one for each of its consumers.
+ * Maintains the keys that live as long as this node: the node's own key, and one for each of its
+ * consumers.
  *
- * <p>It knows the keys that should exist, and writes those that may differ, one transaction at a
- * time. That keeps the changes of a key in order, batches bursts, and makes the return after an
- * expired lease nothing but a write of all keys. Belongs to the loop.
+ * <p>It tracks the keys that should exist and writes those that may differ, one transaction at a
+ * time. This keeps each key's changes in order and batches bursts, and rejoining after the lease
+ * has expired is just a matter of rewriting all keys. Confined to the loop.
  */
 public final class Presence {
-  /** A batch stays below a server's default limits of 128 operations and 1.5 MiB. */
+  /** Keeps a batch below a server's default limits of 128 operations and 1.5 MiB. */
   private static final int BATCH = 100;
 
   private static final int MAX_KEY_CHARS = 8192;
@@ -43,7 +44,7 @@ public final class Presence {
   private final NodeLease lease;
   private final SharedLocks locks;
 
-  /** In order of creation, so that the node's key is always written before its consumers. */
+  /** In insertion order, so that the node's key is always written before its consumers. */
   private final Map<String, Bytes> wanted = new LinkedHashMap<>();
 
   private final Set<String> dirty = new LinkedHashSet<>();
@@ -61,8 +62,9 @@ public final class Presence {
   }
 
   /**
-   * Writes a key, or deletes it if {@code value} is null. The promise gets a revision at which a
-   * watcher has seen that. After a failure the change is still made, as soon as it can be.
+   * Writes a key, or deletes it if {@code value} is null. The promise receives a revision by which
+   * a watcher will have seen the change. If the promise fails, the change is still retried until it
+   * succeeds.
    */
   public void set(String key, @Nullable Bytes value, Completable<Long> promise) {
     if (value == null && (wanted.remove(key) == null || closed)) {
@@ -83,7 +85,9 @@ public final class Presence {
     }
   }
 
-  /** Corrects a key of this node that the store has with another value, or with none. */
+  /**
+   * Repairs one of this node's keys if its stored value, or its absence, is not what it should be.
+   */
   void onStored(String key, @Nullable Bytes value) {
     if (!Objects.equals(wanted.get(key), value)) {
       dirty.add(key);
@@ -91,7 +95,7 @@ public final class Presence {
     }
   }
 
-  /** Gives up the locks, which others may hold by now, and writes all keys again. */
+  /** Releases the locks, which other nodes may hold by now, and rewrites all keys. */
   void rejoin(String reason) {
     if (closed) {
       return;
@@ -138,7 +142,7 @@ public final class Presence {
             if (commit.changed()) {
               lastChange = commit.revision();
             } else if (commit.revision() < lastChange) {
-              lastChange = 0; // It belongs to the history before a restore.
+              lastChange = 0; // It predates a restore.
             }
             promises.forEach(promise -> promise.succeed(lastChange));
             writeNext();
@@ -162,7 +166,10 @@ public final class Presence {
     write();
   }
 
-  /** No watcher hears of a revision in which no key has changed. */
+  /**
+   * Records whether any key changed, because watchers are not notified of a transaction that
+   * changed none.
+   */
   private record Commit(long revision, boolean changed) {}
 
   private CompletableFuture<Commit> commit(Map<String, @Nullable Bytes> batch, long leaseId) {

@@ -19,11 +19,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored form of the keys and values of maps: a letter, then the object.
+ * Serializes map keys and values as a type letter followed by the object.
  *
  * <ul>
- *   <li>{@code S}: a string in UTF-8
- *   <li>{@code C}: the name of a {@link ClusterSerializable} class, a space, and what it wrote
+ *   <li>{@code S}: a UTF-8 string
+ *   <li>{@code C}: the name of a {@link ClusterSerializable} class, a space, and the bytes that the
+ *       object wrote
  *   <li>{@code J}: Java serialization
  * </ul>
  */
@@ -36,7 +37,10 @@ public final class Serializer {
   private final ClassLoader loader;
   private final @Nullable ObjectInputFilter filter;
 
-  /** Java serialization reads the JDK's value types, and what {@code filter} allows. */
+  /**
+   * Creates a serializer whose Java deserialization accepts the JDK's value types and whatever
+   * {@code filter} allows.
+   */
   public Serializer(@Nullable ClassLoader loader, @Nullable ObjectInputFilter filter) {
     this.loader = loader != null ? loader : Serializer.class.getClassLoader();
     this.filter = filter;
@@ -44,7 +48,7 @@ public final class Serializer {
 
   Buffer encode(Object object) {
     Buffer out = Buffer.buffer();
-    // UTF-8 would lose half a surrogate pair.
+    // UTF-8 cannot represent an unpaired surrogate.
     if (object instanceof String text && UTF_8.newEncoder().canEncode(text)) {
       return out.appendString("S").appendString(text);
     }
@@ -61,7 +65,7 @@ public final class Serializer {
           "cannot serialize a " + object.getClass().getName() + ": " + e, e);
     }
     try {
-      // The writer is to hear of a class that is not allowed, not the readers.
+      // Deserialize now, so that a disallowed class fails the writer rather than the readers.
       readJava(bytes.toByteArray(), 0);
     } catch (IOException | ClassNotFoundException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
@@ -69,7 +73,7 @@ public final class Serializer {
     return out.appendString("J").appendBytes(bytes.toByteArray());
   }
 
-  /** Reads what {@code bytes} hold from {@code offset} to their end. */
+  /** Decodes the object that starts at {@code offset} and extends to the end of {@code bytes}. */
   Object decode(byte[] bytes, int offset) {
     int start = offset + 1;
     try {
@@ -93,7 +97,7 @@ public final class Serializer {
     while (bytes[space] != ' ') {
       space++;
     }
-    // No code of the class runs before its type is checked.
+    // Don't initialize the class, so that none of its code runs before its type is checked.
     Constructor<? extends ClusterSerializable> constructor =
         Class.forName(new String(bytes, start, space - start, UTF_8), false, loader)
             .asSubclass(ClusterSerializable.class)

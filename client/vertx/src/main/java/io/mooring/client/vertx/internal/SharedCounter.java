@@ -10,7 +10,7 @@ import io.vertx.core.shareddata.Counter;
 import java.util.Optional;
 import java.util.function.LongFunction;
 
-/** A counter as one key with a decimal number; 0 while the key is absent. */
+/** A counter stored as a decimal number in one key. An absent key counts as 0. */
 public final class SharedCounter implements Counter {
   private final Vertx vertx;
   private final Updater updater;

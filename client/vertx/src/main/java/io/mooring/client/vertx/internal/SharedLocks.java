@@ -18,13 +18,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Vert.x's locks as the client's, on a session that the first request opens. A node's requests and
- * releases of one lock reach the store one at a time, in their order. Belongs to the loop.
+ * Implements Vert.x's locks with the client's locks, on a session that the first request opens. A
+ * node's requests and releases for a given lock reach the store one at a time and in order.
+ * Confined to the loop.
  */
 public final class SharedLocks {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  /** A handover takes round trips, so a shorter wait could miss a lock that was just released. */
+  /**
+   * A handover takes several round trips, so a shorter wait could miss a lock that was just
+   * released.
+   */
   private static final long MIN_WAIT_MS = 500;
 
   private final MooringClient client;
@@ -32,10 +36,16 @@ public final class SharedLocks {
   private final Duration ttl;
   private final Loop loop;
 
-  /** By the name of a lock: completes when all requests so far are granted or have failed. */
+  /**
+   * For each lock name, a future that completes once all requests so far have been granted or have
+   * failed.
+   */
   private final Map<String, CompletableFuture<?>> requests = new HashMap<>();
 
-  /** Vert.x's release cannot be awaited, so this node's next request for the lock awaits it. */
+  /**
+   * Pending releases by lock name. Vert.x's release cannot be awaited, so this node's next request
+   * for the lock waits for it instead.
+   */
   private final Map<String, CompletableFuture<?>> releases = new HashMap<>();
 
   private @Nullable CompletableFuture<Session> session;
@@ -74,14 +84,14 @@ public final class SharedLocks {
         });
   }
 
-  /** Closes the session; the next request opens another. Never fails. */
+  /** Releases all locks by closing the session. The next request opens a new one. Never fails. */
   CompletableFuture<Void> releaseAll() {
     CompletableFuture<Session> last = session;
     session = null;
     return last == null ? DONE : last.thenCompose(Session::closeAsync).exceptionally(none -> null);
   }
 
-  /** Releases all locks, and refuses further requests. Never fails. */
+  /** Releases all locks and rejects further requests. Never fails. */
   CompletableFuture<Void> close() {
     closed = true;
     return releaseAll();

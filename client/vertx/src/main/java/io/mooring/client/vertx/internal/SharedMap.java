@@ -22,8 +22,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map with one key for each entry. Vert.x counts TTLs in milliseconds and leases last seconds, so
- * a value begins with its deadline: 8 bytes of epoch milliseconds. Thread-safe.
+ * A map that stores each entry as one key. Vert.x specifies TTLs in milliseconds but leases use
+ * whole seconds, so each value starts with its deadline as 8 bytes of epoch milliseconds.
+ * Thread-safe.
  */
 public final class SharedMap<K, V> {
   static final long FOREVER = Long.MAX_VALUE;
@@ -56,7 +57,10 @@ public final class SharedMap<K, V> {
     return updater.write(prefix, stored, putOf(stored, value, ttlMs));
   }
 
-  /** Lets {@code rule} decide, from the present value and the put of the new one. */
+  /**
+   * Performs a conditional put. {@code rule} receives the current value and the put for the new
+   * one, and decides what to write.
+   */
   <R extends @Nullable Object> CompletableFuture<R> putIf(
       K key, V value, long ttlMs, BiFunction<@Nullable V, Put, Change<R>> rule) {
     Bytes stored = storedKey(key);
@@ -67,7 +71,10 @@ public final class SharedMap<K, V> {
         (seen, put) -> rule.apply(liveValue(seen), put));
   }
 
-  /** Lets {@code rule} decide, from the present value and the delete of the entry. */
+  /**
+   * Performs a conditional delete. {@code rule} receives the current value and the delete for the
+   * entry, and decides what to write.
+   */
   <R extends @Nullable Object> CompletableFuture<R> removeIf(
       Object key, BiFunction<@Nullable V, Delete, Change<R>> rule) {
     Bytes stored = storedKey(key);
@@ -85,7 +92,7 @@ public final class SharedMap<K, V> {
         () -> client.executeOnce(Delete.of(KeyRange.prefix(prefix))).thenAccept(done -> {}));
   }
 
-  /** Shows the entries that have not expired, as of one revision, one at a time. */
+  /** Visits the unexpired entries one at a time, as of a single revision. */
   CompletableFuture<Void> scan(Consumer<KeyValue> visitor) {
     return updater.onAll(prefix, () -> scanNow(visitor));
   }
@@ -136,7 +143,10 @@ public final class SharedMap<K, V> {
     return (V) serializer.decode(entry.value().toArray(), Long.BYTES);
   }
 
-  /** By {@code equals}, or by the stored form, as arrays and classes without it need. */
+  /**
+   * Compares with {@code equals}, and falls back to the serialized form for arrays and classes that
+   * do not override it.
+   */
   boolean isSame(@Nullable V present, V expected) {
     return present != null
         && (Objects.deepEquals(present, expected)
@@ -181,7 +191,8 @@ public final class SharedMap<K, V> {
   }
 
   private static boolean isLive(KeyValue entry) {
-    // What is too short for a deadline is left to the serializer, which names the problem.
+    // A value that is too short to contain a deadline goes to the serializer, which reports the
+    // problem.
     return entry.value().size() < Long.BYTES
         || ByteBuffer.wrap(entry.value().toArray()).getLong() > System.currentTimeMillis();
   }

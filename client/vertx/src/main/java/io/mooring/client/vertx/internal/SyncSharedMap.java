@@ -11,8 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SharedMap} that blocks, in which Vert.x keeps the verticles of each node for failover.
- * Its views are read-only copies.
+ * A blocking {@link SharedMap}, in which Vert.x records each node's verticles for failover. Its
+ * collection views are read-only copies.
  */
 public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
   private final SharedMap<K, V> map;
@@ -50,8 +50,8 @@ public final class SyncSharedMap<K, V> extends AbstractMap<K, V> {
 
   @Override
   public Set<Entry<K, V>> entrySet() {
-    // On a leave, Vert.x takes over from each entry that is not in the list of nodes. The entry of
-    // a node that has joined since that event must not be among them.
+    // When a node leaves, Vert.x fails over every entry whose node is not in the node list. Hide
+    // the entries of nodes that joined after that event, so that they are not failed over too.
     long horizon = membership.horizon();
     Map<K, V> copy = new HashMap<>();
     await(

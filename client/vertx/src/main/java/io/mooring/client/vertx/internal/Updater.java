@@ -17,20 +17,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and atomic changes of the keys of maps and counters. Each change is made exactly once. They
- * run in their {@link CallOrder}, so that only other nodes can force another attempt. Thread-safe.
+ * Reads and atomically updates the keys of maps and counters. Each change is applied exactly once.
+ * Calls are ordered by {@link CallOrder}, so only other nodes can cause a conflict and a retry.
+ * Thread-safe.
  *
- * <p>An {@code object} is the prefix of a map, or the key of a counter.
+ * <p>The {@code object} parameter is a map's prefix or a counter's key.
  */
 public final class Updater {
-  /** What to write, if anything, and what to tell the caller then. */
+  /** The write to perform, if any, and the result to return to the caller. */
   record Change<R extends @Nullable Object>(@Nullable Op<?> write, R result) {
     static Change<Boolean> onlyIf(boolean condition, Op<?> write) {
       return new Change<>(condition ? write : null, condition);
     }
   }
 
-  /** Supplies a put within its turn, and again if the put's lease turns out to be gone. */
+  /**
+   * Supplies a put when the call's turn comes, and again if the put's lease turns out to be gone.
+   */
   interface PutSource {
     <R extends @Nullable Object> CompletableFuture<R> use(Function<Put, CompletableFuture<R>> user);
   }
@@ -47,18 +50,21 @@ public final class Updater {
     return order.read(object, key, () -> readNow(key));
   }
 
-  /** Runs a call on all keys of a map, in its turn. */
+  /** Runs a call that covers all keys of a map, when its turn comes. */
   CompletableFuture<Void> onAll(Bytes prefix, Supplier<CompletableFuture<Void>> call) {
     return order.onAll(prefix, check -> call.get());
   }
 
-  /** Writes whatever the key holds. */
+  /** Writes the key unconditionally. */
   CompletableFuture<Void> write(Bytes object, Bytes key, PutSource write) {
     return order.onKey(
         object, key, check -> write.use(op -> client.executeOnce(op).thenAccept(done -> {})));
   }
 
-  /** Applies a rule to the key and a put, until no other write comes between. */
+  /**
+   * Applies a rule to the key's current value and a put with compare-and-swap, retrying on
+   * conflict.
+   */
   <R extends @Nullable Object> CompletableFuture<R> update(
       Bytes object, Bytes key, PutSource put, BiFunction<Optional<KeyValue>, Put, Change<R>> rule) {
     return order.onKey(
@@ -72,7 +78,7 @@ public final class Updater {
                             first -> attempt(key, first, seen -> rule.apply(seen, known), check))));
   }
 
-  /** Applies a rule to the key, until no other write comes between. */
+  /** Applies a rule to the key's current value with compare-and-swap, retrying on conflict. */
   <R extends @Nullable Object> CompletableFuture<R> update(
       Bytes object, Bytes key, Function<Optional<KeyValue>, Change<R>> rule) {
     return order.onKey(

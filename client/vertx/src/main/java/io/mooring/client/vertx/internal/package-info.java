@@ -1,4 +1,10 @@
-/** Internal: the parts of the cluster manager. Not an API: any release may change them. */
+/**
+ * The cluster manager's implementation. Start with {@link
+ * io.mooring.client.vertx.internal.Presence}, which writes this node's keys, and {@link
+ * io.mooring.client.vertx.internal.ClusterView}, which watches those of all nodes.
+ *
+ * <p>Internal: not a supported API, and may change in any release.
+ */
 @NullMarked
 package io.mooring.client.vertx.internal;
 
