@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Before these steps, the transaction memory account and the {@link LeaseWindow} limit bursts of
  * writes. A put that exceeds the default request size also reserves disk space, because the {@link
- * DiskSpace} floors do not cover it. In a full store, a write with a claim on the {@link Reserve}
- * is still proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
+ * DiskSpace} floors do not cover it. In a full store, a write with a {@link Reserve.Claim} is still
+ * proposed. {@link TableLimits} rejects leases, users and roles that don't fit the heap.
  *
  * <p>Lease expiry cannot be rejected, and goes through {@link ExpiryAdmission} instead.
  *
@@ -138,7 +138,7 @@ public final class Admission implements Proposals {
    * Checks that the quota and the disk have space for more data. The first rejection also raises
    * the NOSPACE alarm, which makes every member reject puts until {@link SpaceAlarms} clears it.
    *
-   * @param claim any claim other than {@code NONE} passes this check, and is decided later by the
+   * @param claim any claim other than {@code NONE} passes this check, and is decided later by
    *     {@link Reserve}
    * @return the error to respond with, or null if the write may proceed
    */

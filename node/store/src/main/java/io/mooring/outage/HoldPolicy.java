@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides how long to defer expiry: how long a lease, a TTL check, or the probe of an instance or
- * node outlives its deadline. The code calls such a deferral a <i>hold</i>. All methods are pure
+ * node outlives its deadline. Metrics call such a lease or check <i>held</i>. All methods are pure
  * functions.
  *
  * <pre>

@@ -6,18 +6,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts how much of a group has fallen silent, and tells whether that exceeds its share. A group
- * consists of all regularly renewed leases, of the keys under a prefix, or of the instances of a
- * probed service.
+ * Tracks how much of a group has become unresponsive, and decides whether that exceeds the group's
+ * threshold. A group consists of all regularly renewed leases, the keys under a prefix, or the
+ * instances of a probed service.
  *
- * <p>The number of silent clients does not tell an outage from a workload whose clients come and go
- * without deregistering. But in such a workload new ones replace the abandoned ones. So what counts
- * is the <i>loss</i>: by how much the healthy part of the group has shrunk since they fell silent.
+ * <p>The number of unresponsive clients cannot distinguish an outage from a workload whose clients
+ * come and go without deregistering. In such a workload, however, new clients replace the abandoned
+ * ones. What counts is therefore the <i>loss</i>: how much the healthy part of the group has shrunk
+ * since those clients became unresponsive.
  *
  * <pre>
- *                    healthy            silent   loss
- *   outage           10,000 → 7,000     3,000    3,000
- *   steady workload  10,000 → 10,000    3,000    0
+ *                    healthy            unresponsive   loss
+ *   outage           10,000 → 7,000     3,000          3,000
+ *   steady workload  10,000 → 10,000    3,000          0
  * </pre>
  *
  * <p>Confined to one loop.
@@ -26,7 +27,10 @@ public final class Loss {
 
   private static final Logger LOG = LoggerFactory.getLogger(Loss.class);
 
-  /** When most clients are back, the others may be on their way; gRPC's first retries take this. */
+  /**
+   * How long a deferral continues after most clients are back, because the rest may still be
+   * reconnecting. It covers gRPC's first retries.
+   */
   public static final long RETURN_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final String what;
@@ -38,18 +42,21 @@ public final class Loss {
   private long silentWeight;
   private int silentCount;
 
-  /** The number of silent clients, by the value of {@link #healthy} before they fell silent. */
+  /**
+   * The number of unresponsive clients, keyed by the value of {@link #healthy} just before they
+   * became unresponsive.
+   */
   private final TreeMap<Long, Integer> baselines = new TreeMap<>();
 
   private boolean holding;
 
-  /** The size of the group when the hold began. Abandoned leases pile up afterwards. */
+  /** The group's size when the deferral began. Abandoned leases inflate the size after that. */
   private long heldSize;
 
-  /** When the loss was last above the limit. */
+  /** When the loss last exceeded the limit. */
   private long exceededNs;
 
-  /** That time, or the time of the last late renewal if it is later. */
+  /** The later of {@link #exceededNs} and the time of the last late renewal. */
   private long returningNs;
 
   private Loss(String what, String symptom, int percent, int minLoss) {
@@ -60,11 +67,11 @@ public final class Loss {
   }
 
   /**
-   * Creates an empty group of leases, or of their keys.
+   * Creates an empty group of leases or their keys.
    *
-   * @param what what is counted, in the plural; for the log
-   * @param percent share of the group that may be lost; 100 to never hold it
-   * @param minLoss a loss that is allowed whatever its share is
+   * @param what a plural noun for what is counted, for the server log
+   * @param percent the percentage of the group that may be lost; 100 never defers expiry
+   * @param minLoss a loss that is always allowed, regardless of the percentage
    */
   public static Loss ofLeases(String what, int percent, int minLoss) {
     String symptom =
@@ -73,7 +80,7 @@ public final class Loss {
     return new Loss(what, symptom, percent, minLoss);
   }
 
-  /** Creates an empty group of probed instances, with the arguments of {@link #ofLeases}. */
+  /** Creates an empty group of probed instances. See {@link #ofLeases} for the parameters. */
   public static Loss ofProbes(String what, int percent) {
     String symptom =
         "are not responding to probes; keeping their status for up to %s s"
@@ -81,24 +88,24 @@ public final class Loss {
     return new Loss(what, symptom, percent, 1);
   }
 
-  /** Changes the size of the healthy part. */
+  /** Adds {@code count}, which may be negative, to the size of the healthy part. */
   public void addHealthy(long count) {
     healthy += count;
   }
 
-  /** Sets the size of the whole group, including the silent part. */
+  /** Sets the size of the whole group, including the unresponsive part. */
   public void resize(long size) {
     healthy = Math.max(0, size - silentWeight);
   }
 
   /**
-   * Counts a healthy client as silent.
+   * Marks a healthy client as unresponsive.
    *
-   * @param weight its part of the group
+   * @param weight how much the client contributes to the group's size
    * @return the baseline to pass to {@link #remove}
    */
   public long add(int weight) {
-    // Rounded down by at most 0.1%, so that a million leases share a few thousand entries.
+    // Round down by at most 0.1%, so that a million leases share a few thousand entries.
     long baseline = healthy - healthy % Math.max(1, Long.highestOneBit(healthy) >> 10);
     baselines.merge(baseline, 1, Integer::sum);
     healthy = Math.max(0, healthy - weight);
@@ -107,7 +114,7 @@ public final class Loss {
     return baseline;
   }
 
-  /** Removes a silent client from the group. */
+  /** Removes an unresponsive client from the group. */
   public void remove(int weight, long baseline) {
     baselines.computeIfPresent(baseline, (same, leases) -> leases == 1 ? null : leases - 1);
     silentWeight -= weight;
@@ -118,17 +125,17 @@ public final class Loss {
     return silentCount;
   }
 
-  /** Takes note that a late renewal has saved a lease. */
+  /** Records that a late renewal has saved a lease. */
   public void saved(long nowNs) {
     returningNs = nowNs;
   }
 
-  /** Returns the last decision. */
+  /** Returns the last result of {@link #decide}. */
   public boolean isHolding() {
     return holding;
   }
 
-  /** Begins, continues or ends the hold, and returns whether the group counts as lost. */
+  /** Starts, continues or stops deferring expiry, and returns whether the group counts as lost. */
   public boolean decide(long nowNs) {
     boolean exceeded = silentCount > 1 && loss() > limit();
     if (exceeded) {

@@ -14,21 +14,21 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The recent times in which the cluster has left clients without answers, as this member saw them.
- * Each member keeps its own record, so a new leader knows what happened before its election.
+ * This member's record of recent periods in which the cluster left clients without responses. Every
+ * member keeps its own record, so a new leader knows what happened before its election.
  *
- * <p>An outage is a time in which another member is disconnected or has its client ports closed, a
- * time without a leader, or a pause of this process. The {@link HoldPolicy} says when its clients
- * are back.
+ * <p>An outage is a period in which another member is disconnected or has its client ports closed,
+ * there is no leader, or this process is paused. {@link HoldPolicy} determines when its clients are
+ * expected back.
  *
- * <p>One loop makes the observations; any thread may read them.
+ * <p>Updated by one loop, and readable from any thread.
  */
 public final class Outages {
 
-  /** The key of the outage that concerns all members. No member has this id. */
+  /** The key for a cluster-wide outage. No member has this ID. */
   private static final long CLUSTER = 0;
 
-  /** A link that flaps forgets its oldest outages beyond this number. */
+  /** Maximum number of past outages to keep. If a link flaps, the oldest are dropped. */
   private static final int MAX_ENDED = 1_000;
 
   private final Clock clock;
@@ -38,7 +38,9 @@ public final class Outages {
   private final long memberId;
   private final long minPauseNs;
 
-  /** When each current outage began: by the id of the silent member, or {@link #CLUSTER}. */
+  /**
+   * When each ongoing outage began, keyed by the unavailable member's ID or by {@link #CLUSTER}.
+   */
   private final Map<Long, Long> ongoing = new HashMap<>();
 
   private final List<Outage> ended = new ArrayList<>();
@@ -48,10 +50,10 @@ public final class Outages {
   private volatile int silentMembers;
 
   /**
-   * Begins the record of a member that has started.
+   * Creates an empty record for a member that has just started.
    *
-   * @param members returns the members of the cluster, with or without this one
-   * @param minPauseNs a shorter pause is no outage
+   * @param members supplies the cluster's members, which may include this one
+   * @param minPauseNs the shortest pause that counts as an outage
    */
   public Outages(
       Clock clock,
@@ -68,15 +70,16 @@ public final class Outages {
     this.minPauseNs = minPauseNs;
   }
 
-  /** Returns the number of other members to which this one has no link. */
+  /** Returns the number of other members that this one is not connected to. */
   public int silentMembers() {
     return silentMembers;
   }
 
   /**
-   * Returns for how long the clients of all outages of some length have been back.
+   * Returns how long the clients of every outage of at least {@code minLengthNs} have been back.
    *
-   * @return 0 while some may still be away; {@link Long#MAX_VALUE} without such a recent outage
+   * @return 0 while some clients may still be away, or {@link Long#MAX_VALUE} if there has been no
+   *     such outage recently
    */
   public long sinceReturnNs(long minLengthNs) {
     long nowNs = clock.nowNs();
@@ -89,12 +92,12 @@ public final class Outages {
     return sinceNs;
   }
 
-  /** Returns the current outages, and those that may still give a grace. */
+  /** Returns the ongoing outages, and the past ones that may still grant a grace period. */
   public List<Outage> recent() {
     return recent;
   }
 
-  /** Records a pause that the {@link PauseDetector} has found, and that has ended now. */
+  /** Records a pause that the {@link PauseDetector} has detected, and that has just ended. */
   public void paused(long lengthNs) {
     if (hasKnownLeader && lengthNs >= minPauseNs) {
       long nowNs = clock.nowNs();
@@ -103,12 +106,15 @@ public final class Outages {
     }
   }
 
-  /** Looks at the leader and the links. Called on each tick, once the member serves. */
+  /**
+   * Checks the leader and the peer connections. Called on every tick once the member is serving.
+   */
   public void observe() {
     long nowNs = clock.nowNs();
     long leaderId = consensus.status().leaderId();
     if (!hasKnownLeader && leaderId == memberId) {
-      // No other member led when this one started, so all may have been down for long.
+      // No other member was leader when this one started, so all members may have been down for a
+      // long time.
       ended.add(Outage.ofUnknownLength(nowNs));
     }
     hasKnownLeader |= leaderId != 0;
@@ -128,7 +134,10 @@ public final class Outages {
     publish(nowNs);
   }
 
-  /** A member that has never published its URLs has no clients. */
+  /**
+   * Returns the other members that are not serving clients. A member that has never published its
+   * client URLs has no clients, and is ignored.
+   */
   private Set<Long> unavailableMembers() {
     Set<Long> unavailable = new HashSet<>();
     for (Member member : members.get()) {
@@ -148,7 +157,7 @@ public final class Outages {
     recent = List.copyOf(all);
   }
 
-  /** Describes an outage that has lasted until some time. */
+  /** Returns an outage that has lasted until {@code untilNs}. */
   private static Outage outage(long source, long beganNs, long untilNs) {
     return source == CLUSTER
         ? Outage.ofCluster(beganNs, untilNs)

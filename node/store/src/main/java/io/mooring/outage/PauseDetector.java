@@ -5,14 +5,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up the time in which a loop could not have seen a heartbeat or an answer: it was busy, its
- * process was paused, or the machine was overloaded. It measures how late a periodic timer fires.
+ * Accumulates the time during which a loop could not have seen a heartbeat or response, because it
+ * was busy, its process was paused, or the machine was overloaded. It works by measuring how late a
+ * periodic timer fires.
  *
- * <p>Each loop that keeps deadlines has one, since a loop can be held up alone. Confined to it.
+ * <p>Each loop that tracks deadlines has its own detector, because one loop can stall while the
+ * others run. Confined to that loop.
  */
 public final class PauseDetector {
 
-  /** A timer on an idle loop is this late at most. */
+  /** The maximum delay of a timer on an idle loop. */
   private static final long TOLERANCE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final Loop loop;
@@ -20,16 +22,16 @@ public final class PauseDetector {
   private Loop.@Nullable Timer timer;
   private long pausedNs;
 
-  /** The time after this is a pause, until the timer fires. */
+  /** Any time between this and when the timer fires counts as a pause. */
   private long lateAfterNs;
 
-  /** Creates a detector that may miss one period of each pause. */
+  /** Creates a detector. It may underestimate each pause by up to one period. */
   public PauseDetector(Loop loop, long periodNs) {
     this.loop = loop;
     this.periodNs = periodNs;
   }
 
-  /** Measures until {@link #stop}, and runs a task in each period. */
+  /** Measures until {@link #stop} is called, and runs a task once per period. */
   public void start(Runnable eachPeriod) {
     lateAfterNs = loop.nowNs() + periodNs + TOLERANCE_NS;
     timer =
@@ -50,7 +52,7 @@ public final class PauseDetector {
     }
   }
 
-  /** Returns the sum of all pauses so far, including one that has ended just now. */
+  /** Returns the total duration of all pauses so far, including one that has only just ended. */
   public long pausedNs() {
     measure();
     return pausedNs;

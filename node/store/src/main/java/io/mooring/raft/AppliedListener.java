@@ -3,22 +3,25 @@ package io.mooring.raft;
 import io.mooring.machine.Membership;
 import io.mooring.machine.View;
 
-/** Reports progress of the apply thread to the raft loop. Its methods enqueue and return. */
+/**
+ * Reports the apply thread's progress to the Raft event loop. Its methods only enqueue, and return
+ * immediately.
+ */
 public interface AppliedListener {
 
   /**
-   * An entry of kind CONFIG has been applied. Called on the apply thread in the order of the log,
-   * before {@link #applied} with the view of that entry.
+   * Called on the apply thread for each applied CONFIG entry, in log order, and before {@link
+   * #applied} is called with a view that includes the entry.
    *
-   * @param index of the entry
-   * @param accepted whether the machine let the change take effect
-   * @param now the members after this index, as the member table has them (R21)
+   * @param index the entry's index
+   * @param accepted whether the state machine let the change take effect
+   * @param now the members after this entry, according to the member table (R21)
    */
   default void configured(long index, boolean accepted, Membership now) {}
 
   /**
-   * Entries up to {@code view.appliedIndex()} are applied, and the view is published. Called on the
-   * apply thread after each engine commit, before any reply.
+   * Called when the entries up to {@code view.appliedIndex()} have been applied and the view has
+   * been published. Runs on the apply thread after each engine commit, before any response is sent.
    */
   void applied(View view);
 }

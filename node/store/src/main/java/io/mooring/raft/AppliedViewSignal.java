@@ -6,38 +6,38 @@ import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 
 /**
- * Holds the newest view of the machine and wakes the raft loop for it, but only when the loop waits
- * for one. For most puts it does not: apply answers their callers itself, and the loop sees the
- * view in its next turn, at the latest with the next tick. Many views before a turn cost one
- * wake-up.
+ * Holds the state machine's latest view, and wakes the Raft event loop only if the loop is waiting
+ * for a new one. For most puts it is not: the apply thread responds to their callers directly, and
+ * the loop sees the view in its next turn, at the latest on the next tick. Several views before one
+ * turn cost a single wakeup.
  *
- * <p>No view is missed: the loop first declares that it waits and then reads the view; the apply
- * thread first publishes the view and then reads whether the loop waits.
+ * <p>No wakeup is lost, because the loop first declares that it is waiting and then reads the view,
+ * while the apply thread first publishes the view and then checks whether the loop is waiting.
  */
 final class AppliedViewSignal {
 
   private final CoalescingTask turn;
   private volatile View view;
 
-  /** Whether the loop waits. It does from the start, for the end of the replay. */
+  /** Whether the loop is waiting. Initially true, because it waits for log replay to finish. */
   private volatile boolean awaited = true;
 
   /**
-   * Begins with the view of the engine as it was opened.
+   * Starts with the view of the engine as it was opened.
    *
-   * @param turn runs on the loop for a new view
+   * @param turn runs on the loop when there is a new view
    */
   AppliedViewSignal(Loop loop, View view, Runnable turn) {
     this.view = view;
     this.turn = CoalescingTask.soon(loop, turn);
   }
 
-  /** The newest view. Any thread. */
+  /** The latest view. Any thread. */
   View view() {
     return view;
   }
 
-  /** Publishes a view, and wakes the loop if it waits. On the apply thread. */
+  /** Publishes a view, and wakes the loop if it is waiting. Called on the apply thread. */
   void published(View now) {
     Check.that(now.appliedIndex() >= view.appliedIndex(), "applied index fell (R9)");
     view = now;
@@ -47,11 +47,12 @@ final class AppliedViewSignal {
   }
 
   /**
-   * Ends a turn of the loop.
+   * Declares, at the end of a turn, whether the loop is waiting for a new view.
    *
-   * @param wanted whether the loop has something to do as soon as more is applied
-   * @param knownIndex the applied index that the loop has taken into account
-   * @return whether more has been applied since, so that the loop must continue at once
+   * @param wanted whether the loop has work to do as soon as more entries are applied
+   * @param knownIndex the applied index that the loop has already processed
+   * @return whether a wanted view has already arrived, in which case the loop must continue
+   *     immediately
    */
   boolean await(boolean wanted, long knownIndex) {
     awaited = wanted;

@@ -1,11 +1,12 @@
 package io.mooring.raft;
 
-/** Applies committed entries to the machine, on the apply thread. */
+/** Applies committed entries to the state machine on the apply thread. */
 public interface Applier {
 
   /**
-   * Enqueues a batch. Called on the raft loop; returns at once. The core bounds the queue: it hands
-   * out no more than {@code maxApplyingBytes} that have not been reported as applied.
+   * Enqueues a batch. Called on the Raft event loop, and returns immediately. The core bounds the
+   * queue, because it hands out at most {@code maxApplyingBytes} that have not been reported as
+   * applied.
    */
   void apply(Committed batch);
 }

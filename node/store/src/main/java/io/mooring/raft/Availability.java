@@ -4,11 +4,12 @@ import io.mooring.base.Limits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides what a member rejects while it has no leader or lags behind it, for all APIs. {@link
+ * Decides, for all APIs, what a member rejects while it has no leader or lags behind it. {@link
  * LagDetector} defines lag. Any thread.
  *
- * <p>To readers, a lagging member has no leader, because it would tell them too late that they have
- * lost a lock. Writes and renewals are decided by the leader, so they continue while there is one.
+ * <p>For readers, a lagging member counts as having no leader, because it would tell them too late
+ * that they have lost a lock. Writes and renewals are decided by the leader, so they continue as
+ * long as there is one.
  */
 public final class Availability {
 
@@ -17,17 +18,23 @@ public final class Availability {
 
   private Availability() {}
 
-  /** Returns the leader to report to readers: 0 while the member has none, or lags. */
+  /**
+   * Returns the leader ID to report to readers, which is 0 while the member has no leader or is
+   * lagging.
+   */
   public static long leaderIdForReads(Consensus member) {
     return member.lagNs() > 0 ? 0 : member.status().leaderId();
   }
 
-  /** Returns for how long the member has had no leader, or by how much it lags; otherwise 0. */
+  /** Returns how long the member has had no leader, or how far it lags, or 0 if neither applies. */
   public static long leaderlessForReadsNs(Consensus member) {
     return Math.max(member.leaderlessNs(), member.lagNs());
   }
 
-  /** Returns whether to reject a new watch that requires a leader, although there may be one. */
+  /**
+   * Returns whether to reject a new watch that requires a leader, even though a leader may be
+   * known.
+   */
   public static boolean rejectsWatches(Consensus member) {
     return member.lagNs() > 0;
   }

@@ -1,19 +1,22 @@
 package io.mooring.raft;
 
 /**
- * A write of a client, as consensus sees it besides its command: consensus records where its time
- * went, and asks whether the client still waits for it. The caller extends this class with its own
- * state, so that neither allocates anything.
+ * The per-call state of a client's write. Consensus records the write's timings here, and checks
+ * whether the client is still waiting for it. Callers extend this class with their own state, so
+ * that neither of these needs an allocation.
  */
 public abstract class ClientWrite extends WriteTimes {
 
   /**
-   * Whether the call has closed without a result. From then on the write is neither appended to the
-   * log nor sent to a leader. Any thread.
+   * Whether the call was closed without a result. From then on, the write is neither appended to
+   * the log nor forwarded to a leader. Any thread.
    */
   public abstract boolean isAbandoned();
 
-  /** Whether it shares the queue, and so the order, of commands such as those for alarms. */
+  /**
+   * Whether the write uses the privileged queue, which keeps it in order with commands such as
+   * alarms.
+   */
   public boolean isPrivileged() {
     return false;
   }

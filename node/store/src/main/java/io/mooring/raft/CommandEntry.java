@@ -13,11 +13,12 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a command in a log entry. A header names the proposal, so that the member that
- * proposed it finds the waiting caller without parsing the command.
+ * The encoding of a command in a log entry. A header identifies the proposal, so that the member
+ * that proposed it can find the waiting caller without parsing the command. The layout, with sizes
+ * in bytes:
  *
  * <pre>
- * | origin member id, 8 | process epoch, 8 | sequence, 8 | Command |
+ * | origin member ID, 8 | process epoch, 8 | sequence, 8 | Command |
  * </pre>
  */
 public final class CommandEntry {
@@ -30,10 +31,11 @@ public final class CommandEntry {
   private CommandEntry() {}
 
   /**
-   * Finds the command of an entry, which is all of its data or a part of a configuration change.
+   * Extracts an entry's command, which is either the entry's entire data or the context of a
+   * configuration change.
    *
-   * @return header and command; null for the two entries without one: a new leader's first entry,
-   *     and the one that leaves a joint configuration
+   * @return the header and command, or null for the two entries that have none: a new leader's
+   *     first entry, and the one that leaves a joint configuration
    */
   public static byte @Nullable [] command(Entry entry) {
     return switch (entry.kind()) {
@@ -47,7 +49,7 @@ public final class CommandEntry {
     };
   }
 
-  /** Encodes header and command; {@link #setSequence} completes the header. */
+  /** Encodes the header and command. {@link #setSequence} completes the header later. */
   static byte[] encode(long origin, long epoch, Command command) {
     int size = command.getSerializedSize();
     byte[] entry = new byte[CommandCodec.HEADER_BYTES + size];
@@ -63,7 +65,10 @@ public final class CommandEntry {
     return entry;
   }
 
-  /** Numbers the proposal. Called before the bytes become an entry, which is immutable. */
+  /**
+   * Sets the proposal's sequence number. Must be called before the bytes become an entry, which is
+   * immutable.
+   */
   static void setSequence(byte[] entry, long sequence) {
     LONG.set(entry, SEQUENCE_OFFSET, sequence);
   }
@@ -72,7 +77,7 @@ public final class CommandEntry {
     return (long) LONG.get(entry, SEQUENCE_OFFSET);
   }
 
-  /** Whether one process of one member proposed the entry. */
+  /** Whether the entry was proposed by the given member in the given process epoch. */
   static boolean isFrom(byte[] entry, long origin, long epoch) {
     return entry.length >= CommandCodec.HEADER_BYTES
         && (long) LONG.get(entry, 0) == origin

@@ -7,14 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed entries for the machine, in order and without gaps.
+ * A batch of consecutive committed entries for the state machine.
  *
- * @param entries immutable, not empty
- * @param replies one for each entry: the caller on this member that waits for its outcome, or null
+ * @param entries immutable and never empty
+ * @param replies for each entry, the caller on this member that is waiting for its outcome, or null
  */
 public record Committed(List<Entry> entries, List<@Nullable Reply<Outcome>> replies) {
 
-  /** Returns the entries from a position on. */
+  /** Returns the part of this batch that starts at {@code position}. */
   public Committed from(int position) {
     int size = entries.size();
     return new Committed(entries.subList(position, size), replies.subList(position, size));

@@ -10,75 +10,80 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads through consensus, for services and background tasks. Any loop may call; futures
- * resume on the loop that is passed. They fail with {@link io.mooring.api.error.EtcdException}; a
- * write that timed out may still be committed.
+ * Writes and reads through consensus, for services and background tasks. Callable from any loop.
+ * Futures complete on the loop that the caller passes, and fail with {@link
+ * io.mooring.api.error.EtcdException}. A write that timed out may still be committed.
  */
 public interface Consensus extends Proposals {
 
   /**
-   * Proposes the command of a client, and measures its stages. If the client abandons it before it
-   * has left this member, it is dropped, and the future fails with "request canceled".
+   * Proposes a client's command, and times its stages. If the client abandons the command before it
+   * has left this member, it is dropped and the future fails with "request canceled".
    *
-   * @param write its times are readable once the future has completed
+   * @param write receives the timings, which may be read once the future has completed
    */
   Future<Outcome> propose(Loop loop, Command command, long deadlineNs, ClientWrite write);
 
   /**
    * Proposes a command that was checked against a {@link #view} that may be stale.
    *
-   * @param write null for a command of the member itself
-   * @return fails with {@link StaleViewException} unless the leader finds the limit satisfied
+   * @param write null for a command issued by the member itself
+   * @return a future that fails with {@link StaleViewException} unless the leader finds the limit
+   *     satisfied
    */
   Future<Outcome> propose(
       Loop loop, Command command, long deadlineNs, @Nullable ClientWrite write, LagLimit lagLimit);
 
   /**
-   * Whether writes of clients are refused for now because this member has applied too little of
-   * what is committed. Never blocks.
+   * Whether client writes are currently rejected because too many committed entries are waiting to
+   * be applied on this member. Never blocks.
    */
   boolean backlogged();
 
   /**
-   * Reads with linearizable consistency.
+   * Performs a linearizable read.
    *
    * @return a view that contains every write acknowledged by any member before this call
    */
   Future<View> linearizable(Loop loop, long deadlineNs);
 
   /**
-   * Like {@link #linearizable}, but need not wait for the machine. For the leader only.
+   * Like {@link #linearizable}, but need not wait for the state machine. Only for the leader.
    *
-   * @return the encoded commands that may be committed but are not applied; with {@link #view} they
-   *     contain every write acknowledged by any member before this call
+   * @return the encoded commands that may be committed but have not been applied. Together with
+   *     {@link #view}, they contain every write acknowledged by any member before this call
    */
   Future<List<byte[]>> unappliedCommands(Loop loop, long deadlineNs);
 
   /**
-   * Like {@link #unappliedCommands}, for requests that a follower has forwarded, and without a
-   * round of heartbeats.
+   * Like the other overload, but for requests that a follower has forwarded, and without a round of
+   * heartbeats.
    *
-   * @param term the follower's, read from its {@link #status} after the requests arrived there
+   * @param term the follower's term, read from its {@link #status} after the requests arrived there
    * @return null if the follower's message is not enough to confirm this leader, or if there are
    *     too many commands to search; never fails
    */
   Future<@Nullable List<byte[]>> unappliedCommands(Loop loop, long followerId, long term);
 
-  /** The newest view of this member. Never blocks. */
+  /** Returns this member's latest view. Never blocks. */
   View view();
 
   /**
-   * Term, leader and log positions of this member. A new term appears here before this member votes
-   * or acknowledges an entry in it. Never blocks.
+   * Returns this member's term, leader and log positions. A new term appears here before this
+   * member votes or acknowledges an entry in it. Never blocks.
    */
   RaftStatus status();
 
-  /** For how long this member has known no leader; 0 exactly while it knows one. Never blocks. */
+  /**
+   * Returns how long this member has known no leader, which is 0 if and only if it knows one. Never
+   * blocks.
+   */
   long leaderlessNs();
 
   /**
-   * The age of this member's state while it lags: it has failed for several seconds to apply what
-   * the leader has applied, although it may know a leader. Otherwise 0. Never blocks.
+   * Returns the age of this member's state if it is lagging, and otherwise 0. A member is lagging
+   * when it has failed for several seconds to apply what the leader has applied, even though it may
+   * know the leader. Never blocks.
    */
   long lagNs();
 }

@@ -8,16 +8,17 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of slow writes to the log, even while they hang. The log thread could warn only after a
- * write has ended, and a write to a broken disk may never end. Time is counted in ticks of the raft
- * loop, so that a pause of the whole process does not look like a slow disk. On the raft loop.
+ * Warns about slow log writes, including those that are still pending. The log thread could warn
+ * only after a write has finished, and a write to a broken disk may never finish. Time is counted
+ * in Raft ticks, so that a pause of the whole process does not look like a slow disk. Confined to
+ * the Raft event loop.
  */
 final class DiskWatchdog {
 
-  /** As etcd's warning "slow fdatasync". */
+  /** The same threshold as etcd's "slow fdatasync" warning. */
   private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Least time between two warnings of the same kind. */
+  /** Minimum interval between warnings of the same kind. */
   private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final long tickNs;
@@ -25,40 +26,40 @@ final class DiskWatchdog {
   private final LogThrottle unfinishedWarnings = new LogThrottle(WARNING_INTERVAL_NS);
   private final LogThrottle slowWarnings = new LogThrottle(WARNING_INTERVAL_NS);
 
-  /** Age of the write in flight; 0 for none. */
+  /** Age of the in-flight write, or 0 if there is none. */
   private int ticks;
 
   private long transferee;
 
-  /** Whether there was a warning about the write in flight. */
+  /** Whether a warning has been logged for the in-flight write. */
   private boolean warned;
 
-  /** The sum of all ticks, which is the clock of the warnings. */
+  /** The total duration of all ticks, which serves as the clock for throttling warnings. */
   private long nowNs;
 
-  /** Slow writes since the last warning of one. */
+  /** Number of slow writes since the last slow-write warning. */
   private int slowWrites;
 
   DiskWatchdog(long tickNs) {
     this(tickNs, LoggerFactory.getLogger(DiskWatchdog.class)::warn);
   }
 
-  /** For tests: passes the warnings on. */
+  /** For tests: sends the warnings to {@code warn} instead of the server log. */
   DiskWatchdog(long tickNs, Consumer<String> warn) {
     this.tickNs = tickNs;
     this.warn = warn;
   }
 
-  /** Checks the write in flight, once a tick. */
+  /** Checks the in-flight write. Called once per tick. */
   void tick(Raft core) {
     tick(core.unfinishedWriteTicks(), core.transferee());
   }
 
   /**
-   * Checks the write in flight.
+   * Checks the in-flight write.
    *
-   * @param nowTicks its age; 0 when there is none
-   * @param nowTransferee the member that leadership is being transferred to; 0 for none
+   * @param nowTicks the write's age, or 0 if there is none
+   * @param nowTransferee the target of the current leadership transfer, or 0 for none
    */
   void tick(int nowTicks, long nowTransferee) {
     nowNs += tickNs;

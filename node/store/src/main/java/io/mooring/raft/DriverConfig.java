@@ -7,26 +7,27 @@ import io.mooring.base.TimeoutPolicy;
 import io.mooring.raft.core.RaftConfig;
 
 /**
- * Settings of a driver, constant while it runs. A request above one of its bounds is refused with
- * "too many requests".
+ * Settings for a {@link RaftDriver}, which are constant while it runs. A request that exceeds one
+ * of the queue limits is rejected with "too many requests".
  *
- * @param core settings of the consensus core
- * @param processEpoch random for each start of the process, so that a sequence number from before a
- *     restart never matches a new proposal
- * @param maxEntryBytes largest entry, header included
- * @param tickNs one tick of the core, which is its heartbeat interval
- * @param requestTimeoutNs the server's own deadline for a write or a linearizable read
- * @param maxApplyGap ordinary writes are refused while more entries than this are committed and not
- *     applied
- * @param maxApplyGapPrivileged the same for privileged writes; see {@link ProposalInbox}
- * @param maxWaiting proposals, and reads, that may wait for a turn of the raft loop; as many of
- *     each may wait behind it for a leader, a commit or apply
- * @param maxWaitingBytes of proposals that wait for a turn, as many of those that wait for a
- *     leader, and as many of those that were sent to one and are not committed
- * @param retainedEntries entries kept in the log on disk although the engine has them durably
- * @param maxHeldLogBytes size of the log on disk up to which these are kept, and on a leader also
- *     those that other members lack; with 0 such a member gets a snapshot once the entries are not
- *     in memory
+ * @param core settings for the Raft core
+ * @param processEpoch a random value for each run of the process, so that a sequence number from
+ *     before a restart never matches a new proposal
+ * @param maxEntryBytes the maximum entry size, including the header
+ * @param tickNs the duration of one core tick, which is the heartbeat interval
+ * @param requestTimeoutNs the server-side timeout for a write or linearizable read
+ * @param maxApplyGap ordinary writes are rejected while more than this many entries are committed
+ *     but not applied
+ * @param maxApplyGapPrivileged the same limit for privileged writes; see {@link ProposalInbox}
+ * @param maxWaiting the maximum number of proposals, and separately of reads, queued for the Raft
+ *     event loop. The same number of each may then wait for a leader, a commit or apply
+ * @param maxWaitingBytes a size limit that applies separately to proposals queued for the loop,
+ *     those waiting for a leader, and those forwarded to a leader but not yet committed
+ * @param retainedEntries how many entries stay in the on-disk log after the engine has stored them
+ *     durably
+ * @param maxHeldLogBytes the on-disk log size up to which those entries are retained and, on a
+ *     leader, also the entries that other members are missing. If 0, a lagging member is sent a
+ *     snapshot as soon as its entries are no longer in memory
  */
 public record DriverConfig(
     RaftConfig core,
@@ -41,7 +42,6 @@ public record DriverConfig(
     long retainedEntries,
     long maxHeldLogBytes) {
 
-  /** Validates the bounds. */
   public DriverConfig {
     Check.that(maxEntryBytes > 0, "maxEntryBytes", maxEntryBytes);
     Check.that(tickNs > 0, "tickNs", tickNs);
@@ -52,10 +52,10 @@ public record DriverConfig(
   }
 
   /**
-   * The limits of etcd.
+   * Returns settings with etcd's limits.
    *
-   * @param tickNs interval of heartbeats
-   * @param electionTimeoutNs determines the request timeout, by {@link TimeoutPolicy}
+   * @param tickNs the heartbeat interval
+   * @param electionTimeoutNs determines the request timeout; see {@link TimeoutPolicy}
    */
   public static DriverConfig of(
       Resources resources,
@@ -82,7 +82,7 @@ public record DriverConfig(
         Limits.HELD_LOG_BYTES);
   }
 
-  /** The same settings with another {@link #maxHeldLogBytes}. */
+  /** Returns a copy with a different {@link #maxHeldLogBytes}. */
   public DriverConfig withMaxHeldLogBytes(long bytes) {
     return new DriverConfig(
         core,

@@ -4,23 +4,23 @@ import io.mooring.machine.cluster.MemberTable;
 import java.util.List;
 
 /**
- * How many failures of members a cluster survives. The metric, the dangers, the console and {@code
- * mooring status} all take it from here.
+ * How many member failures a cluster can tolerate. The metric, the health warnings, the console and
+ * {@code mooring status} all use this calculation.
  *
- * @param voters the voting members
- * @param votersUp those of them that can be reached
- * @param learners the members that do not vote
+ * @param voters the number of voting members
+ * @param votersUp the number of those that are reachable
+ * @param learners the number of nonvoting members
  */
 public record FailureTolerance(int voters, int votersUp, int learners) {
 
-  /** Returns the tolerance as one member sees it, by its connections to the others. */
+  /** Returns the tolerance as seen by one member, based on its connections to the others. */
   public static FailureTolerance seenBy(long memberId, MemberTable members, MemberLinks links) {
     int voters = members.voters().size();
     int down = unreachableVoters(memberId, members, links).size();
     return new FailureTolerance(voters, voters - down, members.learners().size());
   }
 
-  /** Returns the ids of the voters with which a member has no connection. */
+  /** Returns the IDs of the voters that a member is not connected to. */
   public static List<Long> unreachableVoters(
       long memberId, MemberTable members, MemberLinks links) {
     return members.voters().stream()
@@ -33,25 +33,25 @@ public record FailureTolerance(int voters, int votersUp, int learners) {
     return voters / 2 + 1;
   }
 
-  /** Returns how many more voters may fail; 0 also if the quorum is lost already. */
+  /** Returns how many more voters may fail, or 0 if quorum is already lost. */
   public int failures() {
     return Math.max(0, votersUp - quorum());
   }
 
   /**
-   * Returns the failures that a cluster of this size survives while all members vote and are up. A
-   * learner counts, since it usually replaces a voter that has been removed.
+   * Returns the number of failures that a cluster of this size tolerates when all members vote and
+   * are up. Learners count, because a learner usually replaces a voter that was removed.
    */
   public int expectedFailures() {
     return Math.max(0, voters + learners - 1) / 2;
   }
 
-  /** Returns whether the cluster survives fewer failures than its size allows. */
+  /** Returns whether the cluster tolerates fewer failures than its size would allow. */
   public boolean isReduced() {
     return failures() < expectedFailures();
   }
 
-  /** Returns a summary for operators, in two sentences. */
+  /** Returns a two-sentence summary for operators. */
   public String describe() {
     String up =
         "%s of %s %s up%s. "

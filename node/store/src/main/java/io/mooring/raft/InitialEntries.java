@@ -13,28 +13,28 @@ import io.mooring.raft.core.Persisted;
 import java.util.List;
 
 /**
- * Writes the two entries that need no vote: the first of a new cluster, and the one that forces a
- * new cluster out of one member. Both are ordinary commands, written directly to the log before its
- * driver starts. Replay applies them to the member table, and consensus then begins with the
- * configuration of that table.
+ * Writes the two entries that bypass consensus: the bootstrap entry of a new cluster, and the
+ * forced entry that turns one member into a new cluster. Both are ordinary commands, written
+ * directly to the log before the driver starts. Replay applies them to the member table, and Raft
+ * then starts with that table's configuration.
  *
- * <p>A forced entry removes members without telling a running core, so no other member may apply
- * it. Those that join later get a snapshot instead, see {@link #needsSnapshot}.
+ * <p>A forced entry removes members without notifying a running core, so no other member may apply
+ * it. Members that join later are sent a Raft snapshot instead; see {@link #needsSnapshot}.
  */
 public final class InitialEntries {
 
-  /** The term of the founding entry, in which no member leads. */
+  /** The bootstrap entry's term, which has no leader. */
   public static final long FIRST_TERM = 1;
 
-  /** The index of the founding entry, and of the state that a backup was restored to. */
+  /** The index of the bootstrap entry, and of the state restored from a backup. */
   public static final long FIRST_INDEX = 1;
 
   private InitialEntries() {}
 
   /**
-   * Begins the log of a new cluster. Each founding member writes the same entry, of the same term,
-   * as committed. Does nothing when the entry exists because an earlier first start was
-   * interrupted.
+   * Writes the bootstrap entry to a new cluster's log. Every initial member writes the same entry
+   * with the same term, and marks it as committed. Does nothing if an interrupted first startup has
+   * already written it.
    */
   public static void first(SegmentLog log, Command found) {
     if (log.last().index() == 0) {
@@ -43,12 +43,12 @@ public final class InitialEntries {
   }
 
   /**
-   * Makes this member the whole cluster, by an entry of a new term at the end of its log. All
-   * earlier entries count as committed: the leader may have acknowledged them to clients before
-   * this member learned of their commit.
+   * Turns this member into a single-member cluster by appending an entry with a new term. All
+   * earlier entries count as committed, because the leader may have acknowledged them to clients
+   * before this member learned of their commit.
    *
    * @param memberId this member, which votes for itself
-   * @throws StartException when the log is empty: the cluster would serve an empty store
+   * @throws StartException if the log is empty, because the cluster would serve an empty store
    */
   public static void force(SegmentLog log, long memberId, Command found) {
     if (log.last().index() == 0) {
@@ -60,12 +60,13 @@ public final class InitialEntries {
   }
 
   /**
-   * Whether a member gets a snapshot although the log has the entries that it lacks: it is new, and
-   * the log may contain a forced entry. By the entries before that one it would count voters that
-   * are gone, or refuse its leader as a removed member (R21). The state does not show how members
-   * were removed, so any removal counts.
+   * Whether a member must be sent a snapshot even though the log contains the entries that it
+   * needs. This applies if the member is new and the log may contain a forced entry. Replaying the
+   * entries before that one would make it count voters that are gone, or reject its leader as a
+   * removed member (R21). The state does not record how members were removed, so any removal
+   * counts.
    *
-   * @param previousIndex the last entry that the member has
+   * @param previousIndex the index of the member's last entry
    */
   static boolean needsSnapshot(long previousIndex, View view) {
     return previousIndex == 0 && view.hasRemovedMembers();

@@ -5,14 +5,14 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects whether this member lags behind the leader. The age of its state is the time since the
- * newest ReadIndex request for which it has applied as much as the leader had. A backlog that it
- * shares with the leader is therefore no lag. The member's own commit index cannot tell, because on
- * a slow link that index is as old as its entries.
+ * Detects whether this member lags behind the leader. The <i>age</i> of its state is the time since
+ * the latest ReadIndex request for which it has caught up with the leader's applied index. A
+ * backlog that it shares with the leader therefore does not count as lag. The member's own commit
+ * index cannot reveal lag, because on a slow link that index is as stale as its entries.
  *
- * <p>A member with a stale state gets as much time to catch up as one without a leader gets for an
- * election. All times are those of the raft loop, so a test that advances the clock of the leases
- * causes no lag. Confined to that loop, except {@link #lagNs}.
+ * <p>A member with a stale state gets as long to catch up as a member without a leader gets for an
+ * election. All times come from the Raft event loop's clock, so a test that advances the lease
+ * clock causes no lag. Confined to that loop, except for {@link #lagNs}.
  */
 final class LagDetector {
 
@@ -20,10 +20,13 @@ final class LagDetector {
   private static final long MIN_STALE_NS = TimeUnit.SECONDS.toNanos(Limits.STALE_STATE_SECONDS);
   private static final long CATCH_UP_NS = TimeUnit.SECONDS.toNanos(Limits.LEADERLESS_SECONDS);
 
-  /** A tick that is later than this follows a pause, in which the member could not catch up. */
+  /**
+   * A tick that is delayed by more than this indicates a pause, during which the member could not
+   * catch up.
+   */
   private static final long MAX_TICK_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  // Enough samples to cover a delay well beyond the point where a member lags.
+  // Enough samples to cover a delay well beyond the lag threshold.
   private static final long SAMPLE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int MAX_SAMPLES = 256;
 
@@ -36,19 +39,19 @@ final class LagDetector {
   private final long staleNs;
   private final long maxTickNs;
 
-  /** The state has everything that the leader had applied by this time. */
+  /** The state includes everything that the leader had applied by this time. */
   private long currentAtNs;
 
   private long probedAtNs;
   private long tickedAtNs;
 
-  /** For how long the member has run with a stale state. */
+  /** How long the member has been running with a stale state. */
   private long catchingUpNs;
 
   private volatile long lagNs;
 
   LagDetector(DriverConfig config, long nowNs) {
-    // A follower may wait for two election timeouts before it replaces a leader that hangs.
+    // A follower may wait up to two election timeouts before it replaces a hung leader.
     this.staleNs = Math.max(MIN_STALE_NS, 2 * config.tickNs() * config.core().electionTicks());
     this.maxTickNs = config.tickNs() + MAX_TICK_DELAY_NS;
     this.currentAtNs = nowNs;
@@ -61,7 +64,7 @@ final class LagDetector {
     return lagNs;
   }
 
-  /** Records the leader's applied index from its reply to a ReadIndex request. */
+  /** Records the leader's applied index from its response to a ReadIndex request. */
   void leaderApplied(long index, long requestedNs) {
     boolean due =
         samples.isEmpty() || requestedNs - samples.getLast().requestedNs >= SAMPLE_INTERVAL_NS;
@@ -77,7 +80,7 @@ final class LagDetector {
     }
   }
 
-  /** Notes that the state has everything that the leader had applied by some time. */
+  /** Records that the state includes everything that the leader had applied by {@code timeNs}. */
   void currentAt(long timeNs) {
     if (timeNs - currentAtNs > 0) {
       currentAtNs = timeNs;
@@ -87,11 +90,11 @@ final class LagDetector {
     }
   }
 
-  /** Judges the age of the state. */
+  /** Updates {@link #lagNs} from the state's current age. */
   void tick(long nowNs, long leaderlessNs) {
     long ageNs = nowNs - currentAtNs;
     if (leaderlessNs >= MIN_STALE_NS) {
-      reset(); // its readers have been told, and it needs time to catch up with the next leader
+      reset(); // readers already see "no leader", and catching up with the next one takes time
     } else if (ageNs >= staleNs) {
       catchingUpNs += Math.min(nowNs - tickedAtNs, maxTickNs);
       lagNs = catchingUpNs >= CATCH_UP_NS ? ageNs : 0;
@@ -99,7 +102,9 @@ final class LagDetector {
     tickedAtNs = nowNs;
   }
 
-  /** Returns whether to ask for a read index now, because no recent read has shown the age. */
+  /**
+   * Returns whether to send a ReadIndex request now, because no recent read has measured the age.
+   */
   boolean takeProbe(long nowNs) {
     if (nowNs - currentAtNs < PROBE_INTERVAL_NS || nowNs - probedAtNs < PROBE_INTERVAL_NS) {
       return false;

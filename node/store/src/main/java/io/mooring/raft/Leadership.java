@@ -7,12 +7,13 @@ import io.vertx.core.Future;
 public interface Leadership {
 
   /**
-   * Makes another voter the leader; this member must lead now. Any loop.
+   * Transfers leadership from this member, which must be the leader, to another voter. Any loop.
    *
-   * @param loop where the future resumes
-   * @param memberId a voter, not this member
+   * @param loop the loop on which the future completes
+   * @param memberId a voter other than this member
    * @param deadlineNs on that loop's clock
-   * @return completes once this member follows the new leader; fails with {@code TRANSFER_TIMEOUT}
+   * @return a future that completes once this member follows the new leader, or fails with {@code
+   *     TRANSFER_TIMEOUT}
    */
   Future<Void> transfer(Loop loop, long memberId, long deadlineNs);
 }

@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests to transfer leadership that wait for the new leader, on the raft loop. As in etcd, a
- * request waits until its own deadline even after the leader has given up, because a later attempt
- * may still make that member the leader.
+ * Leadership transfer requests that are waiting for the new leader. As in etcd, a request waits
+ * until its own deadline even after the leader has abandoned the transfer, because a later attempt
+ * may still make the target the leader. Confined to the Raft event loop.
  */
 final class LeadershipTransfers {
 
@@ -23,7 +23,7 @@ final class LeadershipTransfers {
   private final ReplyBatch replies;
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /** A request that succeeds when a member leads. */
+  /** A request that succeeds when {@code memberId} becomes the leader. */
   private record Waiting(long memberId, long deadlineNs, Reply<@Nullable Void> reply) {}
 
   LeadershipTransfers(ReplyBatch replies) {
@@ -31,10 +31,10 @@ final class LeadershipTransfers {
   }
 
   /**
-   * Begins a transfer, or refuses it.
+   * Starts a transfer, or fails the request.
    *
-   * @param core null while the member replays its log
-   * @param deadlineNs on the raft loop's clock
+   * @param core null while the member is replaying its log
+   * @param deadlineNs on the Raft event loop's clock
    */
   void begin(@Nullable Raft core, long memberId, long deadlineNs, Reply<@Nullable Void> reply) {
     if (core == null) {
@@ -53,7 +53,7 @@ final class LeadershipTransfers {
     }
   }
 
-  /** Answers the requests that wanted this leader. */
+  /** Completes the requests whose target is the new leader. */
   void leaderIs(long leaderId) {
     end(each -> each.memberId == leaderId, null);
   }
@@ -67,7 +67,7 @@ final class LeadershipTransfers {
     return waiting.isEmpty();
   }
 
-  /** Fails all requests: the member stops. */
+  /** Fails all requests because the member is stopping. */
   void stop() {
     end(each -> true, EtcdError.STOPPED);
   }

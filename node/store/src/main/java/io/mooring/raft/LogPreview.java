@@ -14,19 +14,19 @@ import io.mooring.raft.core.Entry;
 import java.util.List;
 
 /**
- * The state that a member which does not run would reach by replaying its log. After a crash the
- * engine alone may lag far behind it. The missing entries are applied on the heap, so neither log
- * nor engine changes.
+ * The state that a stopped member would reach by replaying its log. After a crash, the engine alone
+ * may be far behind that state. The missing entries are applied in memory, so neither the log nor
+ * the engine is modified.
  */
 public record LogPreview(long revision, MemberTable members) {
 
   private static final long PIECE_BYTES = 8L << 20;
 
   /**
-   * Computes the state after an entry. Blocks.
+   * Computes the state after the entry at {@code lastIndex}. Blocks.
    *
-   * @param log checked against the engine by {@link Recovery#check}
-   * @param lastIndex of that entry; a lower one than the engine has gives the engine's state
+   * @param log already checked against the engine by {@link Recovery#check}
+   * @param lastIndex if this is below the engine's applied index, the result is the engine's state
    */
   public static LogPreview of(SegmentLog log, MvccEngine engine, long lastIndex) {
     MvccEngine overlay = new RangeTombstoneEngine(engine);
@@ -51,7 +51,7 @@ public record LogPreview(long revision, MemberTable members) {
     return new LogPreview(machine.revision(), machine.view(overlay).members());
   }
 
-  /** Returns whether a member is the only one of its cluster. */
+  /** Returns whether the given member is the cluster's only member. */
   public boolean isAlone(long memberId) {
     return members.voters().equals(List.of(memberId)) && members.learners().isEmpty();
   }

@@ -3,16 +3,19 @@ package io.mooring.raft;
 import java.util.List;
 
 /**
- * This member's connections to the others, and how much of the log they hold. Membership changes
- * are judged by it: removing a member is refused when the rest would have no quorum. Any thread;
- * never blocks.
+ * This member's connections to the other members, and how much of the log they have. Used to check
+ * membership changes: a removal is rejected if the remaining members would have no quorum. Any
+ * thread; never blocks.
  */
 public interface MemberLinks {
 
-  /** The {@link #matchIndex} of an unknown member, and of all members unless this one leads. */
+  /**
+   * The {@link #matchIndex} of an unknown member, and of every member unless this one is the
+   * leader.
+   */
   long UNKNOWN = -1;
 
-  /** The links of a cluster with one member. */
+  /** The links of a single-member cluster. */
   MemberLinks NONE =
       new MemberLinks() {
         @Override
@@ -26,7 +29,9 @@ public interface MemberLinks {
         }
       };
 
-  /** Time since the connection to a member was established; negative while it is down. */
+  /**
+   * Time since the connection to a member was established, or a negative value while it is down.
+   */
   long connectedNs(long memberId);
 
   /** Whether another member is connected and has its client ports open. */
@@ -34,15 +39,15 @@ public interface MemberLinks {
     return connectedNs(memberId) >= 0;
   }
 
-  /** Highest index that a member, possibly this one, is known to have on disk. */
+  /** The highest index that a member, which may be this one, is known to have on disk. */
   long matchIndex(long memberId);
 
-  /** The latest terms whose leader this member has known, the newest first; none by default. */
+  /** The most recent terms whose leader this member has known, newest first. Empty by default. */
   default List<TermHistory.Term> terms() {
     return List.of();
   }
 
-  /** Counters of reads and heartbeats; all zero by default. */
+  /** Read and heartbeat counters. All zero by default. */
   default RaftMeter meter() {
     return new RaftMeter();
   }

@@ -13,32 +13,37 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the core's configuration equal to the member table, which alone decides who takes part
- * (R21). A joining member is the exception: its own table is empty at first, so it begins with the
- * configuration that the cluster reported, until it has applied the entries that led there.
+ * Keeps the core's configuration in sync with the member table, which is the source of truth for
+ * membership (R21). A joining member is the exception. Its own table is initially empty, so it uses
+ * the configuration that the cluster reported until it has applied the entries that produced it.
  *
- * <p>Confined to the raft loop, except {@link #configured}.
+ * <p>Confined to the Raft event loop, except for {@link #configured}.
  */
 final class MembershipSync {
 
   private final ConcurrentLinkedQueue<Change> changes = new ConcurrentLinkedQueue<>();
 
-  /** The reported configuration, until this member's table has caught up with it. */
+  /**
+   * The configuration that the cluster reported, until this member's table has caught up with it.
+   */
   private @Nullable Configuration joining;
 
-  /** An applied entry of kind CONFIG that the core does not know yet. */
+  /** An applied CONFIG entry that has not been reported to the core yet. */
   private record Change(long index, boolean accepted, Membership now) {}
 
-  /** Begins with the reported configuration of a joining member; null for any other. */
+  /**
+   * Starts with the configuration reported to a joining member, which is null for any other member.
+   */
   MembershipSync(@Nullable Configuration joining) {
     this.joining = joining;
   }
 
   /**
-   * Whether the member table can store what a message proposes. A change of several members may
-   * lead to a joint configuration, and the table has no place for its outgoing voters: after a
-   * restart, or on a member that gets a snapshot, one majority would count where two are needed
-   * (R19). This driver proposes no such change, so only a newer or faulty member can.
+   * Whether the member table can store every change that a message proposes. Changing several
+   * members may produce a joint configuration, and the table cannot store its outgoing voters.
+   * After a restart, or on a member that receives a snapshot, one majority would then suffice where
+   * two are required (R19). This driver never proposes such a change, so it can only come from a
+   * newer or faulty member.
    */
   static boolean canStore(Message message) {
     if (message instanceof Message.Propose propose) {
@@ -53,12 +58,12 @@ final class MembershipSync {
     return true;
   }
 
-  /** Enqueues an applied change. Called in the order of the log. Any thread. */
+  /** Enqueues an applied change. Must be called in log order. Any thread. */
   void configured(long index, boolean accepted, Membership now) {
     changes.add(new Change(index, accepted, now));
   }
 
-  /** The configuration that the core begins with, given the member table after the replay. */
+  /** Returns the core's initial configuration, given the member table after replay. */
   Configuration afterReplay(Membership now) {
     if (now.voters().isEmpty()) {
       return Check.present(joining, "the member table is empty, and no cluster to join (R21)");
@@ -67,17 +72,19 @@ final class MembershipSync {
     return new Configuration(now.voters(), List.of(), now.learners());
   }
 
-  /** Drops the changes that the replay applied: the core begins with their result. */
+  /** Discards the changes applied during replay, because the core starts with their result. */
   void replayed() {
     changes.clear();
   }
 
-  /** Drops the changes that an installed snapshot contains: the core has their result from it. */
+  /**
+   * Discards the changes covered by an installed snapshot, from which the core gets their result.
+   */
   void installed(long index) {
     changes.removeIf(change -> change.index <= index);
   }
 
-  /** Passes the changes up to an applied index to the core. */
+  /** Reports the queued changes up to {@code appliedIndex} to the core. */
   void follow(Raft core, long appliedIndex) {
     for (Change change = changes.peek();
         change != null && change.index <= appliedIndex;

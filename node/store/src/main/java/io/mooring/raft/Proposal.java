@@ -7,16 +7,16 @@ import io.mooring.raft.core.LagLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write between its arrival and its entry in the log.
+ * A write on its way from arrival to the log.
  *
  * @param entry the encoded command; see {@link CommandEntry}
- * @param change the change of members that the command makes; null for an ordinary command
- * @param privileged whether it passes the bounds in bytes, because it frees memory or repairs the
+ * @param change the command's membership change, or null for an ordinary command
+ * @param privileged whether it bypasses the byte limits, because it frees memory or repairs the
  *     cluster
  * @param lagLimit null for an unconditional write
  * @param waiting the caller
  */
-@SuppressWarnings("ArrayRecordComponent") // only the sequence is written, and never compared
+@SuppressWarnings("ArrayRecordComponent") // only the sequence is ever modified; never compared
 record Proposal(
     byte[] entry,
     @Nullable MembershipChange change,
@@ -25,8 +25,8 @@ record Proposal(
     Waiting waiting) {
 
   /**
-   * The same write, to be proposed once more. It gets another sequence, but entries are immutable:
-   * the log or a message may still use the old bytes.
+   * Returns a copy to propose again. The copy needs its own bytes, because it gets a new sequence
+   * number while the log or a message may still reference the old, immutable ones.
    */
   Proposal copy() {
     return new Proposal(entry.clone(), change, privileged, lagLimit, waiting);
@@ -36,15 +36,15 @@ record Proposal(
    * The caller of a write.
    *
    * @param reply completes with the outcome
-   * @param beganNs arrival, on the raft loop's clock
+   * @param beganNs the arrival time, on the Raft event loop's clock
    * @param deadlineNs on the same clock
-   * @param write null for a command of the member itself
+   * @param write null for a command issued by the member itself
    */
   record Waiting(Reply<Outcome> reply, long beganNs, long deadlineNs, @Nullable ClientWrite write) {
 
     /**
-     * The call of a write that has waited for less is not asked whether it is still open. Nearly
-     * all writes are that prompt, and the answer is in the cache of another core.
+     * A write that has waited less than this is not checked for abandonment. Nearly all writes are
+     * that fast, and the check would read from another core's cache.
      */
     private static final long PROMPT_NS = 1_000_000;
 
@@ -68,7 +68,7 @@ record Proposal(
       return write != null && write.isAbandoned();
     }
 
-    /** Whether the write may no longer be proposed, because its call has closed. */
+    /** Whether the write must no longer be proposed, because it has timed out or was abandoned. */
     boolean hasEnded(long nowNs) {
       return isExpired(nowNs) || (nowNs - beganNs >= PROMPT_NS && isAbandoned());
     }

@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks writes, encodes them, and brings them to the raft loop. Privileged commands, such as
- * revoking a lease or clearing an alarm, have a queue of their own: they free space or repair the
+ * Checks and encodes writes, and queues them for the Raft event loop. Privileged commands, such as
+ * revoking a lease or clearing an alarm, have their own queue. They free space or repair the
  * cluster, so a flood of client writes must not delay them (P22).
  *
- * <p>Any thread, except {@link #taken}.
+ * <p>Any thread, except for {@link #taken}.
  */
 final class ProposalInbox {
 
@@ -47,13 +47,13 @@ final class ProposalInbox {
   }
 
   /**
-   * Enqueues a write, or refuses it. The checks come in etcd's order: first the backlog, then the
-   * size.
+   * Enqueues or rejects a write. The checks run in etcd's order: first the backlog, then the size.
    *
-   * @param remainingNs until the caller's deadline
-   * @param write null for a command of the member itself
-   * @param applyGap entries that are committed and not applied here
-   * @return null when the write was enqueued; the reply completes later
+   * @param remainingNs the time until the caller's deadline
+   * @param write null for a command issued by the member itself
+   * @param applyGap the number of entries that are committed but not applied on this member
+   * @return the rejection, or null if the write was enqueued, in which case the reply completes
+   *     later
    */
   @Nullable EtcdException offer(
       Command command,
@@ -66,7 +66,7 @@ final class ProposalInbox {
     if (isPrivileged ? applyGap > config.maxApplyGapPrivileged() : backlogged(applyGap)) {
       return BackPressure.Reason.APPLY_LAG.exception();
     }
-    // As in etcd, a change of members waits for as long as its client does.
+    // As in etcd, a membership change waits as long as its client does.
     MembershipChange change = MembershipChange.of(command);
     long timeoutNs =
         change != null || command.hasUpdateMember()
@@ -95,17 +95,17 @@ final class ProposalInbox {
     return null;
   }
 
-  /** Whether an ordinary write is refused because apply is too far behind. */
+  /** Whether ordinary writes are rejected because apply is too far behind. */
   boolean backlogged(long applyGap) {
     return applyGap > config.maxApplyGap();
   }
 
-  /** Writes that the raft loop has not taken yet. */
+  /** The number of writes that the Raft event loop has not dequeued yet. */
   int waiting() {
     return ordinary.size() + privileged.size();
   }
 
-  /** Frees the bytes of the writes that a turn of the raft loop has taken. */
+  /** Releases the memory of the writes that the Raft event loop has dequeued. */
   void taken(List<Proposal> proposals) {
     long bytes = 0;
     for (Proposal proposal : proposals) {
@@ -129,7 +129,10 @@ final class ProposalInbox {
           PROMOTE_MEMBER,
           CHECK_STATE ->
           true;
-      case AUTH -> !command.getAuth().hasIssueToken(); // clients log in, operators do the rest
+      case AUTH ->
+          !command
+              .getAuth()
+              .hasIssueToken(); // logins come from clients; all other auth commands from operators
       case PUT, DELETE_RANGE, TXN, LEASE_GRANT, BODY_NOT_SET -> false;
     };
   }

@@ -28,31 +28,33 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that wait for their outcome, on the raft loop. They pass three stages:
+ * Writes that are waiting for their outcome. Confined to the Raft event loop. A write passes
+ * through three stages:
  *
  * <pre>
- *   held      until a leader takes them
- *   inLog     until they are committed; found by the sequence in their entry
- *   applying  until apply has answered the caller
+ *   held      until a leader accepts it
+ *   inLog     until it is committed; matched by the sequence number in its entry
+ *   applying  until the apply thread has responded to the caller
  * </pre>
  *
- * <p>Each caller gets one reply. A write that timed out may still be applied; its outcome is then
- * dropped. The queue is bounded in number, and in bytes: once for the held writes, and once for
- * those that this member has sent to a leader.
+ * <p>Each caller gets exactly one response. A write that timed out may still be applied, in which
+ * case its outcome is discarded. The queue is limited by count, and has separate byte limits for
+ * the held writes and for those that this member has forwarded to a leader.
  *
- * <p><b>A held write ends with its call</b>, by deadline, cancellation or a closed connection. A
- * client that has given up must not find its write applied hours later, when a quorum is back.
+ * <p><b>A held write is dropped when its call closes</b>, whether by deadline, cancellation or a
+ * closed connection. A client that has given up must not find its write applied hours later, when
+ * quorum is restored.
  *
- * <p><b>Lost writes.</b> When a leader fails or gives up its leadership, some writes that it was to
- * order are lost: on the network, in the leader, or in its log. Their callers need not wait for a
- * timeout, because the log shows which ones are lost for certain. Only the leader of term {@code t}
- * appends a write that was proposed in {@code t}, and its entry has that term. The terms of a log
- * never go back (R6). So once an entry of a later term is committed, no entry of {@code t} can be
- * committed behind it, and a write that was not among the committed entries before will never be.
- * Such a write is held again, and cannot be applied twice.
+ * <p><b>Lost writes.</b> When a leader fails or steps down, some of the writes sent to it are lost:
+ * in the network, in the leader, or in its log. Their callers need not wait for a timeout, because
+ * the log shows which writes are certainly lost. A write that was proposed in term {@code t} is
+ * appended only by that term's leader, and its entry has term {@code t}. Terms never decrease along
+ * the log (R6). Once an entry of a later term is committed, no entry of {@code t} can therefore be
+ * committed after it, and a write that was not committed before it never will be. Such a write is
+ * held again, and cannot be applied twice.
  *
- * <p>A leader may also refuse writes of another member, for example while it transfers its
- * leadership. It says so, and those are held again, too.
+ * <p>A leader may also reject forwarded writes, for example during a leadership transfer. It
+ * reports that to the sender, and those writes are held again too.
  */
 final class ProposalQueue {
 
@@ -63,7 +65,7 @@ final class ProposalQueue {
   private final ArrayDeque<Proposal> held = new ArrayDeque<>();
   private final MemoryAccount heldMemory;
 
-  /** Held changes of members; the core takes them one at a time. */
+  /** Held membership changes, which the core accepts one at a time. */
   private final ArrayDeque<Proposal> heldChanges = new ArrayDeque<>();
 
   private final Long2ObjectOpenHashMap<InLog> inLog = new Long2ObjectOpenHashMap<>();
@@ -71,33 +73,38 @@ final class ProposalQueue {
   private final ArrayDeque<Applying> applying = new ArrayDeque<>();
   private long sequence;
 
-  /** Whether the leader has refused held writes for now, so that they wait for {@link #retry}. */
+  /**
+   * Whether the leader has temporarily rejected writes, so that the held ones wait for {@link
+   * #retry}.
+   */
   private boolean paused;
 
-  /** Whether the leader has refused held changes of members for now. */
+  /** Like {@link #paused}, for membership changes. */
   private boolean changesPaused;
 
   /** Term of the last committed entry that this queue has seen. */
   private long committedTerm;
 
   /**
-   * A write that was appended here, or sent to the leader.
+   * A write that was appended locally or forwarded to the leader.
    *
-   * @param term in which it was proposed; {@link #UNKNOWABLE} when the log cannot show its loss
+   * @param term the term in which it was proposed, or {@link #UNKNOWABLE} if the log cannot prove
+   *     that it was lost
    */
   private record InLog(Proposal proposal, long term) {}
 
-  /** Above every term, so that such a write is never held again. */
+  /** Higher than any term, so that such a write is never proposed again. */
   private static final long UNKNOWABLE = Long.MAX_VALUE;
 
-  /** A write that apply will answer, unless its deadline passes first. */
+  /** A write to which the apply thread will respond, unless its deadline passes first. */
   private record Applying(long index, Waiting waiting) {}
 
   ProposalQueue(DriverConfig config, MemoryAccount inboxMemory, ReplyBatch replies) {
     this.config = config;
     this.heldMemory = inboxMemory.subaccount(config.maxWaitingBytes());
     this.replies = replies;
-    // Begins at random, so that a late refusal for a former process of this member matches nothing.
+    // Start at a random value, so that a late rejection meant for a previous process of this member
+    // matches nothing.
     this.sequence = config.processEpoch() & (Long.MAX_VALUE >> 1);
   }
 
@@ -105,7 +112,7 @@ final class ProposalQueue {
     return windows;
   }
 
-  /** Adds the writes of a turn; those above a bound are refused. */
+  /** Adds a turn's writes, rejecting those that exceed a limit. */
   void add(List<Proposal> arrived) {
     for (Proposal proposal : arrived) {
       if (held.size() + heldChanges.size() + inLog.size() >= config.maxWaiting()) {
@@ -148,8 +155,8 @@ final class ProposalQueue {
   }
 
   /**
-   * Proposes the held writes, or sends them to the leader. While there is no leader, or leadership
-   * is being transferred, they stay held until their calls close.
+   * Proposes the held writes, or forwards them to the leader. While there is no leader or
+   * leadership is being transferred, they stay held until their calls close.
    */
   void propose(Raft raft, long nowNs) {
     if (!changesPaused) {
@@ -170,12 +177,13 @@ final class ProposalQueue {
       }
       Refusal refusal = proposed.refusal();
       if (refusal == null) {
-        continue; // with the writes after one that has ended, if there is any
+        continue; // there may be more writes after one whose call has closed
       }
       if (isTemporary(refusal)) {
         return;
       }
-      // Only the first of the rest was refused, but a full log refuses all that follow, too.
+      // The core rejected only the first remaining write, but a full log would reject all the
+      // others too.
       do {
         refuse(removeFirst(held), error(refusal));
       } while (refusal == Refusal.FULL && !held.isEmpty());
@@ -183,9 +191,9 @@ final class ProposalQueue {
   }
 
   /**
-   * Numbers the held writes and returns their entries, up to one whose call has closed. A leader
-   * has the bytes in its log, which is bounded. Another member keeps them only for this queue, and
-   * therefore sends no more than a limited number of bytes before some of them are committed.
+   * Numbers the held writes and returns their entries, stopping at the first one whose call has
+   * closed. On a leader the bytes are in the log, which has its own limit. A follower retains them
+   * only for this queue, so it limits the bytes that it has forwarded but not yet seen committed.
    */
   private List<ProposedEntry> nextEntries(boolean leads, long nowNs) {
     List<ProposedEntry> entries = new ArrayList<>(held.size());
@@ -202,7 +210,10 @@ final class ProposalQueue {
     return entries;
   }
 
-  /** If the call of the first write has closed, fails all such writes; returns whether it did. */
+  /**
+   * If the first write's call has closed, fails every write whose call has closed. Returns whether
+   * any were failed.
+   */
   private boolean dropEnded(ArrayDeque<Proposal> from, long nowNs) {
     return from.getFirst().waiting().hasEnded(nowNs)
         && from.removeIf(proposal -> endHeld(proposal, nowNs, beganNs -> EtcdError.TIMEOUT));
@@ -259,9 +270,9 @@ final class ProposalQueue {
   }
 
   /**
-   * Finds the callers of committed entries; the apply thread answers them.
+   * Matches committed entries with their callers, to which the apply thread will respond.
    *
-   * @param logWriteNs duration of the last write to the log
+   * @param logWriteNs the duration of the last log write
    */
   Committed committed(List<Entry> entries, long nowNs, long logWriteNs) {
     List<@Nullable Reply<Outcome>> callers = new ArrayList<>(entries.size());
@@ -294,7 +305,10 @@ final class ProposalQueue {
     return found.proposal.waiting();
   }
 
-  /** Holds the writes again that are lost for certain: those proposed before the committed term. */
+  /**
+   * Holds again the writes that are certainly lost, which are those proposed before {@link
+   * #committedTerm}.
+   */
   private void holdLost() {
     long[] lost =
         inLog.long2ObjectEntrySet().stream()
@@ -302,7 +316,7 @@ final class ProposalQueue {
             .mapToLong(Long2ObjectMap.Entry::getLongKey)
             .sorted()
             .toArray();
-    for (int i = lost.length - 1; i >= 0; i--) { // the oldest becomes the first again
+    for (int i = lost.length - 1; i >= 0; i--) { // in reverse, so that the oldest ends up first
       holdAgain(lost[i]);
     }
   }
@@ -318,8 +332,8 @@ final class ProposalQueue {
   }
 
   /**
-   * The leader has refused writes of this member. They are held again if another attempt can
-   * succeed, and otherwise fail as if this member had refused them.
+   * Handles the leader's rejection of forwarded writes. They are held again if a retry can succeed,
+   * and otherwise fail as if this member had rejected them.
    */
   void refused(Message.ProposalsRefused message) {
     Refusal refusal = message.refusal();
@@ -340,22 +354,24 @@ final class ProposalQueue {
     }
   }
 
-  /** Proposes refused writes again, because time has passed or the leader has changed. */
+  /**
+   * Allows rejected writes to be proposed again. Called on each tick and when the leader changes.
+   */
   void retry() {
     paused = false;
     changesPaused = false;
   }
 
   /**
-   * A snapshot has replaced the state. The writes in the log may be part of it, and this queue has
-   * not seen the entries: their outcome stays unknown.
+   * Called when a Raft snapshot has replaced the state. The snapshot may include writes whose
+   * entries this queue never saw, so the outcome of those in the log stays unknown.
    */
   void installed(long index, long nowNs) {
     applied(index, nowNs);
     inLog.replaceAll((number, each) -> new InLog(each.proposal, UNKNOWABLE));
   }
 
-  /** Apply has answered everything up to an index. */
+  /** Records that the apply thread has responded to all writes up to {@code index}. */
   void applied(long index, long nowNs) {
     for (Applying first = applying.peek();
         first != null && first.index <= index;
@@ -369,14 +385,14 @@ final class ProposalQueue {
   }
 
   /**
-   * Fails the writes whose deadline has passed, and the held ones that were abandoned.
+   * Fails the writes whose deadline has passed, and the held writes that were abandoned.
    *
    * @param hasLeader whether a leader is known
-   * @param reason the error for a write that may have been proposed, by the time of its arrival
+   * @param reason returns the error for a write that may have been proposed, given its arrival time
    */
   void expire(long nowNs, boolean hasLeader, LongFunction<EtcdError> reason) {
-    // As in etcd, a write that was never proposed for lack of a leader ends with its caller's
-    // deadline, which tells the client that nothing was written.
+    // As in etcd, a write that was never proposed because there was no leader fails with
+    // DEADLINE_EXCEEDED, which tells the client that nothing was written.
     LongFunction<EtcdError> heldReason =
         hasLeader ? reason : beganNs -> EtcdError.DEADLINE_EXCEEDED;
     held.removeIf(proposal -> endHeld(proposal, nowNs, heldReason));
@@ -394,7 +410,7 @@ final class ProposalQueue {
     publishPending();
   }
 
-  /** Fails a held write if its call has closed; returns whether it did. */
+  /** Fails a held write and returns true if its call has closed. */
   private boolean endHeld(Proposal proposal, long nowNs, LongFunction<EtcdError> reason) {
     if (!expire(proposal.waiting(), nowNs, reason)) {
       if (!proposal.waiting().isAbandoned()) {
@@ -414,7 +430,7 @@ final class ProposalQueue {
     return expired;
   }
 
-  /** Fails a write if its deadline has passed; returns whether it did. */
+  /** Fails a write and returns true if its deadline has passed. */
   private boolean expire(Waiting waiting, long nowNs, LongFunction<EtcdError> reason) {
     if (!waiting.isExpired(nowNs)) {
       return false;
@@ -427,7 +443,9 @@ final class ProposalQueue {
     return held.isEmpty() && heldChanges.isEmpty() && inLog.isEmpty() && applying.isEmpty();
   }
 
-  /** Fails all writes: the member stops. Those in the log may still be applied later. */
+  /**
+   * Fails all writes because the member is stopping. Those in the log may still be applied later.
+   */
   void stop() {
     held.forEach(proposal -> stop(proposal.waiting()));
     heldChanges.forEach(proposal -> stop(proposal.waiting()));

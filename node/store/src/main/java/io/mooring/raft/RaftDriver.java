@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the consensus core of one member: feeds it requests, messages and completions, and carries
- * out its {@link Ready}.
+ * Drives one member's Raft core: feeds it requests, messages and I/O completions, and processes
+ * each {@link Ready}.
  *
  * <pre>
  *   propose        → ProposalInbox → ProposalQueue ┐            ┌ LogWriter     → onPersisted
@@ -52,27 +52,33 @@ import org.slf4j.LoggerFactory;
  *   received       → messageInbox                  ┘   Ready    └ RaftTransport → other members
  * </pre>
  *
- * <p>One turn on the raft loop takes everything that has arrived, repeats core and Ready until the
- * Ready is empty, and sends the replies, as one task per caller's loop. Methods marked "any thread"
- * only enqueue; all others run on the raft loop and never block. An exception in a turn stops the
- * member.
+ * <p>One <i>turn</i> on the Raft event loop takes everything that has arrived, processes {@code
+ * Ready} values until the core returns an empty one, and then sends the responses, as one task per
+ * caller's loop. Methods marked "any thread" only enqueue work. All others run on the Raft event
+ * loop and never block. An exception during a turn stops the member.
  */
 public final class RaftDriver implements Consensus, Leadership, AppliedListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftDriver.class);
 
-  /** Interval at which waiting requests are compared with their deadlines. */
+  /** Interval at which waiting requests are checked against their deadlines. */
   private static final long TIMEOUT_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Stands for "no deadline": far away, yet differences of nanoseconds do not overflow. */
+  /**
+   * Represents "no deadline": far in the future, but not so far that nanosecond arithmetic
+   * overflows.
+   */
   private static final long NO_DEADLINE_NS = TimeUnit.DAYS.toNanos(365);
 
-  /** More than the cores of all other members keep in flight to this one. */
+  /** More than all other members together keep in flight to this one. */
   private static final long MOST_MESSAGE_INBOX_BYTES = 128L << 20;
 
   private static final int MAX_MESSAGE_INBOX_BATCHES = 16_384;
 
-  /** Beyond this, a shared round of heartbeats is cheaper than a search for each request. */
+  /**
+   * With more unapplied entries than this, a shared round of heartbeats is cheaper than searching
+   * them for each request.
+   */
   private static final int MAX_SEARCHED_ENTRIES = 256;
 
   private final DriverConfig config;
@@ -82,7 +88,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final SnapshotTransport snapshots;
   private final FatalHandler fatal;
 
-  // Any thread.
+  // Accessed from any thread.
   private final ProposalInbox proposalInbox;
   private final BacklogGrace backlogGrace;
   private final LagDetector lag;
@@ -94,10 +100,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final CoalescingTask timeoutCheck;
   private final RaftStatusPublisher status;
 
-  /** Set by the first call of {@link #stop}: new requests are refused from then on. */
+  /** Set by the first call to {@link #stop}, after which new requests are rejected. */
   private volatile boolean stopRequested;
 
-  // Confined to the raft loop.
+  // Confined to the Raft event loop.
   private final ReplyBatch replies = new ReplyBatch();
   private final ProposalQueue proposals;
   private final ReadQueue reads;
@@ -115,38 +121,40 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private SoftState soft = new SoftState(Role.Kind.FOLLOWER, 0, 0);
 
-  /** From handing the last append to the log until it was durable. */
+  /** How long the last log append took to become durable. */
   private long logWriteNs;
 
-  /** The received snapshot that is being installed; null for none. */
+  /** The received snapshot that is being installed, or null. */
   private @Nullable SnapshotMetadata installing;
 
-  /** The reply to the transport that delivered it: whether it was installed. */
+  /** Tells the transport that delivered the snapshot whether it was installed. */
   private @Nullable Promise<Boolean> installReply;
 
-  /** Term in which this leader has sent snapshots; 0 for none. */
+  /** The term in which this leader has sent snapshots, or 0 if it has sent none. */
   private long snapshotSendTerm;
 
-  /** Completed when the driver has stopped; not empty from the first {@link #stop} until then. */
+  /**
+   * Completed when the driver has stopped. Nonempty from the first {@link #stop} call until then.
+   */
   private final List<Promise<Void>> stopPromises = new ArrayList<>(1);
 
-  /** No turn runs any more: the driver has stopped or failed. */
+  /** Whether the driver has stopped or failed, after which no more turns run. */
   private boolean stopped;
 
   /**
    * Messages that one member sent together.
    *
-   * @param bytes that they take in memory
+   * @param bytes their size in memory
    */
   private record ReceivedMessages(List<Message> messages, long bytes) {}
 
   /**
-   * Prepares a member; nothing runs before {@link #start}.
+   * Creates the driver. Nothing runs until {@link #start}.
    *
-   * @param inboxMemory counts the writes and messages that wait for the loop
-   * @param loop the raft loop
+   * @param inboxMemory accounts for the writes and messages that are queued for the loop
+   * @param loop the Raft event loop
    * @param transport sends messages to other members
-   * @param snapshots sends and installs whole states
+   * @param snapshots sends and installs Raft snapshots
    * @param fatal called when the member cannot continue
    */
   public RaftDriver(
@@ -179,7 +187,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         new ProposalInbox(config, inboxMemory, loop, proposals.windows(), this::onProposals);
     this.backlogGrace = new BacklogGrace(config);
     this.readInbox = new Mailbox<>(loop, config.maxWaiting(), this::onReads);
-    // The bound of the backlog follows the heap, and received entries are going to be backlog.
+    // Received entries become backlog, so reuse the backlog limit, which scales with the heap.
     long maxMessageBytes =
         Math.max(
             Math.min(MOST_MESSAGE_INBOX_BYTES, config.core().limits().maxBacklogBytes()),
@@ -189,19 +197,23 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Replays the committed entries that the engine lacks, then takes part in consensus. Any thread.
+   * Replays the committed entries that the engine is missing, and then starts participating in
+   * consensus. Any thread.
    *
-   * @param caller the loop that the future resumes on
+   * @param caller the loop on which the future completes
    * @param applier receives committed entries
-   * @return completes with a view that holds everything committed before this call; the member can
-   *     serve clients then
+   * @return a view that contains everything committed before this call. The member can serve
+   *     clients once the future completes
    */
   public Future<View> start(Loop caller, Applier applier) {
     inTurn(() -> replayLog(applier));
     return readWhenServing(caller);
   }
 
-  /** Reads without a deadline; leaders may change before one of them confirms the read. */
+  /**
+   * Performs a linearizable read with no deadline, retrying whenever the leader changes before
+   * confirming it.
+   */
   private Future<View> readWhenServing(Loop caller) {
     return read(caller, NO_DEADLINE_NS, EtcdError.TIMEOUT)
         .recover(
@@ -212,7 +224,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
                     : Future.failedFuture(cause));
   }
 
-  // Requests of clients. Any thread.
+  // Client requests. Any thread.
 
   @Override
   public Future<Outcome> propose(Loop caller, Command command, long deadlineNs) {
@@ -248,7 +260,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return proposalInbox.backlogged(applyGap());
   }
 
-  /** Entries that are committed and not applied here, as far as they count against new writes. */
+  /** The number of committed but unapplied entries that count against new writes. */
   private long applyGap() {
     return backlogGrace.isActive() ? 0 : status.status().commitIndex() - view().appliedIndex();
   }
@@ -309,7 +321,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
 
   private List<byte[]> commandsAfter(View view) {
     if (core().softState().role() != Role.Kind.LEADER) {
-      throw EtcdError.NOT_LEADER.exception(); // a follower may lack committed entries
+      throw EtcdError.NOT_LEADER.exception(); // a follower may be missing committed entries
     }
     return core().unappliedEntries().stream()
         .filter(entry -> entry.index() > view.appliedIndex() && entry.kind() == Entry.Kind.COMMAND)
@@ -333,14 +345,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return reply.promise().future();
   }
 
-  /** Converts a deadline: the clocks of two loops have different origins, a duration fits both. */
+  /** Converts a deadline to a duration, because different loops' clocks have different origins. */
   private static long remainingNs(Loop caller, long deadlineNs) {
     return deadlineNs == Long.MAX_VALUE ? NO_DEADLINE_NS : deadlineNs - caller.nowNs();
   }
 
-  // State of this member. Any thread.
+  // Member state. Any thread.
 
-  /** The connections to other members and their progress. */
+  /** Returns the state of the connections to other members, and their replication progress. */
   public MemberLinks links() {
     return status;
   }
@@ -356,8 +368,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Whether the cluster can do without this member: the others have elected their leader without a
-   * vote of this run, and a majority is connected. Any thread.
+   * Whether the cluster can do without this member: the others have elected a leader without its
+   * vote since it started, and those connected to it form a majority. Any thread.
    */
   public boolean othersServe() {
     return status.othersServe(view().members().voters());
@@ -374,14 +386,14 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * The last entry that the core knows to be applied. The {@link #view} may be ahead of it; a
-   * change of the members counts for quorums only once this index has reached it.
+   * The last index that the core knows to be applied. The {@link #view} may be ahead of it, but a
+   * membership change affects quorums only once this index has reached it.
    */
   public long coreAppliedIndex() {
     return status.status().appliedIndex();
   }
 
-  /** Reads the term of an applied entry from the log; 0 if the log does not have such an entry. */
+  /** Reads an applied entry's term from the log. The result is 0 if the log has no such entry. */
   public Future<Long> appliedTerm(Loop caller, long index) {
     Promise<Long> term = caller.promise();
     log.readCommitted(
@@ -392,17 +404,18 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return term.future();
   }
 
-  // Events from the network and from the apply thread. Any thread.
+  // Events from the network and the apply thread. Any thread.
 
   /**
-   * Enqueues messages of another member. The queue is bounded: consensus tolerates lost messages,
-   * but not a full heap. Any thread; never blocks.
+   * Enqueues messages from another member. The queue is bounded, because Raft tolerates lost
+   * messages but not an exhausted heap. Any thread; never blocks.
    *
-   * @param bytes that the messages take in memory
-   * @return false when the queue is full and the messages were dropped
+   * @param bytes the messages' size in memory
+   * @return false if the queue is full and the messages were dropped
    */
   public boolean received(List<Message> messages, long bytes) {
-    // An empty queue takes any size: the leader may allow larger entries than this member.
+    // An empty queue accepts any size, because the leader may allow larger entries than this member
+    // does.
     if (!messageMemory.tryAcquireOrFirst(bytes)) {
       return false;
     }
@@ -414,10 +427,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Installs a snapshot that has been received completely. Any thread.
+   * Installs a fully received snapshot. Any thread.
    *
-   * @param caller the loop that the future resumes on
-   * @return whether the snapshot was installed; false at once when this member does not need it
+   * @param caller the loop on which the future completes
+   * @return whether the snapshot was installed; immediately false if this member does not need it
    */
   public Future<Boolean> received(Loop caller, Message.InstallSnapshot snapshot) {
     Promise<Boolean> reply = caller.promise();
@@ -425,22 +438,28 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return reply.future();
   }
 
-  /** Sending a snapshot to another member has ended, successfully or not. Any thread. */
+  /**
+   * Reports that a snapshot transfer to another member has finished, successfully or not. Any
+   * thread.
+   */
   public void snapshotSent(long memberId) {
     report(core -> core.reportSnapshot(memberId));
   }
 
-  /** A message to another member was probably lost. Any thread. */
+  /** Reports that a message to another member was probably lost. Any thread. */
   public void unreachable(long memberId) {
     report(core -> core.reportUnreachable(memberId));
   }
 
-  /** There are signs that the process of another member has ended. Any thread. */
+  /** Reports that another member's process appears to have exited. Any thread. */
   public void seemsDown(long memberId) {
     report(core -> core.reportSeemsDown(memberId));
   }
 
-  /** Starts an election now, unless a term is over or has a leader. Any thread. */
+  /**
+   * Starts an election immediately if this member is still in {@code term} and knows no leader. Any
+   * thread.
+   */
   public void campaignIn(long term) {
     report(
         core -> {
@@ -460,7 +479,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         });
   }
 
-  /** Called on the apply thread, before {@link #applied} with the view of that entry. */
+  /**
+   * Called on the apply thread, before {@link #applied} is called with a view that includes the
+   * entry.
+   */
   @Override
   public void configured(long index, boolean accepted, Membership now) {
     membership.configured(index, accepted, now);
@@ -472,7 +494,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     appliedView.published(now);
   }
 
-  // Turns of the raft loop.
+  // Turns on the Raft event loop.
 
   private void onProposals(List<Proposal> arrived) {
     if (stopped) {
@@ -509,7 +531,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         () -> {
           Raft core = raft;
           if (core == null) {
-            return; // still replaying; the other members send again
+            return; // still replaying; the other members will resend
           }
           for (ReceivedMessages each : arrived) {
             for (Message message : each.messages) {
@@ -559,13 +581,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     replay = null;
     Configuration members = raft.configuration();
     if (members.voters().equals(List.of(config.core().memberId())) && !members.isJoint()) {
-      raft.campaign(); // the only voter need not wait for an election timeout
+      raft.campaign(); // a sole voter need not wait for an election timeout
     }
     advance();
     scheduleTick();
   }
 
-  /** Ends each turn: runs the core until it wants nothing more, then sends the replies. */
+  /** Finishes a turn: runs the core until it has no more work, and then sends the responses. */
   private void advance() {
     Raft core = raft;
     if (core != null) {
@@ -607,7 +629,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     lag.applied(now.appliedIndex());
   }
 
-  /** Whether this loop has more to do as soon as the machine has applied more. */
+  /** Whether this loop has work to do as soon as the state machine applies more entries. */
   private boolean waitsForApply(Raft core, View now) {
     return !isInstalled(now) && (isStopping() || !reads.isEmpty() || core.waitsForApply());
   }
@@ -642,7 +664,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
   }
 
-  /** Reads older entries for a member that is behind; the log does it in the background. */
+  /** Reads older entries from disk in the background, for a lagging member. */
   private void readLog(Raft core, LogRead read) {
     if (InitialEntries.needsSnapshot(read.previousIndex(), view())) {
       report(same -> same.logRead(read, EntryId.ZERO, List.of()));
@@ -664,7 +686,10 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
                 }));
   }
 
-  /** Fails the reads that were sent to the previous leader: its answer could be stale (R13). */
+  /**
+   * Handles a change of role, term or leader. Reads that were sent to the previous leader fail,
+   * because its response could be stale (R13).
+   */
   private void follow(SoftState now) {
     boolean sameLeader = now.leaderId() == soft.leaderId() && now.term() == soft.term();
     if (!sameLeader && soft.leaderId() != 0) {
@@ -678,7 +703,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
   }
 
-  // Time.
+  // Ticks and timeouts.
 
   private void scheduleTick() {
     loop.timer(config.tickNs(), () -> guarded(this::tick));
@@ -700,7 +725,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private void checkLag(Raft core) {
     long nowNs = loop.nowNs();
     if (soft.role() == Role.Kind.LEADER && core.configuration().members().size() == 1) {
-      lag.currentAt(nowNs); // no client can see a newer state elsewhere
+      lag.currentAt(nowNs); // no client can see a newer state on another member
     }
     lag.tick(nowNs, status.leaderlessNs());
     if (lag.takeProbe(nowNs)) {
@@ -709,8 +734,9 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * A member needs all entries that are written while it receives a snapshot, or else another one.
-   * They take less space than the store as long as the snapshot is faster than the writes.
+   * Returns how much of the log to retain for other members. A member that is receiving a snapshot
+   * needs every entry written in the meantime, or it will need another snapshot. Those entries take
+   * less space than the store, as long as the transfer is faster than the write rate.
    */
   private long heldLogBytes() {
     long bytes = config.maxHeldLogBytes();
@@ -720,7 +746,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   private void truncateLog(long index, long heldIndex) {
-    // A follower does not know what the others lack, and may be their next leader.
+    // Always retain some entries: a follower does not know what the others are missing, and may
+    // become their leader.
     boolean alone = core().configuration().members().size() == 1;
     log.truncateBefore(
         index,
@@ -730,7 +757,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         previous ->
             guarded(
                 () -> {
-                  // While a snapshot is installed, the log may have restarted in between.
+                  // During a snapshot installation, the log may have been restarted since the
+                  // truncation.
                   if (config.maxHeldLogBytes() > 0 && !core().isInstalling()) {
                     core().logBegins(previous);
                   }
@@ -749,7 +777,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
         () -> {
           long nowNs = loop.nowNs();
           long leaderId = soft.leaderId();
-          // Only a proposed write asks for a reason, and nothing is proposed before the core runs.
+          // The reason is computed only for proposed writes, and nothing is proposed before the
+          // core exists.
           proposals.expire(
               nowNs,
               leaderId != 0,
@@ -778,7 +807,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     }
   }
 
-  // Snapshots received from a leader; one at a time. The steps are drawn at SnapshotTransport.
+  // Snapshots received from a leader, one at a time. SnapshotTransport lists the steps.
 
   private void onSnapshot(Message.InstallSnapshot snapshot, Promise<Boolean> reply) {
     Raft core = raft;
@@ -814,11 +843,13 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     advance();
   }
 
-  /** The point of no return: the log restarts behind the snapshot, then the engine is replaced. */
+  /** The point of no return: restarts the log after the snapshot, and then replaces the engine. */
   private void replaceState(Raft core, SnapshotMetadata snapshot) {
-    // An append in flight ends first: the log thread works in order, and so do its completions.
+    // Any in-flight append completes first, because the log thread runs its tasks and reports their
+    // completions in order.
     core.loaded(snapshot);
-    // The snapshot may be of a term that only this hard state has, and it may not be durable yet.
+    // Pass the current hard state: it may not be durable yet, and may be the only one that has the
+    // snapshot's term.
     HardState hardState = core.hardState();
     log.restart(snapshot.last(), hardState)
         .compose(restarted -> snapshots.install(loop, snapshot))
@@ -852,8 +883,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Whether a view comes from the snapshot that is being installed. Its entries were never handed
-   * out by the core, which learns of them by {@link Raft#installed} and not by {@link
+   * Whether a view comes from the snapshot that is being installed. The core never handed out that
+   * snapshot's entries, so it learns of them through {@link Raft#installed} rather than {@link
    * Raft#applied}.
    */
   private boolean isInstalled(View view) {
@@ -872,11 +903,12 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   // Shutdown.
 
   /**
-   * Refuses new requests, finishes those in progress, and fails the rest with "server stopped". Any
-   * thread. Afterwards the machine may be stopped, and then {@link #closeLog} called.
+   * Rejects new requests, lets those in progress finish, and fails any that remain with "server
+   * stopped". Any thread. Afterward, stop the state machine and then call {@link #closeLog}.
    *
-   * @param graceNs time for requests in progress; the shortest of several calls counts
-   * @return completes when the driver has stopped
+   * @param graceNs how long to wait for requests in progress; with several calls, the earliest
+   *     deadline applies
+   * @return a future that completes when the driver has stopped
    */
   public Future<Void> stop(Loop caller, long graceNs) {
     stopRequested = true;
@@ -892,7 +924,8 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   }
 
   /**
-   * Closes the log with the mark of a clean shutdown. This is a member's last action. Any thread.
+   * Closes the log and writes the clean-shutdown marker. This is a member's last action. Any
+   * thread.
    */
   public Future<Void> closeLog(Loop caller) {
     Promise<Void> promise = caller.promise();
@@ -919,7 +952,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     stopPromises.clear();
   }
 
-  /** Fails a request that reached the raft loop after the driver had stopped. */
+  /** Fails a request that reached the Raft event loop after the driver had stopped. */
   private void refuse(Reply<?> reply) {
     replies.fail(reply, EtcdError.STOPPED.exception());
   }
@@ -928,12 +961,15 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return Check.present(raft, "the core does not run yet");
   }
 
-  /** Runs a task on the raft loop, unless the driver has stopped by then. Any thread. */
+  /** Runs a task on the Raft event loop, unless the driver has stopped by then. Any thread. */
   private void inTurn(Runnable task) {
     loop.execute(() -> guarded(task));
   }
 
-  /** Runs a task on the raft loop, or another one when the driver has stopped by then. */
+  /**
+   * Runs {@code task} on the Raft event loop, or {@code ifStopped} if the driver has stopped by
+   * then.
+   */
   private void inTurn(Runnable task, Runnable ifStopped) {
     loop.execute(
         () -> {

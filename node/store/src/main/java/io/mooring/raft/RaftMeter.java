@@ -5,9 +5,9 @@ import io.mooring.raft.core.Role;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts slow reads and heartbeats for etcd's metrics of the same names (server/etcdserver/read/
- * read.go, {@code requestCurrentIndex}; raft.go, {@code processMessages}). Written on the raft
- * loop, read by any thread.
+ * Counts slow and failed reads and late heartbeats for the corresponding etcd metrics (see {@code
+ * requestCurrentIndex} in etcd's server/etcdserver/read/read.go, and {@code processMessages} in
+ * raft.go). Written on the Raft event loop, and readable from any thread.
  */
 public final class RaftMeter {
 
@@ -19,7 +19,7 @@ public final class RaftMeter {
 
   RaftMeter() {}
 
-  /** ReadIndex rounds that timed out, or were confirmed only after they had been repeated. */
+  /** ReadIndex rounds that timed out, or were confirmed only after a retry. */
   public long slowReads() {
     return slowReads.sum();
   }
@@ -43,7 +43,7 @@ public final class RaftMeter {
   }
 
   /**
-   * Notes a tick, in which a leader sends a heartbeat to each other member.
+   * Records a tick, on which a leader sends a heartbeat to every other member.
    *
    * @param tickNs the heartbeat interval
    */

@@ -1,14 +1,15 @@
 package io.mooring.raft;
 
 /**
- * Term, leader and log positions of this member, published after each turn of the raft loop.
+ * This member's term, leader and log positions, published after each turn of the Raft event loop.
  *
- * @param term current term
+ * @param term the current term
  * @param leaderId 0 while no leader is known
- * @param lastIndex last index of the log in memory
- * @param commitIndex last index known to be durable on a quorum
- * @param appliedIndex last index that the machine has applied
- * @param leaderChanges how often a leader appeared: another one, or the same after a time without
+ * @param lastIndex the last index in the in-memory log
+ * @param commitIndex the last index known to be durable on a quorum
+ * @param appliedIndex the last index that the state machine has applied
+ * @param leaderChanges how many times this member has seen a new leader, or the same one after a
+ *     period without a leader
  */
 public record RaftStatus(
     long term,
@@ -18,7 +19,10 @@ public record RaftStatus(
     long appliedIndex,
     long leaderChanges) {
 
-  /** Updates the applied index; the entries up to it are in the log and committed, too. */
+  /**
+   * Returns a copy with the given applied index. The last index and commit index are raised to
+   * match, because applied entries are also in the log and committed.
+   */
   RaftStatus with(long applied) {
     return new RaftStatus(
         term,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/** Publishes the state of consensus from the raft loop to all threads. */
+/** Publishes the Raft state from the Raft event loop to all other threads. */
 final class RaftStatusPublisher implements MemberLinks {
 
   private final long memberId;
@@ -26,7 +26,10 @@ final class RaftStatusPublisher implements MemberLinks {
   private volatile boolean voted;
   private volatile Map<Long, Long> matchIndexes = Map.of();
 
-  /** Begins with the state of a member that has been opened and does not take part yet. */
+  /**
+   * Starts with the state of a member that has been opened but is not yet participating in
+   * consensus.
+   */
   RaftStatusPublisher(
       long memberId, RaftTransport transport, Recovery recovery, LongSupplier clockNs) {
     this.memberId = memberId;
@@ -86,16 +89,19 @@ final class RaftStatusPublisher implements MemberLinks {
     return status.leaderId() != 0 && !voted && connected > voters.size() / 2;
   }
 
-  /** Whether requests can reach the leader: this member leads, or is connected to the leader. */
+  /**
+   * Whether requests can reach the leader, because this member is the leader or is connected to it.
+   */
   boolean reaches(long leaderId) {
     return leaderId == memberId || (leaderId != 0 && connectedNs(leaderId) >= 0);
   }
 
-  /** Publishes the state after a turn. Raft loop. */
+  /** Publishes the state after a turn. Called on the Raft event loop. */
   void publish(Raft core, SoftState soft) {
     boolean change = soft.leaderId() != 0 && soft.leaderId() != status.leaderId();
     if (soft.leaderId() == 0 && status.leaderId() != 0) {
-      leaderLostNs = clockNs.getAsLong(); // before the status, which readers check first
+      leaderLostNs =
+          clockNs.getAsLong(); // must be set before the status, which readers check first
     }
     if (soft.leaderId() != 0 && (change || soft.term() != status.term())) {
       voted |= core.hardState().vote() != 0 && !core.hardState().equals(atStart);
@@ -111,7 +117,10 @@ final class RaftStatusPublisher implements MemberLinks {
             status.leaderChanges() + (change ? 1 : 0));
   }
 
-  /** Publishes the other members' progress, which only a leader knows. Raft loop, once a tick. */
+  /**
+   * Publishes the members' match indexes, which only a leader knows. Called on the Raft event loop
+   * once per tick.
+   */
   void publishMatches(Raft core, SoftState soft) {
     if (soft.role() != Role.Kind.LEADER) {
       matchIndexes = Map.of();

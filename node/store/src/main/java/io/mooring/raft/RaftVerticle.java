@@ -10,17 +10,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds Raft and the links to the other members to one event loop.
+ * Runs Raft and the peer connections on one event loop.
  *
- * <p>The two share a thread because a write crosses between them several times. The thread that
- * decides on a message also sends it, and the thread that reads a message also hands it to Raft, so
+ * <p>They share a thread because a write passes between them several times. The thread that
+ * produces a message also sends it, and the thread that reads a message also hands it to Raft, so
  * no other thread has to be woken in between.
  *
- * <p>A start builds the parts, listens for the other members and begins to replay the log; there
- * the deployment is complete. The replay ends when a quorum is reachable, which can take any length
- * of time: {@link #serving} completes then, and {@link #abort} ends the wait.
+ * <p>Deployment builds the parts, starts listening for other members and begins log replay, and
+ * then completes. The member is ready only once a quorum is reachable, which can take arbitrarily
+ * long. {@link #serving} completes at that point, and {@link #abort} cancels the wait.
  *
- * @param <P> the parts, which are built on that loop
+ * @param <P> the parts, which are built on that event loop
  */
 public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBase {
 
@@ -30,41 +30,42 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
    */
   private static final long STOP_GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The network between members, as this verticle starts and stops it. */
+  /** The peer network, which this verticle starts and stops. */
   public interface Network {
 
     /**
-     * Connects to the other members and listens for them. Called on the event loop.
+     * Connects to the other members and starts listening for them. Called on the event loop.
      *
-     * @return fails when an address cannot be bound
+     * @return a future that fails if an address cannot be bound
      */
     Future<Void> start();
 
-    /** Closes listeners and links. Called on the event loop. */
+    /** Closes the listeners and connections. Called on the event loop. */
     Future<Void> close();
   }
 
-  /** What runs on the event loop. */
+  /** The components that run on the event loop. */
   public interface Parts {
     RaftDriver raft();
 
     Network network();
 
-    /** Takes the committed entries; runs on a thread of its own. */
+    /** Receives the committed entries, and applies them on its own thread. */
     Applier apply();
 
-    /** The loop that the builder was given for Raft. */
+    /** The Raft loop that was passed to the builder. */
     VertxLoop raftLoop();
   }
 
-  /** Builds the parts, which need their loops from the start. */
+  /** Builds the parts, which need their loops at construction. */
   public interface Builder<B> {
 
     /**
-     * Builds the parts; nothing runs yet. Called once, on the event loop.
+     * Builds the parts without starting them. Called once, on the event loop.
      *
-     * @param raftLoop an exception in one of its tasks ends the member
-     * @param linkLoop the same event loop; an exception is logged, and only ends a connection
+     * @param raftLoop an exception in one of its tasks stops the member
+     * @param linkLoop the same event loop, except that an exception is logged and only closes a
+     *     connection
      */
     B build(VertxLoop raftLoop, VertxLoop linkLoop);
   }
@@ -76,23 +77,23 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   private volatile boolean aborted;
 
   /**
-   * Prepares the verticle; it starts when it is deployed.
+   * Creates the verticle, which starts when it is deployed.
    *
-   * @param fatal ends the member after a defect or a fault of the log
+   * @param fatal stops the member after a bug or a Raft log failure
    */
   public RaftVerticle(FatalHandler fatal, Builder<P> builder) {
     this.fatal = fatal;
     this.builder = builder;
   }
 
-  /** Completes when the member listens for the others and the replay of its log has begun. */
+  /** Completes when the member is listening for peers and log replay has begun. */
   @Override
   public Future<?> start() {
     VertxLoop raftLoop = new VertxLoop(context, "raft", fatal);
     P built = builder.build(raftLoop, new VertxLoop(context));
     parts = built;
     if (aborted) {
-      built.raft().stop(raftLoop, 0); // abort() has found no driver
+      built.raft().stop(raftLoop, 0); // abort() ran before the driver existed
     }
     return built
         .network()
@@ -104,8 +105,9 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   }
 
   /**
-   * Completes when the writes and reads in progress have their responses and every link is closed.
-   * The log stays open for {@link RaftDriver#closeLog}, since the state machine stops in between.
+   * Completes when the writes and reads in progress have received their responses and all peer
+   * connections are closed. The log stays open until {@link RaftDriver#closeLog}, because the state
+   * machine must stop first.
    */
   @Override
   public Future<?> stop() {
@@ -117,15 +119,19 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
   }
 
   /**
-   * Tells when this member can serve. Any thread.
+   * Signals when this member can serve clients. Any thread.
    *
-   * @return completes when the log is replayed and a leader is known; fails after {@link #abort}
+   * @return a future that completes when the log has been replayed and a leader is known, and fails
+   *     after {@link #abort}
    */
   public Future<Void> serving() {
     return serving.future();
   }
 
-  /** Ends a start that is in progress, and shortens a stop. Any thread; also before the start. */
+  /**
+   * Cancels startup if it is in progress, and cuts a shutdown short. May be called from any thread,
+   * even before deployment.
+   */
   public void abort() {
     aborted = true;
     Parts running = parts;
@@ -134,12 +140,12 @@ public final class RaftVerticle<P extends RaftVerticle.Parts> extends VerticleBa
     }
   }
 
-  /** Whether the parts exist, so that the log belongs to the driver. Any thread. */
+  /** Whether the parts have been built, in which case the driver owns the log. Any thread. */
   public boolean isBuilt() {
     return parts != null;
   }
 
-  /** Returns what the builder has made. Any thread, once {@link #isBuilt}. */
+  /** Returns the parts. Any thread, once {@link #isBuilt} is true. */
   public P parts() {
     return Check.present(parts, "Raft is not deployed");
   }

@@ -12,27 +12,29 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Linearizable reads that wait for their view, on the raft loop. They pass three stages:
+ * Linearizable reads that are waiting for their view. Confined to the Raft event loop. A read
+ * passes through three stages:
  *
  * <pre>
- *   waiting    until the next round begins
- *   round      until the leader confirms it; shared by its reads
- *   confirmed  until the machine has applied the confirmed index, or an entry of a later term
+ *   waiting    until the next ReadIndex round begins
+ *   round      until the leader confirms the round, which many reads share
+ *   confirmed  until the confirmed index, or an entry of a later term, has been applied
  * </pre>
  *
- * <p>A read that arrives during a round waits for the next one: the leader may have confirmed the
- * round before the read arrived. A round that is overdue stays open beside the next one, since on a
- * slow link every answer is late. An answer also serves the reads of all earlier rounds (R13).
+ * <p>A read that arrives during a round waits for the next one, because the leader may have
+ * confirmed the round before the read arrived. An overdue round stays open alongside the next one,
+ * because on a slow link every response is late. A response also confirms the reads of all earlier
+ * rounds (R13).
  *
- * <p>A <i>probe</i> is a round that no read has asked for. Like any round, it shows the {@link
- * LagDetector} how old the state is.
+ * <p>A <i>probe</i> is a round that no read requested. Like any round, it tells the {@link
+ * LagDetector} how old this member's state is.
  */
 final class ReadQueue {
 
-  /** After this time an unconfirmed round is repeated; as in etcd. */
+  /** An unconfirmed round is retried after this time, as in etcd. */
   private static final long RETRY_NS = 500_000_000;
 
-  /** Bounds the open rounds. */
+  /** Maximum number of open rounds. */
   private static final int MAX_ROUNDS = 64;
 
   private final DriverConfig config;
@@ -47,16 +49,16 @@ final class ReadQueue {
   private long lastContext;
   private boolean probeWanted;
 
-  /** Reads in all three stages. */
+  /** The number of reads in all three stages. */
   private int unanswered;
 
   /**
    * A request for a view.
    *
-   * @param deadlineNs on the raft loop's clock
-   * @param timeoutError the reply after the deadline: it tells the caller's deadline from the
-   *     server's timeout
-   * @param waitsForApply false to skip the last stage, and get a view that may be too old
+   * @param deadlineNs on the Raft event loop's clock
+   * @param timeoutError the error for a missed deadline, which distinguishes the caller's deadline
+   *     from the server's timeout
+   * @param waitsForApply false to skip the last stage and accept a view that may be too old
    */
   record Read(Reply<View> reply, long deadlineNs, EtcdError timeoutError, boolean waitsForApply) {
 
@@ -74,14 +76,15 @@ final class ReadQueue {
   /**
    * Reads that a leader has confirmed.
    *
-   * @param index 0 for reads that take any view
-   * @param term of that leader
+   * @param index the index that must be applied, or 0 for reads that accept any view
+   * @param term that leader's term
    */
   private record Confirmed(long index, long term, List<Read> reads) {
 
     /**
-     * The index may have been announced but never committed, and the next leader's log may end
-     * below it (R34). An entry of a later term follows everything committed in this one.
+     * Whether the view is recent enough. The index may have been announced but never committed, and
+     * the next leader's log may end before it (R34). An entry of a later term is enough too,
+     * because it follows everything that was committed in this term.
      */
     boolean isVisibleIn(View view) {
       return index <= view.appliedIndex() || term < view.appliedTerm();
@@ -90,14 +93,15 @@ final class ReadQueue {
 
   ReadQueue(DriverConfig config, ReplyBatch replies, RaftMeter meter, LagDetector lag) {
     this.config = config;
-    // Contexts begin at random, so that a late answer to a read from before a restart fits none.
+    // Start at a random value, so that a late response to a read from before a restart matches no
+    // context.
     this.lastContext = config.processEpoch() & (Long.MAX_VALUE >> 1);
     this.replies = replies;
     this.meter = meter;
     this.lag = lag;
   }
 
-  /** Adds the reads of a turn; those above the bound are refused. */
+  /** Adds a turn's reads, rejecting those that exceed the limit. */
   void add(List<Read> arrived) {
     for (Read read : arrived) {
       if (unanswered < config.maxWaiting()) {
@@ -109,14 +113,15 @@ final class ReadQueue {
     }
   }
 
-  /** Asks for a round even if no read waits. */
+  /** Requests a round even if no read is waiting. */
   void probe() {
     probeWanted = true;
   }
 
   /**
-   * Begins a round if one is needed, unless reads wait for a recent one. A round without an answer
-   * for 500 ms may be lost, and is followed by one with a context of its own (R13).
+   * Begins a round if one is needed, unless reads are still waiting for a recent round. A round
+   * with no response for 500 ms may have been lost, and is followed by another with a new context
+   * (R13).
    */
   void begin(Raft raft, long nowNs) {
     boolean due =
@@ -142,7 +147,10 @@ final class ReadQueue {
     return false;
   }
 
-  /** Fails the reads sent to the previous leader; a late answer from it could be stale (R13). */
+  /**
+   * Fails the reads that were sent to the previous leader, because a late response from it could be
+   * stale (R13).
+   */
   void leaderChanged() {
     if (hasUnconfirmedReads()) {
       meter.failedRead();
@@ -152,7 +160,10 @@ final class ReadQueue {
     rounds.clear();
   }
 
-  /** Takes the answer of a term's leader to a round; ignores it if the round is not open. */
+  /**
+   * Handles the confirmation of a round by the leader of {@code term}. Ignores it if the round is
+   * no longer open.
+   */
   void confirmed(ReadState answer, long term) {
     if (!isOpen(answer.context())) {
       meter.slowRead();
@@ -162,7 +173,7 @@ final class ReadQueue {
     do {
       round = rounds.remove();
       if (round.context == answer.context() && !rounds.isEmpty() && !round.reads.isEmpty()) {
-        meter.slowRead(); // it has been repeated
+        meter.slowRead(); // the round had already been retried
       }
       round.reads.removeIf(this::skipsApply);
       if (!round.reads.isEmpty()) {
@@ -181,7 +192,7 @@ final class ReadQueue {
     return false;
   }
 
-  /** Puts a read in front of all others if any view will do for it. */
+  /** Moves a read to the front of the confirmed queue and returns true if it accepts any view. */
   private boolean skipsApply(Read read) {
     if (!read.waitsForApply) {
       confirmed.addFirst(new Confirmed(0, 0, new ArrayList<>(List.of(read))));
@@ -189,7 +200,7 @@ final class ReadQueue {
     return !read.waitsForApply;
   }
 
-  /** Answers the confirmed reads that a view is new enough for. */
+  /** Completes the confirmed reads for which the view is recent enough. */
   void resolve(View view) {
     for (Confirmed first = confirmed.peek();
         first != null && first.isVisibleIn(view);
@@ -216,9 +227,9 @@ final class ReadQueue {
   }
 
   /**
-   * Fails the expired reads of one list.
+   * Fails the expired reads in one list.
    *
-   * @return whether one of them waited for as long as the server allows
+   * @return whether any of them reached the server's timeout, rather than the caller's deadline
    */
   private boolean expire(List<Read> reads, long nowNs) {
     boolean slow = false;
@@ -241,7 +252,7 @@ final class ReadQueue {
     return unanswered == 0;
   }
 
-  /** Fails all reads: the member stops. */
+  /** Fails all reads because the member is stopping. */
   void stop() {
     fail(waiting, EtcdError.STOPPED);
     rounds.forEach(round -> fail(round.reads, EtcdError.STOPPED));

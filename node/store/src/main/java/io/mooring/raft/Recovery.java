@@ -11,24 +11,24 @@ import io.mooring.raft.core.EntryId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member knows when it starts. Its log has every entry that its engine has applied, and
- * possibly more, which {@link RaftDriver#start} applies.
+ * The state from which a member starts. Its log is at least as far along as its engine, and {@link
+ * RaftDriver#start} applies any entries that the engine is missing.
  *
- * @param log checked by {@link #check}; from now on the log thread owns it
+ * @param log already validated by {@link #check}; the log thread owns it from now on
  * @param view the state that the engine has stored
- * @param joining the cluster's configuration as its members reported it, for a member whose own
- *     member table is still empty; otherwise null
+ * @param joining the configuration that the cluster reported, if this member's own member table is
+ *     still empty; otherwise null
  */
 public record Recovery(LogWriter log, View view, @Nullable Configuration joining) {
 
   /**
-   * Refuses a start with an engine or a log that was lost, replaced or restored alone (S10, R27).
-   * The log must hold the entry that the engine applied last, in the same term, and everything
+   * Fails startup if the engine or the log was lost, replaced or restored without the other (S10,
+   * R27). The log must contain the engine's last applied entry, with the same term, and everything
    * after it. Called before anything is written.
    *
    * @param log opened with the engine's applied index as its anchor
-   * @throws LogException if the log has lost entries, naming both positions
-   * @throws EngineException if the store is older than the beginning of the log
+   * @throws LogException if the log has lost entries; the message gives both positions
+   * @throws EngineException if the store is older than the start of the log
    */
   public static void check(SegmentLog log, EngineState engine) {
     EntryId last = log.last();

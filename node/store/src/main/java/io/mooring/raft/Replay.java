@@ -16,18 +16,19 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Applies the committed entries that the engine lacks at the start of a member. It works in pieces
- * of 8 MiB, each applied before the next is read, so that memory stays bounded however much is
- * missing. Entries behind the recorded commit index go to the core, which finds out whether they
- * are committed.
+ * Applies the committed entries that the engine is missing at startup. It works in 8 MiB chunks,
+ * applying each before it reads the next, so that memory stays bounded however much is missing.
+ * Entries after the recorded commit index go to the core, which determines whether they are
+ * committed.
  *
- * <p>Runs on the raft loop, under the driver's guard; files are read on the log thread.
+ * <p>Runs on the Raft event loop, under the driver's error handling. Files are read on the log
+ * thread.
  */
 final class Replay {
 
   private static final long PIECE_BYTES = 8L << 20;
 
-  /** Applied entries that stay in memory for members that are slightly behind. */
+  /** Size of the applied entries to keep in memory for slightly lagging members. */
   private static final long RETAINED_BYTES = 16L << 20;
 
   private final SegmentLog openedLog;
@@ -45,18 +46,18 @@ final class Replay {
   /** The last entry before the retained ones. */
   private EntryId base;
 
-  /** The last entry that apply has, or is about to apply. */
+  /** The last entry that has been applied or handed to the apply thread. */
   private EntryId handedOut;
 
   private boolean applying;
   private final List<Entry> uncommitted = new ArrayList<>();
 
   /**
-   * Prepares a replay.
+   * Creates a replay.
    *
-   * @param limits of the core, which also bound the pieces and the retained entries
-   * @param view of the engine as it was opened
-   * @param guard runs a task on behalf of the driver
+   * @param limits the core's limits, which also bound the chunks and the retained entries
+   * @param view the engine's view as it was opened
+   * @param guard runs a task with the driver's error handling
    */
   Replay(RaftLimits limits, LogWriter log, Applier applier, View view, Consumer<Runnable> guard) {
     this.openedLog = log.opened();
@@ -64,7 +65,7 @@ final class Replay {
     this.applier = applier;
     this.guard = guard;
     this.handedOut = new EntryId(view.appliedIndex(), view.appliedTerm());
-    // A member alone in its cluster needs no applied entries: no other member could ask for them.
+    // A single-member cluster retains no applied entries, because no other member could need them.
     boolean alone = view.membership().voters().size() + view.membership().learners().size() == 1;
     this.base = alone ? handedOut : openedLog.beforeAnchor();
     this.reader = openedLog.reader(base.index() + 1);
@@ -72,15 +73,19 @@ final class Replay {
     this.maxRetainedBytes = alone ? 0 : Math.min(RETAINED_BYTES, limits.retainedBytes());
   }
 
-  /** Starts; calls back when everything that was recorded as committed is applied. */
+  /**
+   * Starts the replay, and calls back once everything that was recorded as committed has been
+   * applied.
+   */
   void run(Consumer<Replay> whenDone) {
     this.whenDone = whenDone;
     readNext();
   }
 
   /**
-   * The machine has published a view. The same view may arrive twice: when it is published while
-   * the turn for the view before it begins, that turn already sees it, and its own turn follows.
+   * Called when the state machine has published a view. The same view may arrive twice: if it is
+   * published just as the turn for the previous view begins, that turn already sees it, and its own
+   * turn still follows.
    */
   void applied(View view) {
     if (applying && view.appliedIndex() == handedOut.index()) {
@@ -90,14 +95,15 @@ final class Replay {
   }
 
   /**
-   * The state that the core begins with.
+   * Returns the core's initial state.
    *
-   * @param configuration in force after the last applied entry
-   * @param view after that entry
+   * @param configuration the configuration after the last applied entry
+   * @param view the view after that entry
    */
   RaftStart result(Configuration configuration, View view) {
     if (!retained.isEmpty() && InitialEntries.needsSnapshot(base.index(), view)) {
-      base = EntryId.of(retained.remove()); // or the core would send the whole log from memory
+      base =
+          EntryId.of(retained.remove()); // otherwise the core would send the whole log from memory
     }
     return new RaftStart(
         openedLog.hardState(),

@@ -6,23 +6,23 @@ import io.mooring.raft.core.SnapshotMetadata;
 import io.vertx.core.Future;
 
 /**
- * Sends the machine's whole state to members that need entries which are no longer in memory, and
- * installs a received state. Called on the raft loop; enqueues and returns.
+ * Sends Raft snapshots to members whose next entries are no longer available, and installs received
+ * snapshots. Called on the Raft event loop; its methods only enqueue work.
  *
  * <pre>
- *   durable on the receiver's disk                        by
+ *   made durable on the receiver's disk                   by
  *   1. a new engine with the received snapshot, before    {@link RaftDriver#received}
- *   2. a note that this engine is complete                {@link #load}
- *   3. a new log that begins behind it                    the driver
- *   4. that engine in place of the live one               {@link #install}
+ *   2. a marker that this engine is complete              {@link #load}
+ *   3. a new log that starts after the snapshot           the driver
+ *   4. the switch from the live engine to the new one     {@link #install}
  * </pre>
  *
- * Each step is durable before the next begins (R24). Step 3 decides: a restart before it finds the
- * old state, a restart after it the new one.
+ * <p>Each step is durable before the next begins (R24). Step 3 is the commit point: a restart
+ * before it finds the old state, and a restart after it finds the new one.
  */
 public interface SnapshotTransport {
 
-  /** The transport of a cluster with one member, which no other member can be behind. */
+  /** The transport of a single-member cluster, which never needs snapshots. */
   SnapshotTransport NONE =
       new SnapshotTransport() {
         @Override
@@ -45,33 +45,33 @@ public interface SnapshotTransport {
       };
 
   /**
-   * Sends this member's state to another. {@link RaftDriver#snapshotSent} reports the end, also
-   * after a failure.
+   * Sends this member's state to another member. Completion, including failure, is reported through
+   * {@link RaftDriver#snapshotSent}.
    *
-   * @param term in which this member leads
+   * @param term the term in which this member is leader
    */
   void send(long memberId, long term);
 
   /**
-   * Cancels all sends, without reports: this member no longer leads, so the receivers would refuse
-   * its snapshots in the end.
+   * Cancels all transfers without reporting their completion. This member is no longer the leader,
+   * so the receivers would ultimately reject its snapshots.
    */
   void cancelSends();
 
   /**
-   * Ends the loading of the received snapshot: checks its engine, and durably marks it complete.
+   * Finishes loading the received snapshot: verifies its engine, and durably marks it as complete.
    *
-   * @param caller the loop that the future resumes on
-   * @return fails when the snapshot cannot be loaded; nothing has changed then
+   * @param caller the loop on which the future completes
+   * @return a future that fails if the snapshot cannot be loaded, in which case nothing has changed
    */
   Future<Void> load(Loop caller, SnapshotMetadata snapshot);
 
   /**
-   * Replaces the live engine with the loaded one, durably, and moves the machine to it. Everything
-   * committed before has been applied, and nothing is applied until this has ended. A failure stops
-   * the member.
+   * Durably replaces the live engine with the loaded one, and switches the state machine to it. All
+   * previously committed entries have been applied by then, and nothing more is applied until this
+   * has finished. A failure stops the member.
    *
-   * @param caller the loop that the future resumes on
+   * @param caller the loop on which the future completes
    * @return the published view of the new state
    */
   Future<View> install(Loop caller, SnapshotMetadata snapshot);

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * The latest terms whose leader this member has known since its start, for operators. The raft loop
- * writes it after an election; any thread reads it.
+ * The most recent terms whose leader this member has known since startup, for display to operators.
+ * Written on the Raft event loop after an election, and readable from any thread.
  */
 public final class TermHistory {
 
   private static final int MAX_TERMS = 20;
 
   /**
-   * A term as this member has seen it.
+   * A term as seen by this member.
    *
-   * @param ageNs time since this member learned of its leader
-   * @param leaderlessNs how long it had known no leader before that
+   * @param ageNs the time since this member learned of the term's leader
+   * @param leaderlessNs how long it had been without a leader before that
    */
   public record Term(long term, long leaderId, long ageNs, long leaderlessNs) {}
 
@@ -30,7 +30,7 @@ public final class TermHistory {
     this.clockNs = clockNs;
   }
 
-  /** Notes the leader of a term. One that was lost and is found again begins no new term. */
+  /** Records a term's leader. Regaining contact with the same term's leader adds nothing. */
   void leaderFound(long term, long leaderId, long leaderlessNs) {
     if (!newestFirst.isEmpty() && newestFirst.getFirst().term == term) {
       return;
@@ -42,7 +42,7 @@ public final class TermHistory {
     published = List.copyOf(newestFirst);
   }
 
-  /** Returns the terms, the newest first. */
+  /** Returns the terms, newest first. */
   List<Term> list() {
     List<Seen> terms = published;
     long nowNs = clockNs.getAsLong();

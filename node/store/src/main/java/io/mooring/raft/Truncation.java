@@ -4,20 +4,20 @@ import io.mooring.raft.core.Raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which entries the log on disk may forget: those that the engine would still have after a
- * crash (R25, S11). The log holds some of them for other members: a number in any case, and while
- * this member leads also what another one lacks, so that it can catch up from the log. The log
- * itself bounds both in bytes.
+ * Decides which entries may be deleted from the on-disk log: those that the engine would still have
+ * after a crash (R25, S11). Some of them are retained for other members. A fixed number are always
+ * retained, and a leader also retains whatever another member is missing, so that it can catch up
+ * from the log. The log itself applies a byte limit to both.
  */
 final class Truncation {
 
   /** Truncates the log. */
   interface Log {
     /**
-     * Deletes entries.
+     * Deletes old entries.
      *
-     * @param index first index that this member needs
-     * @param heldIndex first index that other members may need; not above the other one
+     * @param index the first index that this member needs
+     * @param heldIndex the first index that other members may need; not above {@code index}
      */
     void truncateBefore(long index, long heldIndex);
   }
@@ -33,18 +33,18 @@ final class Truncation {
   }
 
   /**
-   * Truncates as far as possible now. Nothing is truncated while a snapshot is installed, because
-   * engine and core differ then. The engine may also be ahead of the core without a snapshot: the
-   * apply thread continues while this loop is busy. Entries that the core does not yet know to be
-   * applied stay.
+   * Truncates the log as far as currently possible. Nothing is truncated while a snapshot is being
+   * installed, because the engine and the core disagree during that time. The engine can also be
+   * ahead of the core without a snapshot, since the apply thread continues while this loop is busy,
+   * so entries are kept until the core knows that they are applied.
    *
-   * @param fallbackIndex last index that the engine would have after a crash
+   * @param fallbackIndex the last index that the engine would have after a crash
    */
   void run(@Nullable Raft core, long fallbackIndex) {
     if (core == null || core.isInstalling()) {
       return;
     }
-    // The last entry that the engine has stays: a start compares log and engine there.
+    // Keep the engine's last entry, because startup compares the log and the engine at that index.
     long index = Math.min(fallbackIndex, core.appliedIndex());
     long heldIndex = Math.min(index + 1 - retainedEntries, core.firstLackingIndex());
     if (index > lastIndex || index == lastIndex && heldIndex > lastHeldIndex) {

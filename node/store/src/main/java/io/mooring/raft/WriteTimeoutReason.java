@@ -7,10 +7,11 @@ import io.mooring.raft.core.Role;
 import io.mooring.raft.core.SoftState;
 
 /**
- * Finds the most likely reason why a write timed out, by etcd's rules (server/etcdserver/server.go,
- * {@code parseProposeCtxErr}). Either the previous leader failed: this member was elected after the
- * write arrived, at most two election timeouts later. Or a connection that the write needed was
- * interrupted while it waited. Raft loop.
+ * Determines the most likely reason why a write timed out, following etcd's rules ({@code
+ * parseProposeCtxErr} in server/etcdserver/server.go). It blames a failure of the previous leader
+ * if this member was elected within two election timeouts after the write arrived, and a lost
+ * connection if one that the write needed was interrupted while it waited. Confined to the Raft
+ * event loop.
  */
 final class WriteTimeoutReason {
 
@@ -18,7 +19,10 @@ final class WriteTimeoutReason {
   private final long memberId;
   private final RaftTransport transport;
 
-  /** Whether this member was ever elected leader, and when it was last. */
+  /**
+   * Whether this member has ever been elected leader. {@code electedNs} is the time of its latest
+   * election.
+   */
   private boolean elected;
 
   private long electedNs;
@@ -29,7 +33,7 @@ final class WriteTimeoutReason {
     this.transport = transport;
   }
 
-  /** Notes when this member becomes the leader. */
+  /** Records when this member becomes the leader. */
   void follow(SoftState before, SoftState now, long nowNs) {
     boolean leads = now.role() == Role.Kind.LEADER;
     if (leads && (before.role() != Role.Kind.LEADER || before.term() != now.term())) {
@@ -41,8 +45,8 @@ final class WriteTimeoutReason {
   /**
    * Chooses the error for a write that has timed out.
    *
-   * @param beganNs arrival of the write, on the raft loop's clock
-   * @param leaderId the leader now; 0 for none
+   * @param beganNs the write's arrival time, on the Raft event loop's clock
+   * @param leaderId the current leader, or 0 for none
    */
   EtcdError reason(long beganNs, long nowNs, long leaderId, Raft core) {
     boolean electedSince = elected && electedNs - beganNs > 0;
@@ -60,7 +64,7 @@ final class WriteTimeoutReason {
     return connected ? EtcdError.TIMEOUT : EtcdError.TIMEOUT_CONNECTION_LOST;
   }
 
-  /** Whether this leader was connected to a quorum for that long without interruption. */
+  /** Whether this leader has been continuously connected to a quorum for {@code waitedNs}. */
   private boolean reachesQuorum(Configuration configuration, long waitedNs) {
     int reached = 0;
     for (long voter : configuration.voters()) {

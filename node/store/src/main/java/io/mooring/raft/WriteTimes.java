@@ -3,9 +3,9 @@ package io.mooring.raft;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Where the time of one write went, for the log line of a slow one. The caller of a write extends
- * this class with its own state, so that measuring allocates nothing. The raft loop sets the times
- * before the caller gets the outcome, and the caller reads them only then.
+ * The time that one write spent in each stage, for logging slow writes. Callers extend this class
+ * with their own state, so that timing needs no allocation. The Raft event loop sets the times
+ * before the caller receives the outcome, and the caller reads them only after that.
  */
 public abstract class WriteTimes {
 
@@ -15,15 +15,15 @@ public abstract class WriteTimes {
   private long agreedNs = NOT_YET;
   private long loggedNs = NOT_YET;
 
-  /** The write is in the log, or on its way to the leader. */
+  /** Records that the write was appended to the log or forwarded to the leader. */
   final void proposed(long sinceArrivalNs) {
     waitedNs = sinceArrivalNs;
   }
 
   /**
-   * The write is committed.
+   * Records that the write was committed.
    *
-   * @param logWriteNs duration of this member's last write to the log, with its sync
+   * @param logWriteNs the duration of this member's last log write, including its fsync
    */
   final void committed(long sinceArrivalNs, long logWriteNs) {
     agreedNs = sinceArrivalNs - waitedNs;
@@ -31,10 +31,10 @@ public abstract class WriteTimes {
   }
 
   /**
-   * Describes the stages in the order in which the write passed them, such as "2 ms waiting, 640 ms
-   * in consensus (local log: 610 ms), 1 ms until applied".
+   * Describes the stages in order, for example "2 ms waiting, 640 ms in consensus (local log: 610
+   * ms), 1 ms until applied".
    *
-   * @param tookNs the time of the whole write, from its arrival to its outcome
+   * @param tookNs the write's total time, from arrival to outcome
    */
   public final String describe(long tookNs) {
     if (waitedNs == NOT_YET) {
@@ -53,17 +53,20 @@ public abstract class WriteTimes {
         + " ms until applied";
   }
 
-  /** Time until the write was in the log or on its way to the leader; negative if it never was. */
+  /** Time from arrival until the write was appended or forwarded; negative if it never was. */
   public final long waitedNs() {
     return waitedNs;
   }
 
-  /** Time from then until it was committed; negative if it never was. */
+  /** Time from being appended or forwarded until being committed; negative if it never was. */
   public final long agreedNs() {
     return agreedNs;
   }
 
-  /** Duration of this member's last write to the log at that moment; negative without a commit. */
+  /**
+   * Duration of this member's last log write at the time of the commit; negative if there was no
+   * commit.
+   */
   public final long loggedNs() {
     return loggedNs;
   }

@@ -3,32 +3,34 @@ package io.mooring.raft;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the writes under way while the clients with some timeout run out of time (O14, O15). A
- * write in the log cannot be withdrawn. So a queue that is longer than the clients' timeout does
- * all its work for calls that have ended, and their retries keep it that long.
+ * Sheds load for one class of client timeouts, by limiting the writes in flight while those clients
+ * are running out of time (O14, O15). A write cannot be withdrawn from the log. If writes queue for
+ * longer than the clients' timeout, the member does all its work for calls that have already
+ * failed, and their retries keep the queue that long.
  *
- * <p>A write is <i>slow</i> after a quarter of its timeout, and <i>late</i> after half of it. The
- * window has no limit until most of its writes in an interval are slow, so many wait that a new one
- * would be late, and either the queue still grows or deadlines are missed. A steady queue whose
- * writes end in time is no overload. Waiting for a growing one to miss deadlines would be too late:
- * an overloaded member is also slow to read and to reply, which the queue does not show.
+ * <p>A write is <i>slow</i> after a quarter of its timeout, and <i>late</i> after half of it. There
+ * is no limit until three conditions hold: most of this class's writes in an interval are slow, the
+ * queue is so long that a new write would be late, and either the queue is still growing or
+ * deadlines are being missed. A steady queue whose writes finish in time is not overload. But
+ * waiting for a growing queue to miss deadlines would be too late, because an overloaded member is
+ * also slow to read requests and send responses, which the queue does not show.
  *
- * <p>A timeout runs from when the member has read the call. A client that leaves before it has
- * passed has lost time on the way, so its write counts with half of it. It never counts with less,
- * or clients that cancel at will would decide for the others.
+ * <p>A timeout runs from when the member read the call. A client that gives up earlier must have
+ * lost time in transit, so its write is measured against half of the timeout. It is never measured
+ * against less, or clients that cancel arbitrarily would set the limit for the others.
  *
- * <p>The window then admits as many writes as the member completes in a quarter of the timeout
- * (Little's law). It opens again when it has refused none for a while.
+ * <p>Under overload, the limit is the number of writes that the member completes in a quarter of
+ * the timeout (Little's law). The limit is lifted once no write has been rejected for a while.
  *
- * <p>Refusals do not prove that the overload lasts: an ordinary load may need a longer queue than
- * that. So the window <i>probes</i>: it slowly permits a longer wait, and returns to the quarter
- * when deadlines are missed, or just before they would be.
+ * <p>Rejections do not prove that the overload persists, because a normal workload may need a
+ * longer queue than that. The limiter therefore <i>probes</i>: it gradually permits a longer wait,
+ * and returns to a quarter of the timeout when deadlines are missed or are about to be.
  *
- * <p>Confined to the raft loop, except for {@link #admits}.
+ * <p>Confined to the Raft event loop, except for {@link #admits}.
  */
 final class WriteWindow {
 
-  /** Enough to fill batches, whatever the clients' timeouts are. */
+  /** The lowest limit, which is enough to fill batches regardless of the clients' timeouts. */
   static final int MIN_WRITES = 64;
 
   private static final int OPEN = Integer.MAX_VALUE;
@@ -36,21 +38,27 @@ final class WriteWindow {
   private static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long CALM_NS = TimeUnit.SECONDS.toNanos(3);
 
-  /** A probe ends at this fraction of the timeout. */
+  /** A probe stops when the permitted wait reaches this fraction of the timeout. */
   private static final double MAX_WAIT_FRACTION = 7.0 / 8;
 
-  /** The length of a probe: so long that the first missed deadlines end it before many follow. */
+  /**
+   * The duration of a probe. It is long enough that the first missed deadlines stop the probe
+   * before many more follow.
+   */
   private static final long PROBE_NS = TimeUnit.SECONDS.toNanos(60);
 
-  /** Its length while writes with other timeouts make up the whole queue. */
+  /** The duration of a probe while the queue contains only writes with other timeouts. */
   private static final long STARVED_PROBE_NS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A probe outlasts the loss of this part of the writes, since some clients cancel at will. */
+  /**
+   * A probe tolerates one missed deadline per this many writes, because some clients cancel
+   * arbitrarily.
+   */
   private static final int TOLERATED_MISSES_PART = 64;
 
   private volatile int limit = OPEN;
 
-  /** When the member was last overloaded, or a write was refused. */
+  /** When the member was last overloaded or last rejected a write. */
   private volatile long overloadedNs;
 
   private long targetNs;
@@ -58,13 +66,13 @@ final class WriteWindow {
   /** The timeout of the last slow write. */
   private long lastTimeoutNs;
 
-  /** How far the probe has come, from 0 to 1. */
+  /** The probe's progress, from 0 to 1. */
   private double probeProgress;
 
-  /** The longest queue since writes have begun to be slow, before the current interval. */
+  /** The longest queue since writes became slow, excluding the current interval. */
   private int formerMostPending;
 
-  // The current interval. While the window is open, one begins with a slow write.
+  // The current measurement interval. While there is no limit, a slow write starts one.
   private boolean measuring;
   private long beganNs;
   private int completedOfAll;
@@ -76,7 +84,7 @@ final class WriteWindow {
   private int missed;
   private long slowTimeoutsNs;
 
-  /** Returns whether a further write may follow so many. */
+  /** Returns whether to admit a write that has {@code ahead} writes in front of it. */
   boolean admits(int ahead, long nowNs) {
     if (limit == OPEN || ahead < limit || isCalm(nowNs)) {
       return true;
@@ -104,7 +112,7 @@ final class WriteWindow {
     return isSlow;
   }
 
-  /** Counts a write whose deadline has passed in the log. */
+  /** Counts a write whose deadline passed after it was proposed. */
   void expired(long timeoutNs) {
     expired++;
     slow++;
@@ -115,11 +123,11 @@ final class WriteWindow {
   }
 
   /**
-   * Follows a batch that was applied, and returns whether the window still measures.
+   * Updates the limit after a batch has been applied, and returns whether measurement continues.
    *
-   * @param batchWrites how many writes it had, of all timeouts
-   * @param pending the writes that are left, of all timeouts
-   * @param batchMostPending the most that were pending since the batch before
+   * @param batchWrites the number of writes in the batch, across all timeouts
+   * @param pending the number of writes still pending, across all timeouts
+   * @param batchMostPending the highest number pending since the previous batch
    */
   boolean adjust(int batchWrites, int pending, int batchMostPending, long nowNs) {
     long elapsedNs = nowNs - beganNs;
@@ -145,13 +153,14 @@ final class WriteWindow {
       return;
     }
     double fitting = completedOfAll * probe(elapsedNs) / elapsedNs;
-    // Fewer writes with none late mean a lack of CPU time or of demand, and no long queue.
+    // Lower throughput with no late writes indicates a lack of CPU time or demand rather than a
+    // long queue, so it does not reduce the limit.
     if (limit == OPEN || anyLate || fitting > limit) {
       limit = (int) Math.max(MIN_WRITES, limit == OPEN ? fitting : (limit + fitting) / 2);
     }
   }
 
-  /** Advances the probe by an interval, and returns the wait that it permits, in nanoseconds. */
+  /** Advances the probe by one interval, and returns the permitted wait in nanoseconds. */
   private double probe(long elapsedNs) {
     probeProgress += (double) elapsedNs / (completed == 0 ? STARVED_PROBE_NS : PROBE_NS);
     if (limit == OPEN || missed > completed / TOLERATED_MISSES_PART || probeProgress > 1) {

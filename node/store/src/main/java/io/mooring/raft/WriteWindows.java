@@ -5,14 +5,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A {@link WriteWindow} for each class of timeouts, so that a write is refused only for its own
- * deadline. Impatient clients close their own window, and a patient one is admitted behind them.
+ * One {@link WriteWindow} per class of timeouts, so that a write is rejected only on account of its
+ * own deadline. Clients with short timeouts are throttled by their own limit, while a client with a
+ * long timeout is still admitted behind them.
  *
- * <p>Confined to the raft loop, except for {@link #admits}.
+ * <p>Confined to the Raft event loop, except for {@link #admits}.
  */
 final class WriteWindows {
 
-  /** Each doubling of a timeout has four classes, so those of one class differ by a quarter. */
+  /**
+   * Each doubling of the timeout is split into four classes, so timeouts in one class differ by at
+   * most 25%.
+   */
   private static final int FRACTION_BITS = 2;
 
   private static final int FIRST_BIT = 24; // 17 ms
@@ -22,16 +26,19 @@ final class WriteWindows {
   private final List<WriteWindow> windows =
       Stream.generate(WriteWindow::new).limit(CLASSES).toList();
 
-  /** Those that have seen a slow write, and still measure. */
+  /** The limiters that have seen a slow write and are still measuring. */
   private final List<WriteWindow> measuring = new ArrayList<>();
 
   private volatile int pending;
   private int mostPending;
 
-  // The batch that is being applied.
+  // Writes completed in the current batch.
   private int completed;
 
-  /** Returns whether a further write may follow those that still wait for the raft loop. */
+  /**
+   * Returns whether to admit a write, given the number of writes still queued for the Raft event
+   * loop.
+   */
   boolean admits(int waiting, long timeoutNs, long nowNs) {
     return windowOf(timeoutNs).admits(pending + waiting, nowNs);
   }
@@ -43,13 +50,13 @@ final class WriteWindows {
     return windows.get(((bit - FIRST_BIT) << FRACTION_BITS) + fraction);
   }
 
-  /** Takes the number of writes that the raft loop has. */
+  /** Records the number of writes pending on the Raft event loop. */
   void setPending(int writes) {
     pending = writes;
     mostPending = Math.max(mostPending, writes);
   }
 
-  /** Counts a write that was applied. {@link #adjust} follows after the last of a batch. */
+  /** Counts a write that was applied. Call {@link #adjust} after the last write of a batch. */
   void applied(long tookNs, long timeoutNs, boolean abandoned) {
     completed++;
     WriteWindow window = windowOf(timeoutNs);
@@ -58,7 +65,7 @@ final class WriteWindows {
     }
   }
 
-  /** Counts a write whose deadline has passed in the log. */
+  /** Counts a write whose deadline passed after it was proposed. */
   void expired(long timeoutNs) {
     WriteWindow window = windowOf(timeoutNs);
     window.expired(timeoutNs);
@@ -71,7 +78,9 @@ final class WriteWindows {
     }
   }
 
-  /** Called only when entries were applied, since an outage is no overload. */
+  /**
+   * Updates the limits. Called only after entries were applied, because an outage is not overload.
+   */
   void adjust(long nowNs) {
     for (int i = measuring.size() - 1; i >= 0; i--) {
       if (!measuring.get(i).adjust(completed, pending, mostPending, nowNs)) {

@@ -1,8 +1,10 @@
 /**
- * Runs the consensus core of one member: brings it requests and messages, writes its log, hands
- * committed entries to apply, and answers the callers. It runs on the raft loop, apart from the
- * entry points that are marked "any thread". It never blocks, and it reads nothing of a command but
- * its priority and whether it changes members.
+ * Drives one member's Raft core: feeds it requests and messages, writes its log, hands committed
+ * entries to the apply thread, and responds to callers. Start with {@link RaftDriver}.
+ *
+ * <p>Everything runs on the Raft event loop and never blocks, apart from the entry points marked
+ * "any thread". This package inspects a command only for its priority and for whether it changes
+ * membership.
  *
  * <p>Internal: not a supported API.
  */

@@ -23,11 +23,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica runs on: real threads and files, or simulated ones.
+ * The threads, clock, memory and storage that a replica runs on, either real or simulated.
  *
- * @param comparisonRecords what the comparison of states remembers across a restart
- * @param dangers takes the warnings for operators
- * @param fatal ends the member when one of its parts has failed
+ * @param comparisonRecords persists what the state comparison must remember across a restart
+ * @param dangers receives health warnings
+ * @param fatal stops the member when one of its components fails
  */
 public record Environment(
     Threads threads,
@@ -38,17 +38,20 @@ public record Environment(
     Dangers dangers,
     FatalHandler fatal) {
 
-  /** The job of a loop that no verticle owns. Tasks may block on all, except on {@link #PEER}. */
+  /**
+   * The purpose of a loop that no verticle owns. Tasks may block on all of them except {@link
+   * #PEER}.
+   */
   public enum Role {
     /** Writes and syncs the log. */
     LOG,
-    /** Prepares segments of the log, and measures the disks. */
+    /** Preallocates log segments and measures the disks. */
     FILES,
     /** Runs the state machine. */
     APPLY,
     /** Runs large deletes. */
     DELETE,
-    /** Prepares snapshots for other members, and loads theirs. */
+    /** Prepares outgoing Raft snapshots and loads incoming ones. */
     TRANSFER,
     /** Verifies the store. */
     VERIFY,
@@ -59,7 +62,7 @@ public record Environment(
   /**
    * The threads that no verticle owns.
    *
-   * @param rangeReaders read the ranges of outgoing snapshots; never refuse a task
+   * @param rangeReaders reads the ranges of outgoing Raft snapshots; never rejects a task
    */
   public record Threads(
       Function<Role, Loop> loops,
@@ -75,38 +78,50 @@ public record Environment(
   /**
    * The member's heap.
    *
-   * @param revisionBytes what the changes of one revision may take
-   * @param unlentRevisionBytes what clients have left of that, see {@link ClusterCapacity}
+   * @param revisionBytes the heap that one revision's changes may use
+   * @param unlentRevisionBytes how much of that clients have not borrowed; see {@link
+   *     ClusterCapacity}
    */
   public record Memory(MemoryLedger ledger, long revisionBytes, LongSupplier unlentRevisionBytes) {}
 
-  /** The log and the engine, which are open and fit each other, and the disks that hold them. */
+  /**
+   * The log and the engine, which are open and consistent with each other, and the disks that hold
+   * them.
+   */
   public interface Storage {
 
-    /** The engine at the start; a snapshot or a defragmentation replaces it. */
+    /**
+     * The engine at startup. A Raft snapshot or defragmentation later replaces it with a successor.
+     */
     MvccEngine engine();
 
-    /** The log. It belongs to the log thread once the replica has joined its cluster. */
+    /** The Raft log. The log thread owns it once {@link RestoredReplica#join} has been called. */
     SegmentLog log();
 
-    /** The pins of the engine, and of all its successors. */
+    /** The pin registry shared by the engine and all its successors. */
     PinRegistry pins();
 
-    /** The cluster that a new member joins; null if its own data names the members. */
+    /**
+     * The configuration of the cluster that a new member is joining, or null if its own data lists
+     * the members.
+     */
     @Nullable Configuration joining();
 
-    /** The directories of the engine and of its successors. */
+    /** The directories of the engine and its successors. */
     EngineDirectories engineDirectories();
 
-    /** Measures the free space for a successor of the engine. */
+    /** Measures the free space available for a successor engine. */
     default StandbySpace.Disk standbyDisk() {
       return engineDirectories()::freeBytes;
     }
 
-    /** Opens another engine of the same kind in an empty directory, for so much data. Blocks. */
+    /**
+     * Opens another engine of the same kind in an empty directory, sized for {@code storeBytes} of
+     * data. Blocks.
+     */
     MvccEngine openEngine(Path empty, EngineListener listener, long storeBytes);
 
-    /** Gets the events of such an engine while it is the live one. */
+    /** Receives a successor engine's events while it is the live engine. */
     EngineListener successorListener();
 
     /** The disk that holds the engine. Blocks. */

@@ -8,20 +8,22 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Spares a new cluster the wait for its first election timeout. The founder with the lowest id asks
- * for pre-votes as soon as it is connected to a majority; being the only one, it splits no vote.
+ * Saves a new cluster from waiting for its first election timeout. The initial member with the
+ * lowest ID requests pre-votes as soon as it is connected to a majority. It is the only member that
+ * does so, which avoids a split vote.
  *
- * <p>A member that is still opening its log drops the request, so it is repeated, less and less
- * often. That ends after an election timeout, since the others give way to a campaign, and must not
- * give way for ever to one that cannot win. A pre-vote disturbs no leader that exists already.
+ * <p>A member that is still opening its log drops the request, so the request is retried with
+ * increasing delays. The retries stop after an election timeout, because other members yield to a
+ * campaign, and must not yield forever to one that cannot win. A pre-vote does not disrupt an
+ * existing leader.
  *
- * <p>Runs on the raft loop.
+ * <p>Runs on the Raft event loop.
  */
 final class FirstElection {
 
   private static final long SHORTEST_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** A pause is this part of the time since the start. */
+  /** The retry delay is the time since startup divided by this. */
   private static final int PAUSE_PART = 16;
 
   private final RaftDriver raft;
@@ -38,7 +40,10 @@ final class FirstElection {
     this.campaignLeftNs = timeoutNs;
   }
 
-  /** Begins, if it is this member's turn. Any thread, once Raft has started. */
+  /**
+   * Starts campaigning if this is the initial member with the lowest ID. Any thread, once Raft has
+   * started.
+   */
   static void hasten(RaftDriver raft, Loop loop, List<Member> founders, ReplicaConfig config) {
     if (founders.size() > 1
         && founders.get(0).getID() == config.memberId()

@@ -15,26 +15,38 @@ import java.util.List;
 /** The network between a replica and the other members. */
 public interface Peers extends RaftTransport, SnapshotService.Carrier, StateComparison.Calls {
 
-  /** Names the receivers of what other members send. Called once, before Raft starts. */
+  /**
+   * Sets the receivers for messages and snapshots from other members. Called once, before Raft
+   * starts.
+   */
   void connect(RaftDriver messages, SnapshotSink snapshots);
 
-  /** Adapts the links to the members of a view. Called on the apply thread after each commit. */
+  /**
+   * Updates the peer connections to match a view's members. Called on the apply thread after each
+   * commit.
+   */
   void follow(View view);
 
-  /** Sends the store to a damaged member, and returns whether it is on its way. Peer loop. */
+  /**
+   * Sends the store to a corrupt member, and returns whether the transfer is under way. Called on
+   * the peer event loop.
+   */
   boolean sendForRepair(long memberId, SnapshotSource source);
 
-  /** Returns what Raft sends and loads snapshots with. A simulated network adds delays here. */
+  /**
+   * Returns the transport that Raft uses to send and load snapshots. A simulated network adds
+   * delays here.
+   */
   default SnapshotTransport transport(SnapshotService snapshots) {
     return snapshots;
   }
 
-  /** Returns the links that show whether a member which has asked for a repair runs again. */
+  /** Returns the links used to tell whether a member that requested a repair is running again. */
   default MemberLinks links(RaftDriver raft) {
     return raft.links();
   }
 
-  /** Returns the members of a view, with the URLs at which they have clients. */
+  /** Returns a view's members, including their client URLs. */
   default List<Member> members(View view) {
     return view.members().list();
   }

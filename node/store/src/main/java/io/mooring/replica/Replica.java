@@ -29,9 +29,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The second stage of a replica: Raft between the log, the state machine and the other members, and
- * the protections that need them all. The owner of the raft loop starts and stops Raft itself. Any
- * thread.
+ * The second stage of a replica. It connects Raft to the log, the state machine and the other
+ * members, and adds the safeguards that need all of them. The owner of the Raft event loop starts
+ * and stops Raft itself. Any thread.
  */
 public final class Replica {
 
@@ -47,10 +47,10 @@ public final class Replica {
   private final Outages outages;
 
   /**
-   * A step of a stop.
+   * One step of the shutdown.
    *
-   * @param action what it does, for the log
-   * @param mayTakeLong whether its time depends on the size of the store
+   * @param action a description for the server log
+   * @param mayTakeLong whether its duration depends on the size of the store
    */
   public record StopStep(String action, boolean mayTakeLong, Supplier<Future<?>> begin) {}
 
@@ -124,7 +124,7 @@ public final class Replica {
             comparison::isDisputed,
             index -> raft.appliedTerm(peerLoop, index),
             memberId -> peers.sendForRepair(memberId, snapshots.source()));
-    // The other members take this one for silent after a pause of this length, too.
+    // After a pause of this length, the other members also consider this one unresponsive.
     long minPauseNs = 2 * config.electionTimeoutNs();
     outages =
         new Outages(
@@ -141,9 +141,10 @@ public final class Replica {
   }
 
   /**
-   * Starts what runs beside Raft, once Raft has started.
+   * Starts the components that run alongside Raft. Call it once Raft has started.
    *
-   * @param founders those of the cluster that this start founds, by id; empty at any other start
+   * @param founders the initial members in ID order if this startup bootstraps the cluster, and
+   *     otherwise empty
    */
   public void start(List<Member> founders) {
     restored.environment.threads().readers().reportFailuresTo(restored.scrubber::readFailed);
@@ -154,14 +155,15 @@ public final class Replica {
   /**
    * Builds the last stage.
    *
-   * @param samples keeps the age of the history across restarts; null to forget it
-   * @param removed called once, on that loop, when the cluster has removed this member
+   * @param samples persists the history's age across restarts; null not to persist it
+   * @param removed called once, on {@code leaseLoop}, when this member has been removed from the
+   *     cluster
    */
   public ReplicaTasks tasks(Loop leaseLoop, @Nullable SampleFile samples, Runnable removed) {
     return new ReplicaTasks(restored, this, leaseLoop, samples, removed);
   }
 
-  /** Takes the view after a commit, on the apply thread. */
+  /** Receives the view after each commit, on the apply thread. */
   void applied(View view) {
     raft.applied(view);
     peers.follow(view);
@@ -169,9 +171,11 @@ public final class Replica {
 
   /**
    * Transfers leadership to the connected voter with the longest log, so that the others need not
-   * wait for an election timeout. It gives up after that time, for example when all members stop.
+   * wait for an election timeout. Gives up after one election timeout, for example if all members
+   * are stopping.
    *
-   * @return the new leader; empty if this member does not lead, or reaches no other voter
+   * @return the new leader, or empty if this member is not the leader or is connected to no other
+   *     voter
    */
   public Future<Optional<Long>> handOver(Loop caller) {
     long memberId = config.memberId();
@@ -187,13 +191,16 @@ public final class Replica {
     return raft.transfer(caller, successor.get(), deadlineNs).map(successor);
   }
 
-  /** Ends the long work on the store, which would delay a stop. Comes before Raft stops. */
+  /**
+   * Cancels long-running work on the store, which would delay shutdown. Call it before stopping
+   * Raft.
+   */
   public void cancelMaintenance() {
     snapshots.rewriter().cancel();
     restored.scrubber.stop();
   }
 
-  /** Returns the steps that close engines and log after Raft has stopped, in their order. */
+  /** Returns the steps, in order, that close the engines and the log after Raft has stopped. */
   public List<StopStep> closingSteps(Loop caller) {
     return List.of(
         new StopStep("syncing the engine", true, () -> apply().stop(caller)),
@@ -201,7 +208,7 @@ public final class Replica {
         new StopStep("closing the Raft log", false, () -> raft.closeLog(caller)));
   }
 
-  /** Returns the other members that have reported damage. */
+  /** Returns the other members that have reported corruption. */
   public Set<Long> markedMembers() {
     return repairs.damagedMembers().keySet();
   }
@@ -218,7 +225,7 @@ public final class Replica {
     return snapshots;
   }
 
-  /** What the admission of all loops shares. */
+  /** The admission state that all loops share. */
   public Admission.Shared admission() {
     return admission;
   }
@@ -243,7 +250,7 @@ public final class Replica {
     return repairs;
   }
 
-  /** The recent outages. The record stays empty unless the lease clock has the expiry guard. */
+  /** The recent outages. The record stays empty unless the expiry guard is enabled. */
   public Outages outages() {
     return outages;
   }

@@ -6,12 +6,12 @@ import io.mooring.lease.LeaseTiming;
 import io.mooring.raft.DriverConfig;
 
 /**
- * The settings of a replica.
+ * A replica's settings.
  *
- * @param maxRequestBytes the largest request of a client
- * @param slowApplyNs a command that takes longer is logged
- * @param largeDeleteKeys a delete of so many keys runs beside the apply thread
- * @param snapshotBytesPerSecond the limit of all outgoing snapshots together
+ * @param maxRequestBytes the maximum size of a client request
+ * @param slowApplyNs a command that takes longer than this to apply is logged
+ * @param largeDeleteKeys a delete of at least this many keys runs on the delete thread
+ * @param snapshotBytesPerSecond the combined rate limit for all outgoing Raft snapshots
  */
 public record ReplicaConfig(
     DriverConfig driver,
@@ -25,11 +25,11 @@ public record ReplicaConfig(
     long snapshotBytesPerSecond) {
 
   /**
-   * How much history the leader keeps; see {@link AutoCompaction}.
+   * How much history the leader retains; see {@link AutoCompaction}.
    *
    * @param ageNs 0 for no limit
-   * @param revisions 0 for no limit; counts only without an age
-   * @param bySpace whether the oldest history is dropped before a member is full
+   * @param revisions 0 for no limit; ignored if {@code ageNs} is set
+   * @param bySpace whether the oldest history is compacted before a member runs out of space
    */
   public record Retention(long ageNs, long revisions, boolean bySpace) {}
 

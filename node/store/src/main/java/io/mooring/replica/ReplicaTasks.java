@@ -31,18 +31,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last stage of a replica: what it does by itself from time to time, nearly all on one loop.
+ * The last stage of a replica: its periodic background tasks, nearly all of which run on one loop.
  *
  * <pre>
- *   always          {@link DiskSpace}         watches free space, from a thread that may block
- *   while serving   {@link LeaseExpiry}       leader: expires leases, renews them
+ *   always          {@link DiskSpace}         monitors free space, on a thread that may block
+ *   while serving   {@link LeaseExpiry}       leader: expires and renews leases
  *                   {@link AutoCompaction}    leader: compacts old revisions
- *                   {@link HistoryReach}      notes how far back the history reaches
- *                   {@link SpaceRelease}      frees dropped history on a short disk
- *                   {@link SpaceAlarms}       raises and disarms the alarm NOSPACE
- *                   {@link PinExpiry}         ends reads that keep old revisions for too long
- *                   {@link RemovalWatch}      notices that the cluster has removed this member
- *                   {@link StateComparison}   compares states with the others, on the peer loop
+ *                   {@link HistoryReach}      tracks how far back the history goes
+ *                   {@link SpaceRelease}      reclaims compacted history when disk is low
+ *                   {@link SpaceAlarms}       raises and clears the NOSPACE alarm
+ *                   {@link PinExpiry}         cancels reads that pin old revisions too long
+ *                   {@link RemovalWatch}      detects that this member has been removed
+ *                   {@link StateComparison}   compares state with other members (peer loop)
  * </pre>
  */
 public final class ReplicaTasks implements LeaseVerticle.Tasks {
@@ -129,7 +129,10 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     whileServing.add(new Task(replica.comparison()::start, replica.comparison()::stop));
   }
 
-  /** Turns the expiry guard on, with the limits of {@link GuardSettings}. Before {@link #serve}. */
+  /**
+   * Enables the expiry guard; see {@link GuardSettings} for the limits. Must be called before
+   * {@link #serve}.
+   */
   public void enableGuard(
       int percent,
       int minLeases,
@@ -144,9 +147,9 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
     replica.disk().start(); // so that the free space is known before the first delete
   }
 
-  /** Starts the lease clock and all tasks that propose something. Any thread. */
+  /** Starts lease expiry and the other tasks that run while the member is serving. Any thread. */
   public void serve() {
-    // Before the lease clock loads a view, or it would miss a grant in between.
+    // Register before lease expiry loads a view, or it could miss a grant in between.
     replica.apply().addLeaseSink(leases);
     whileServing.forEach(task -> task.start.run());
   }
@@ -158,9 +161,10 @@ public final class ReplicaTasks implements LeaseVerticle.Tasks {
   }
 
   /**
-   * Does what the clock has made due. Any thread, while serving.
+   * Runs the work that is due according to the clock. Any thread, while serving.
    *
-   * @return as {@link LeaseExpiry#settled}, once a compaction that is due is applied, too
+   * @return the result of {@link LeaseExpiry#settled}, once any compaction that is due has also
+   *     been applied
    */
   public Future<Boolean> settled(Loop caller) {
     return leases.settled(caller).compose(leads -> compaction.settled(caller).map(leads));

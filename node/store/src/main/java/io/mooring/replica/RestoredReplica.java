@@ -15,7 +15,9 @@ import io.mooring.replica.Environment.Role;
 import io.mooring.verify.Scrubber;
 import org.jspecify.annotations.Nullable;
 
-/** The first stage of a replica: the state machine as the engine has it. Nothing runs yet. */
+/**
+ * The first stage of a replica: the state machine as restored from the engine. Nothing runs yet.
+ */
 public final class RestoredReplica {
 
   final Environment environment;
@@ -26,8 +28,8 @@ public final class RestoredReplica {
   private final ClusterCapacity capacity;
 
   /**
-   * The one reference against the order of the stages: Raft starts from the restored state, and the
-   * state machine then reports to Raft.
+   * The only reference from an earlier stage to a later one. It is needed because Raft starts from
+   * the restored state, and the state machine then reports to Raft.
    */
   private volatile @Nullable Replica joined;
 
@@ -72,7 +74,9 @@ public final class RestoredReplica {
             environment.fatal());
   }
 
-  /** Builds the next stage, which owns log and engine from now on. Once; never blocks. */
+  /**
+   * Builds the next stage, which owns the log and the engine from now on. Call once; never blocks.
+   */
   public Replica join(Loop raftLoop, Peers peers) {
     Replica replica = new Replica(this, raftLoop, peers);
     joined = replica;
@@ -87,7 +91,10 @@ public final class RestoredReplica {
     return capacity;
   }
 
-  /** Returns the size of a second store on the heap, while a snapshot arrives. Any thread. */
+  /**
+   * Returns the size of the second heap-resident store that exists while a Raft snapshot is being
+   * received. Any thread.
+   */
   public long standbyHeapBytes() {
     Replica replica = joined;
     return replica == null ? 0 : replica.snapshots().standbyHeapBytes();

@@ -1,14 +1,15 @@
 /**
- * Assembles the parts of a member that replicate the store, for production and for the simulator.
- * Each stage has final fields, and returns the next one:
+ * Assembles a member's replicated store, for both production and the simulator. It is built in
+ * three stages, starting with {@link RestoredReplica}. Each stage has final fields and creates the
+ * next:
  *
  * <pre>
  *   new RestoredReplica(environment, config)   apply, verification, capacity, disks
- *     .join(raftLoop, peers)  Replica          and Raft, snapshots, admission, comparison, repair
- *     .tasks(leaseLoop, ...)  ReplicaTasks     and leases, compaction, alarms, removal
+ *     .join(raftLoop, peers)  Replica          adds Raft, snapshots, admission, comparison, repair
+ *     .tasks(leaseLoop, ...)  ReplicaTasks     adds leases, compaction, alarms, removal detection
  * </pre>
  *
- * <p>The package starts no thread, and opens no file and no socket. Those belong to whatever
+ * <p>This package starts no threads, and opens no files or sockets. Those belong to whatever
  * provides the {@link io.mooring.replica.Environment} and the {@link io.mooring.replica.Peers}.
  *
  * <p>Internal: not a supported API.
