@@ -17,6 +17,7 @@ import io.mooring.api.storage.tree.PersistentTree;
  * @param tail end of the history: the changes that the store does not have yet
  * @param tables rows of small tables that the store does not have yet
  * @param counts numbers of keys by part of the key space
+ * @param checkpoints the same numbers at earlier revisions
  * @param epoch counts the readers of this state
  */
 record HeapState(
@@ -25,9 +26,14 @@ record HeapState(
     ChangeWindow<Row> tail,
     PersistentTree<TableRow> tables,
     KeyCounts counts,
+    CountCheckpoints checkpoints,
     ReaderEpoch epoch) {
 
   HeapState with(KeyCounts newCounts) {
-    return new HeapState(state, overlay, tail, tables, newCounts, epoch);
+    return new HeapState(state, overlay, tail, tables, newCounts, checkpoints, epoch);
+  }
+
+  HeapState with(CountCheckpoints newCheckpoints) {
+    return new HeapState(state, overlay, tail, tables, counts, newCheckpoints, epoch);
   }
 }

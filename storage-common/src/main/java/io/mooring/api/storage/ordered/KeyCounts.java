@@ -97,10 +97,11 @@ final class KeyCounts {
   /**
    * Counts the keys of a range.
    *
-   * @param keys reads the commit of these numbers; its {@link VersionReader#range} counts the rest
-   * @param newest main revision of that commit
-   * @param atRevision the revision to count at; for an older one than the newest, the changes since
-   *     then are read, unless they are more than the keys
+   * @param keys reads the commit of these numbers or a later one; its {@link VersionReader#range}
+   *     counts the rest
+   * @param newest main revision of these numbers
+   * @param atRevision the revision to count at, at most {@code newest}; the changes between the two
+   *     are read, unless they are more than the keys
    */
   long count(VersionReader keys, long newest, byte[] from, byte @Nullable [] to, long atRevision) {
     int first = partOf(from);

@@ -208,6 +208,7 @@ final class OrderedBatch extends StoreReads implements WriteBatch {
             tables.freeze(),
             // Nothing is counted while a transfer is loaded, so seeds are not either.
             seeds.isEmpty() ? counts.freeze() : base.counts().cleared(),
+            seeds.isEmpty() ? base.checkpoints() : CountCheckpoints.NONE,
             base.epoch());
     engine.commit(next, this);
     return state;

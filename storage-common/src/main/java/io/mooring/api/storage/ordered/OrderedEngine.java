@@ -56,6 +56,9 @@ public final class OrderedEngine implements MvccEngine {
   private final long transactionBytes;
   private final long maxExcessBytes;
 
+  /** Scanning this many changes costs about as much as the two ends of a counted range. */
+  private final int checkpointChanges;
+
   private final AtomicInteger openSnapshots = new AtomicInteger();
   private final AtomicBoolean failed = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -89,6 +92,7 @@ public final class OrderedEngine implements MvccEngine {
   private int lastBatchRows;
   private long writtenBytes;
   private long lastChangeMain;
+  private long committedChanges;
   private long sequence;
 
   /**
@@ -111,6 +115,7 @@ public final class OrderedEngine implements MvccEngine {
     this.config = config;
     this.store = store;
     transactionBytes = profile.transactionBytes();
+    checkpointChanges = 2 * profile.partKeys();
     // A backlog of the default size means a large heap, which can spare more than that.
     maxExcessBytes =
         config.maxBacklogBytes() < EngineConfig.DEFAULT_MAX_BACKLOG_BYTES
@@ -277,6 +282,7 @@ public final class OrderedEngine implements MvccEngine {
     if (!changes.isEmpty()) {
       lastChangeMain = changes.get(changes.size() - 1).main;
     }
+    committedChanges += changes.size();
     writtenBytes = committed.writtenBytes();
     Backlog.PendingCommit pending = committed.pending(++sequence, next.state());
     lastBatchRows = pending.rows();
@@ -332,12 +338,15 @@ public final class OrderedEngine implements MvccEngine {
     return trimmer.hasWork() || heap.counts().hasWork(heap.state());
   }
 
-  /** Takes a small step towards complete {@link KeyCounts}. */
+  /** Takes a small step towards complete {@link KeyCounts}, and checkpoints complete ones. */
   private void countKeys() {
     if (heap.counts().hasWork(heap.state())) {
       try (Snapshot snapshot = snapshot()) {
         heap = heap.with(heap.counts().advance(snapshot));
       }
+    } else if (committedChanges - heap.checkpoints().newestChanges() >= checkpointChanges) {
+      var newest = new CountCheckpoints.Checkpoint(lastChangeMain, committedChanges, heap.counts());
+      heap = heap.with(heap.checkpoints().with(newest, heap.state().compactRevision()));
     }
   }
 

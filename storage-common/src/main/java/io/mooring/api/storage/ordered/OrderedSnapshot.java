@@ -91,7 +91,11 @@ final class OrderedSnapshot extends StoreReads implements Snapshot {
 
   @Override
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
-    return heap.counts().count(this, newestMain(), from, to, readable(atRevision));
+    long revision = readable(atRevision);
+    CountCheckpoints.Checkpoint next = heap.checkpoints().ceiling(revision);
+    return next == null || revision == newestMain()
+        ? heap.counts().count(this, newestMain(), from, to, revision)
+        : next.counts().count(this, next.revision(), from, to, revision);
   }
 
   @Override

@@ -38,6 +38,7 @@ record StoreRecovery(StoreMeta meta, HeapState heap, SlabAllocator slabs) {
               ChangeWindow.empty(),
               PersistentTree.empty(),
               KeyCounts.none(partKeys),
+              CountCheckpoints.NONE,
               slabs.epoch());
       return new StoreRecovery(meta, heap, slabs);
     }

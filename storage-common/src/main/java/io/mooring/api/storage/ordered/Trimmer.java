@@ -87,7 +87,13 @@ final class Trimmer {
     }
     EngineState state = old.state().withLogicalBytes(logicalBytes);
     return new HeapState(
-        state, overlay.freeze(), tail, tables.freeze(), old.counts(), slabs.nextEpoch());
+        state,
+        overlay.freeze(),
+        tail,
+        tables.freeze(),
+        old.counts(),
+        old.checkpoints(),
+        slabs.nextEpoch());
   }
 
   private static <T> List<T> slice(T[] rows, int from, int maxRows) {

@@ -33,7 +33,7 @@ class KeyCountsTest {
           EngineConfig config = config();
           MvccEngine engine = harness.open(config);
           for (int turn = 0; turn < 400; turn++) {
-            write(engine, random, turn % 100 < 70);
+            write(engine, random, turn % 100 < 70, turn % 150 > 120);
             for (int steps = random.nextInt(4); steps > 0; steps--) {
               engine.maintain();
             }
@@ -121,7 +121,7 @@ class KeyCountsTest {
   }
 
   /** Writes up to 40 changes in a few revisions; mostly new keys, or mostly deletes. */
-  private static void write(MvccEngine engine, Random random, boolean grows) {
+  private static void write(MvccEngine engine, Random random, boolean grows, boolean compacts) {
     long index = engine.state().appliedIndex() + 1;
     long main = engine.state().revision();
     WriteBatch batch = engine.begin();
@@ -139,7 +139,8 @@ class KeyCountsTest {
         }
       }
     }
-    long compact = Math.max(engine.state().compactRevision(), main - 1 - random.nextInt(200));
+    long compact =
+        Math.max(engine.state().compactRevision(), compacts ? main - 1 - random.nextInt(200) : -1);
     batch.commit(index, 1, main, Math.max(-1, compact));
   }
 
@@ -150,8 +151,8 @@ class KeyCountsTest {
       for (int i = 0; i < 4; i++) {
         byte[] from = random.nextInt(4) == 0 ? new byte[0] : key(random);
         byte[] to = random.nextInt(4) == 0 ? null : key(random);
-        long at =
-            random.nextBoolean() ? Long.MAX_VALUE : Math.max(oldest, newest - random.nextInt(60));
+        long age = random.nextInt(random.nextBoolean() ? 60 : 600);
+        long at = random.nextInt(3) == 0 ? Long.MAX_VALUE : Math.max(oldest, newest - age);
         assertThat(snapshot.count(from, to, at))
             .as("%s to %s at %d of %d", Arrays.toString(from), Arrays.toString(to), at, newest)
             .isEqualTo(walk(snapshot, from, to, at));
