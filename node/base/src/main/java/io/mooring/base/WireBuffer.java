@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WireBuffer {
 
-  /** Size of every chunk but the first. */
+  /** Size of the chunks of a large buffer. */
   public static final int CHUNK_BYTES = 64 << 10;
 
   private static final int VARINT = 0;
@@ -277,7 +277,9 @@ public final class WireBuffer {
     seal();
     lent = pool == null || byteCount > CHUNK_BYTES ? null : pool.take();
     if (lent == null) {
-      chunk = new byte[Math.max(CHUNK_BYTES, byteCount)];
+      // A transaction has a small buffer per operation, which must not jump to a whole chunk.
+      int doubled = (int) Math.min(CHUNK_BYTES, 2 * ((long) fullBytes + byteCount));
+      chunk = new byte[Math.max(doubled, byteCount)];
     } else {
       chunk = NO_CHUNK;
       borrow(List.of(lent));

@@ -41,6 +41,16 @@ class WireBufferTest {
     }
   }
 
+  @Test
+  void aSmallBufferGrowsInProportionToItsContent() {
+    WireBuffer buffer = new WireBuffer(64);
+    buffer.int64Field(1, 7);
+    buffer.bytesField(2, new byte[500]);
+    buffer.int64Field(4, 1);
+    assertThat(buffer.chunks().stream().mapToInt(ByteBuffer::capacity).sum())
+        .isLessThan(3 * buffer.size());
+  }
+
   /** The field begins at each of the last bytes of a chunk, so it ends in that one or the next. */
   @Test
   void aFieldMayCrossTheEndOfAChunk() {
